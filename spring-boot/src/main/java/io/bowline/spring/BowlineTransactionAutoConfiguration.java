@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.spring.engine.transaction.AppendDeferralPolicy;
-import io.bowline.spring.engine.transaction.TransactionEndTracker;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import io.bowline.spring.engine.transaction.append.TransactionTracker;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -17,12 +15,10 @@ import org.springframework.transaction.PlatformTransactionManager;
 final class BowlineTransactionAutoConfiguration {
 
   @Bean
-  static TransactionEndTracker bowlineTransactionEnds(
-      Environment environment, ConfigurableListableBeanFactory beans) {
-    Boolean immediateAppends =
+  static TransactionTracker bowlineTransactionEnds(Environment environment) {
+    return new TransactionTracker(
         Binder.get(environment)
             .bind("bowline.outbox.immediate-appends", Boolean.class)
-            .orElse(null);
-    return new TransactionEndTracker(new AppendDeferralPolicy(immediateAppends, beans));
+            .orElseGet(() -> false));
   }
 }

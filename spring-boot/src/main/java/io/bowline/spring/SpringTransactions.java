@@ -2,7 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
+import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import java.sql.Connection;
 import java.time.Duration;
 import javax.sql.DataSource;

@@ -16,7 +16,8 @@ import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.engine.RetryStoreAwareConsumer;
 import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.listener.RunningListener;
-import io.bowline.spring.engine.transaction.OutboxWriter;
+import io.bowline.spring.engine.transaction.append.OutboxWriter;
+import io.bowline.spring.engine.transaction.append.TrackedTransaction;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -69,7 +70,11 @@ final class TesterIdleWaiter {
     if (SPRING_TX_ON_CLASS_PATH
         && TransactionSynchronizationManager.isSynchronizationActive()
         && TransactionSynchronizationManager.getSynchronizations().stream()
-            .anyMatch(OutboxWriter.AppendCallbackMarker.class::isInstance)) {
+            .anyMatch(
+                (Object callback) ->
+                    callback instanceof OutboxWriter.AppendCallbackMarker
+                        || (callback instanceof TrackedTransaction tracked
+                            && tracked.hasOutboxWrites()))) {
       throw new IllegalStateException(
           "Messages were appended in a transaction that is still open, and are only sent after its"
               + " commit. Remove @Transactional from the test, or commit with TestTransaction");

@@ -7,9 +7,9 @@ import io.bowline.spring.engine.codec.EventClassRegistry;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.event.OutboxAppendingEventListener;
 import io.bowline.spring.engine.event.RefusedEventCommitGuard;
-import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
-import io.bowline.spring.engine.transaction.OutboxWriter;
-import io.bowline.spring.engine.transaction.TransactionEndTracker;
+import io.bowline.spring.engine.transaction.append.JdbcOutboxWriter;
+import io.bowline.spring.engine.transaction.append.OutboxWriter;
+import io.bowline.spring.engine.transaction.append.TrackedTransaction;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -39,9 +39,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * if the exception was caught. Works with {@code JdbcTemplate}, JPA, JTA and Spring Data MongoDB.
  * Thread-safe.
  *
- * <p>With key sequences, a transaction locks the counters of its keys at its commit, so it is the
- * commit that waits for another transaction with the same key. Without JPA, a call of {@code
- * append} locks at once, and so do the published events of a service that injects this bean.
+ * <p>An append inserts a row, and waits for no other transaction. With key sequences, the commit
+ * numbers the messages, and waits only for other commits of their keys.
  *
  * <p>Not final only so that it can be injected with {@code @Lazy}.
  */
@@ -179,7 +178,7 @@ public class TransactionalOutbox {
    */
   private void preventCommitIfActive(RuntimeException cause) {
     if (TransactionSynchronizationManager.isActualTransactionActive()
-        && !TransactionEndTracker.hasCurrentTransactionEnded()) {
+        && !TrackedTransaction.hasCurrentEnded()) {
       writer.preventCommit(cause);
     }
   }
@@ -283,18 +282,18 @@ public class TransactionalOutbox {
    * does not pass the refusal on to the caller of the commit.
    */
   private static void logIfTransactionHasEnded(Object event) {
-    if (TransactionEndTracker.hasCurrentTransactionEnded()) {
+    if (TrackedTransaction.hasCurrentEnded()) {
       log.error(
           "An event of {} is not sent, since {}, or give the method @Transactional(propagation ="
               + " REQUIRES_NEW)",
           event.getClass().getName(),
-          TransactionEndTracker.ALREADY_ENDED_MESSAGE);
+          TrackedTransaction.ALREADY_ENDED_MESSAGE);
     }
   }
 
   private OutboxWriter requireWritableTransaction() {
-    if (TransactionEndTracker.hasCurrentTransactionEnded()) {
-      throw notWrittenError(TransactionEndTracker.ALREADY_ENDED_MESSAGE);
+    if (TrackedTransaction.hasCurrentEnded()) {
+      throw notWrittenError(TrackedTransaction.ALREADY_ENDED_MESSAGE);
     }
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
       throw notWrittenError(

@@ -3,10 +3,15 @@ package io.bowline.spring;
 
 import static io.bowline.spring.AppendingService.commit;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.jdbc.InboxHandler;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcInboxBuilder;
+import io.bowline.message.Received;
 import io.bowline.spring.AppendingService.ParcelStored;
 import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.spring.JpaServiceIT.Stock;
@@ -15,26 +20,30 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.LockModeType;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.transaction.support.TransactionTemplate;
 
 /** When an append locks its key, and when it is written. */
 @ParameterizedClass(name = "{0}")
@@ -68,35 +77,18 @@ final class AppendTransactionsIT {
 
   record AppendingBean(TransactionalOutbox outbox) {}
 
-  /** The event would otherwise lock its key after the row, and the append before it. */
   @Test
-  void withoutJpaAServiceThatAlsoAppendsLocksTheKeysOfItsEventsAtOnce() {
-    shop.with(AppendingBean.class);
-    run(
-        service ->
-            commit(
-                service.jdbcBean,
-                () -> {
-                  service.publish(KEY, 1);
-                  assertEquals(
-                      List.of(1L),
-                      service.jdbc.queryForList(
-                          "select last_number from bowline_key_sequence", Long.class));
-                }));
-  }
-
-  @Test
-  void aDeadlockOfEventsNamesThePropertyThatPreventsIt() {
-    shop.with(AppendingBean.class);
+  void aDeadlockOfImmediateAppendsNamesTheirProperty() {
+    shop.property(IMMEDIATE, "true");
     run(
         service ->
             assertThatThrownBy(() -> sendInOppositeOrders(service))
-                .hasMessageContaining(IMMEDIATE + "=false"));
+                .hasMessageContaining(IMMEDIATE + "=true"));
   }
 
   @Test
-  void withoutImmediateAppendsEventsAndAppendsOfJdbcDoNotDeadlock() {
-    shop.with(AppendingBean.class).property(IMMEDIATE, "false");
+  void eventsAndAppendsOfJdbcDoNotDeadlock() {
+    shop.with(AppendingBean.class);
     run(
         service -> {
           sendInOppositeOrders(service);
@@ -124,11 +116,11 @@ final class AppendTransactionsIT {
   }
 
   @Test
-  void withoutImmediateAppendsAJdbcOutboxLocksItsKeyAtTheCommitToo() {
-    shop.property(IMMEDIATE, "false");
+  void aJdbcOutboxLocksItsKeyAtTheCommitOfEachKindOfManager() {
     run(
         service -> {
-          for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
+          for (var manager :
+              List.of(service.jdbcBean, service.jpaBean, service.createHibernateManager())) {
             commit(
                 manager,
                 () -> {
@@ -136,7 +128,7 @@ final class AppendTransactionsIT {
                   appendMeanwhile(service, 1);
                 });
           }
-          assertEquals(List.of(1L, 2L, 1L, 2L), service.awaitSent());
+          assertEquals(List.of(1L, 2L, 1L, 2L, 1L, 2L), service.awaitSent());
         });
   }
 
@@ -170,12 +162,12 @@ final class AppendTransactionsIT {
   }
 
   @Test
-  void anExplicitAppendWithoutJpaLocksAtOnceAndAWaitingCommitTimesOut() {
+  void aManagerThatIsNoBeanLocksAtOnceAndAWaitingCommitTimesOut() {
     shop.property("bowline.outbox.lock-timeout", "3s");
     run(
         service -> {
           commit(
-              service.jdbcBean,
+              service.ofLibrary,
               () -> {
                 service.append(KEY, 1);
                 Runnable waiting =
@@ -227,19 +219,16 @@ final class AppendTransactionsIT {
   }
 
   @Test
-  void aCommittedMarkThatTheRelayTakesFromASlowTransactionIsSentOnce() {
-    assumeFalse(postgres, "it refuses the commit");
-    // Only MariaDB runs the part in the comment.
-    shop.property(
-        "spring.datasource.hikari.connection-init-sql",
-        "set @unused = 0 /*M!101108 , innodb_snapshot_isolation = on */");
+  void aCommittedRowThatTheRelayTakesFromASlowTransactionIsSentOnce() {
+    useSnapshotIsolation();
     run(
         service -> {
           commit(
               service.jpaBean,
               () -> {
                 service.append(KEY, 1);
-                service.jdbc.execute("start transaction with consistent snapshot"); // commits
+                service.jdbc.execute(
+                    postgres ? "commit" : "start transaction with consistent snapshot");
                 commit(
                     service.jpaBean,
                     () -> service.jdbc.update("update bowline_outbox set appended_at = 1"));
@@ -250,42 +239,160 @@ final class AppendTransactionsIT {
         });
   }
 
+  private void useSnapshotIsolation() {
+    if (!postgres) {
+      // Only MariaDB runs the part in the comment.
+      shop.property(
+          "spring.datasource.hikari.connection-init-sql",
+          "set @unused = 0 /*M!101108 , innodb_snapshot_isolation = on */");
+    }
+  }
+
   @Test
-  void aSerializableCommitDoesNotWaitForTheMarksOfOthers() {
-    assumeFalse(postgres, "its marks are no rows");
+  void serializableTransactionsWithDifferentKeysDoNotConflict() {
+    shop.property("spring.datasource.hikari.transaction-isolation", "TRANSACTION_SERIALIZABLE");
     run(
         service -> {
-          var serializable = new TransactionTemplate(service.jdbcBean);
-          serializable.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE);
-          var published = new CompletableFuture<Boolean>();
-          var overtaken = new CompletableFuture<Boolean>();
-          Runnable slow =
+          commit(service.jdbcBean, () -> service.append(KEY, 1));
+          commit(
+              service.jdbcBean,
               () -> {
-                service.publish(KEY, 3);
-                published.complete(true);
-                overtaken.join();
+                service.append("bert", 2);
+                service.append("bert", 3);
+                appendMeanwhile(service, 4);
+              });
+          assertEquals(4, service.awaitSent().size());
+        });
+  }
+
+  @Test
+  void anAppendStartsNoSnapshot() {
+    assumeFalse(postgres, "each of its statements does");
+    useSnapshotIsolation();
+    run(
+        service ->
+            commit(
+                service.jdbcBean,
+                () -> {
+                  service.append(KEY, 1);
+                  startCommit(service.jdbcBean, () -> service.insert(2)).join();
+                  assertEquals(List.of(2L), service.stored());
+                }));
+  }
+
+  @Test
+  void theTimeoutOfATransactionEndsItsWaitForAKeyAndRefusesALateAppend() {
+    run(
+        service -> {
+          DataSource database = service.context.getBean(DataSource.class);
+          LongConsumer setTimeLeft =
+              millis ->
+                  ((ConnectionHolder)
+                          Objects.requireNonNull(
+                              TransactionSynchronizationManager.getResource(database)))
+                      .setTimeoutInMillis(millis);
+          commit(
+              service.ofLibrary,
+              () -> {
+                service.append(KEY, 1);
+                Runnable waiting =
+                    () -> {
+                      service.append(KEY, 2);
+                      setTimeLeft.accept(1);
+                    };
+                assertThatThrownBy(startCommit(service.jdbcBean, waiting)::join)
+                    .hasMessageContaining("within 1 s (timeout of the transaction)");
+              });
+          // After a TransactionException of a callback, Spring would store the parcel.
+          TransactionSynchronization lateAppend =
+              new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                  service.insert(3);
+                  setTimeLeft.accept(-1);
+                  service.append(KEY, 3);
+                }
               };
-          try {
-            var other =
-                serializable.execute(
-                    status -> {
-                      service.publish(KEY, 1);
-                      service.publish(KEY, 2);
-                      // Releases the locks of the count for max-pending, and keeps the marks from
-                      // the relay.
-                      service.jdbc.update(
-                          "update bowline_outbox set appended_at = 2 * appended_at");
-                      service.jdbc.execute("commit");
-                      var started = startCommit(service.jdbcBean, slow);
-                      CompletableFuture.anyOf(published, started).join();
-                      return started;
-                    });
-            overtaken.complete(true);
-            Objects.requireNonNull(other).join();
-          } finally {
-            overtaken.complete(false);
+          assertThatThrownBy(
+                  () ->
+                      commit(
+                          service.jdbcBean,
+                          () ->
+                              TransactionSynchronizationManager.registerSynchronization(
+                                  lateAppend)))
+              .isInstanceOf(QueryTimeoutException.class);
+          assertEquals(List.of(), service.stored());
+          assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void anInboxKeepsALevelOfThePoolThatPreventsLostUpdates() {
+    useSnapshotIsolation();
+    shop.property("spring.datasource.hikari.transaction-isolation", "TRANSACTION_REPEATABLE_READ");
+    run(
+        service -> {
+          assumeTrue(
+              postgres
+                  || !service
+                      .jdbc
+                      .queryForList("show variables like 'innodb_snapshot_isolation'")
+                      .isEmpty(),
+              "this level loses updates on MySQL");
+          service.jdbc.update("insert into stock (id, version, reserved) values (1, 0, 0)");
+          DataSource database = service.context.getBean(DataSource.class);
+          reserveBesideOtherTransaction(service, JdbcInbox.in(database, "plain"));
+          reserveBesideOtherTransaction(
+              service,
+              JdbcInbox.in(database, "managed")
+                  .transactions(SpringTransactions.ofInbox(service.jpaBean, database)));
+          assertEquals(4, service.jdbc.queryForObject("select reserved from stock", Long.class));
+        });
+  }
+
+  private static void reserveBesideOtherTransaction(
+      AppendingService service, JdbcInboxBuilder builder) {
+    AtomicInteger calls = new AtomicInteger();
+    InboxHandler readAndWrite =
+        (message, connection) -> {
+          var jdbc = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
+          Long reserved = jdbc.queryForObject("select reserved + 1 from stock", Long.class);
+          if (calls.incrementAndGet() == 1) {
+            startCommit(
+                    service.jdbcBean,
+                    () -> service.jdbc.update("update stock set reserved = reserved + 1"))
+                .join();
           }
-          assertEquals(List.of(1L, 2L, 3L), service.awaitSent());
+          jdbc.update("update stock set reserved = ?", reserved);
+        };
+    Received order =
+        Received.of(new Received.Origin(Shop.TOPIC, 0, "0", "order"), KEY, Map.of(), new byte[0]);
+    try (JdbcInbox inbox = builder.purgeByHand().open()) {
+      assertDoesNotThrow(() -> inbox.handler(readAndWrite).handle(order));
+    }
+  }
+
+  @Test
+  void aSessionThatOutlivesItsTransactionNumbersEachMessageOnce() {
+    run(
+        service -> {
+          var factory = service.context.getBean(EntityManagerFactory.class);
+          try (EntityManager openInView = factory.createEntityManager()) {
+            TransactionSynchronizationManager.bindResource(
+                factory, new EntityManagerHolder(openInView));
+            Runnable undone =
+                () -> {
+                  service.append(KEY, 0);
+                  service.jdbc.execute("rollback");
+                };
+            assertThatThrownBy(() -> commit(service.jpaBean, undone))
+                .hasMessageContaining("Committing messages");
+            commit(service.jpaBean, () -> service.append(KEY, 1));
+            commit(service.jpaBean, () -> service.append(KEY, 2));
+          } finally {
+            TransactionSynchronizationManager.unbindResource(factory);
+          }
+          assertEquals(List.of(1L, 2L), service.awaitSent());
         });
   }
 
@@ -407,7 +514,7 @@ final class AppendTransactionsIT {
   }
 
   @Test
-  void appendsBeyondTheLimitOfMemoryKeepTheirOrderAcrossASavepoint() {
+  void largeAppendsKeepTheirOrderAcrossASavepoint() {
     byte[] mebibyte = new byte[1 << 20];
     run(
         service -> {
@@ -416,13 +523,9 @@ final class AppendTransactionsIT {
               () -> {
                 service.append(KEY, 1);
                 service.jdbc.execute("savepoint large");
-                for (int count = 0; count < 33; count++) {
+                for (int count = 0; count < 8; count++) {
                   service.outbox.append(Shop.TOPIC, KEY, mebibyte);
                 }
-                assertEquals(
-                    34,
-                    service.jdbc.queryForObject(
-                        "select last_number from bowline_key_sequence", Long.class));
                 service.jdbc.execute("rollback to savepoint large");
                 service.append(KEY, 2);
                 service.append(KEY, 3);

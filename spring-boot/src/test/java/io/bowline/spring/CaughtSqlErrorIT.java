@@ -289,6 +289,7 @@ final class CaughtSqlErrorIT {
 
   @Test
   void aChangeIsNotCommittedIfItsAppendFailed() {
+    shop.property("bowline.outbox.immediate-appends", String.valueOf(!jpa));
     run(
         service -> {
           Runnable careless =

@@ -9,8 +9,13 @@ import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.testkit.Seed;
 import jakarta.persistence.PersistenceException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,7 +27,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The promise of the outbox over random transactions: a change and its message, or neither. */
+/**
+ * The promise of the outbox over random transactions: a change and its message, or neither. Each
+ * seed also runs with an INSERT in place of each append, and both must store the same.
+ */
 @ExtendWith(Seed.class)
 final class GeneratedTransactionsIT {
   private static final int TRANSACTIONS = Boolean.getBoolean("bowline.long") ? 3_000 : 200;
@@ -33,38 +41,57 @@ final class GeneratedTransactionsIT {
   private static final long FOUND = 1396;
 
   @ParameterizedTest(name = "{0}, immediate: {1}")
-  @CsvSource({
-    "PostgreSQL,''",
-    "MariaDB,''",
-    "H2,''",
-    "PostgreSQL,true",
-    "MariaDB,true",
-    "PostgreSQL,false",
-    "MariaDB,false"
-  })
-  void storedChangesAndSentMessagesMatch(String database, String immediateAppends) {
-    boolean immediate = Boolean.parseBoolean(immediateAppends);
-    Shop shop = AppendingService.shopOn(database);
+  @CsvSource({"PostgreSQL,false", "MariaDB,false", "H2,false", "PostgreSQL,true", "MariaDB,true"})
+  void anAppendStoresWhatAnInsertStores(String database, String immediateAppends) {
     AppendingService.run(
-        immediateAppends.isEmpty()
-            ? shop
-            : shop.property("bowline.outbox.immediate-appends", immediateAppends),
+        AppendingService.shopOn(database)
+            .property("bowline.outbox.immediate-appends", immediateAppends),
         service -> {
-          List<Generated> all = new ArrayList<>();
-          for (long seed : Seed.series(TRANSACTIONS, FOUND)) {
-            Generated one = new Generated(service, database, immediate, seed, all.size());
-            one.run();
-            all.add(one);
-          }
+          service.jdbc.execute("create table own_outbox (place bigint, parcel bigint)");
+          List<Generated> controls = runSeeds(service, database, true);
+          var inserted =
+              new Outcome(
+                  service.stored(),
+                  service.jdbc.query(
+                      "select parcel from own_outbox order by place", (row, at) -> row.getLong(1)));
+          service.jdbc.update("delete from parcel");
+          List<Generated> all = runSeeds(service, database, false);
           ageRows(service);
-          List<Long> sent = service.awaitSent();
-          List<Long> stored = service.stored();
-          assertAll(all.stream().map(one -> () -> one.verify(stored, sent)));
-          assertThat(stored).hasSizeGreaterThan(TRANSACTIONS / 2);
+          var appended = new Outcome(service.stored(), service.awaitSent());
+          assertAll(all.stream().map(one -> () -> one.verify(appended)));
+          List<Integer> comparable =
+              IntStream.range(0, all.size())
+                  .filter(at -> !all.get(at).mayDifferFromInsert())
+                  .boxed()
+                  .toList();
+          assertAll(
+              comparable.stream()
+                  .map(
+                      at ->
+                          () ->
+                              assertThat(all.get(at).describe(appended))
+                                  .as(all.get(at).steps.toString())
+                                  .isEqualTo(controls.get(at).describe(inserted))));
+          assertThat(comparable).hasSizeGreaterThan(TRANSACTIONS / 2);
+          assertThat(appended.stored).hasSizeGreaterThan(TRANSACTIONS / 2);
         });
   }
 
-  /** Saves the wait until the relay takes the marks that a failed transaction has left. */
+  /** The ids of the parcels in the table, and in the messages. */
+  private record Outcome(List<Long> stored, List<Long> sent) {}
+
+  private static List<Generated> runSeeds(
+      AppendingService service, String database, boolean byHand) {
+    List<Generated> all = new ArrayList<>();
+    for (long seed : Seed.series(TRANSACTIONS, FOUND)) {
+      Generated one = new Generated(service, database, byHand, seed, all.size());
+      one.run();
+      all.add(one);
+    }
+    return all;
+  }
+
+  /** Saves the wait until the relay adopts the rows that a failed transaction has left. */
   private static void ageRows(AppendingService service) {
     for (Long id :
         service.jdbc.queryForList(
@@ -77,7 +104,8 @@ final class GeneratedTransactionsIT {
   private static final class Generated {
     private final AppendingService service;
 
-    private final boolean refusesCommits;
+    private final boolean byHand;
+    private final boolean errorsAbort;
 
     /** Whether it also appends through the JdbcOutbox, and uses entities under a JDBC manager. */
     private final boolean mixesApis;
@@ -98,16 +126,26 @@ final class GeneratedTransactionsIT {
      */
     private boolean hasChangeWithoutMessage;
 
+    private final Map<Long, String> keysById = new HashMap<>();
+    private int inserts;
+    private boolean hasJdbcInsideJpa;
+
+    /**
+     * Whether a commit may fail that would, after an INSERT, silently store less than it should.
+     */
+    private boolean mayBeRefused;
+
     private boolean mayFail;
     private boolean mayStorePart;
     private boolean mayUndoPart;
     private @Nullable RuntimeException thrown;
 
-    Generated(AppendingService service, String database, boolean immediate, long seed, int index) {
+    Generated(AppendingService service, String database, boolean byHand, long seed, int index) {
       this.service = service;
 
       mixesApis = seed % 2 != 0;
-      refusesCommits = database.equals("PostgreSQL") && !immediate && !mixesApis;
+      this.byHand = byHand;
+      errorsAbort = database.equals("PostgreSQL");
       random = new SplittableRandom(seed);
       firstId = index * IDS_PER_TRANSACTION;
       nextId = firstId;
@@ -140,14 +178,16 @@ final class GeneratedTransactionsIT {
         } else if (depth < MAX_DEPTH && draw("savepoint (", 8)) {
           runAfterSavepoint(jpa, depth + 1);
         } else if (!hasChangeWithoutMessage && draw("COMMIT", 12)) {
-          flushIf(hasSession && !refusesCommits);
+          flushIf(hasSession);
           mayFail = true;
           mayStorePart = true;
           mayUndoPart |= depth > 0; // Spring ignores the failed release of a savepoint
+          mayBeRefused |= errorsAbort && depth > 0;
           service.jdbc.execute("commit");
         } else if (draw("caught SQL error", 40)) {
           mayFail = true;
           mayUndoPart = true;
+          mayBeRefused |= errorsAbort && depth > 0;
           assertThrows(DataAccessException.class, () -> service.jdbc.execute("select no_column"));
         } else {
           changeAndAppend(jpa);
@@ -160,7 +200,7 @@ final class GeneratedTransactionsIT {
       }
     }
 
-    /** The manual asks for this before a commit that Bowline cannot or must not refuse. */
+    /** The manual asks for this before a commit by other code. */
     private void flushIf(boolean needed) {
       if (needed) {
         service.entities.flush();
@@ -189,10 +229,16 @@ final class GeneratedTransactionsIT {
     }
 
     private Runnable drawSend(String key, long id) {
+      Runnable append = () -> service.append(key, id);
       if (mixesApis && draw("direct", 2)) {
-        return () -> service.appendDirectly(key, id);
+        append = () -> service.appendDirectly(key, id);
+      } else if (draw("published", 2)) {
+        append = () -> service.publish(key, id);
       }
-      return draw("published", 2) ? () -> service.publish(key, id) : () -> service.append(key, id);
+      keysById.put(id, key);
+      return byHand
+          ? () -> service.jdbc.update("insert into own_outbox values (?, ?)", inserts++, id)
+          : append;
     }
 
     private void runInnerTransaction(boolean inJpa, int depth) {
@@ -209,7 +255,7 @@ final class GeneratedTransactionsIT {
         inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
       }
       if (inJpa && !jpa) {
-
+        hasJdbcInsideJpa = true;
         mayFail = true;
         mayStorePart = true;
       }
@@ -264,17 +310,37 @@ final class GeneratedTransactionsIT {
     /** As one with an attribute whose class lacks equals. */
     private void persistAlwaysDirty(long id) {
       Parcel parcel = service.persist(id);
+      Runnable send = drawSend(scope, id);
       parcel.whenWritten =
           () -> {
             parcel.street += "x";
-            service.append(scope, id);
+            send.run();
           };
     }
 
-    void verify(List<Long> allStored, List<Long> allSent) {
-      List<Long> stored = own(allStored);
+    /** The guard for a second manager matters only if something fails. */
+    boolean mayDifferFromInsert() {
+      return mayBeRefused
+          || (hasJdbcInsideJpa
+              && (mayUndoPart
+                  || steps.contains("caught refusal")
+                  || String.valueOf(thrown).contains("second connection")));
+    }
+
+    /** The stored parcels, and the messages of each key in their order. */
+    String describe(Outcome outcome) {
+      return own(outcome.stored)
+          + " "
+          + own(outcome.sent).stream()
+              .collect(
+                  Collectors.groupingBy(
+                      id -> String.valueOf(keysById.get(id)), TreeMap::new, Collectors.toList()));
+    }
+
+    void verify(Outcome outcome) {
+      List<Long> stored = own(outcome.stored);
       String description = steps + ", threw " + thrown;
-      assertThat(own(allSent)).as(description).containsExactlyInAnyOrderElementsOf(stored);
+      assertThat(own(outcome.sent)).as(description).containsExactlyInAnyOrderElementsOf(stored);
       if (!mayFail) {
         assertThat(thrown).as(description).isNull();
       }

@@ -34,7 +34,7 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /**
  * An inbox in Spring's transactions on PostgreSQL needs no round trip for its isolation level and
- * its check, unless the driver's settings call for one. The server has another level by default.
+ * its check, unless the driver's settings call for one. It keeps the server's stricter level.
  */
 @ParameterizedClass(name = "PgBouncer: {0}, {1}")
 @CsvSource({
@@ -132,7 +132,7 @@ final class InboxRoundTripsIT {
                 (message, connection) -> {
                   throw new IllegalStateException("failed by the test");
                 }));
-    assertEquals(List.of("read committed " + during, "read committed " + during), seen);
+    assertEquals(List.of("serializable " + during, "serializable " + during), seen);
     for (int serverSession = 0; serverSession < 2; serverSession++) {
       assertEquals("serializable", show("transaction_isolation"));
       assertEquals("off", show("default_transaction_read_only"));

@@ -118,7 +118,9 @@ final class JdbcInsideJpaIT {
                     () -> service.jdbc.update("delete from parcel where id = ?", id));
               };
           job.executeWithoutResult(status -> work.accept(10));
-          assertThat(output).doesNotContain(job.getName());
+          assertThat(output)
+              .containsOnlyOnce("has to join JPA transaction " + job.getName())
+              .doesNotContain(job.getName() + " failed");
 
           job.executeWithoutResult(
               status -> {

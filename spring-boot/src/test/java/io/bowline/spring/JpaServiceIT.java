@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.CauseChain;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
@@ -149,7 +148,7 @@ final class JpaServiceIT {
       context.getBean(TransactionalOutbox.class).append(Shop.TOPIC, key, text);
     }
 
-    /** JdbcTemplate passes a proxy, which Bowline cannot recognize as the same connection. */
+    /** JdbcTemplate passes a proxy of the connection. */
     void appendDirectly(String text) {
       Message message = Message.to(Shop.TOPIC).key(KEY).text(text);
       jdbc.execute(
@@ -245,7 +244,7 @@ final class JpaServiceIT {
                 service.jdbc.execute("release savepoint kept");
                 service.jdbc.execute("savepoint late");
                 service.append("undone last");
-                service.appendDirectly("undone with the writing of the others");
+                service.appendDirectly("undone and direct");
                 service.jdbc.execute("rollback to savepoint late");
               });
           assertEquals(List.of("before", "kept"), service.sent());
@@ -264,10 +263,10 @@ final class JpaServiceIT {
               });
           service.commit(
               () -> {
-                service.append("written early");
+                service.append("first");
                 service.appendDirectly("direct");
               });
-          assertEquals(List.of("written early", "direct"), service.sent());
+          assertEquals(List.of("first", "direct"), service.sent());
         });
   }
 
@@ -294,8 +293,8 @@ final class JpaServiceIT {
   }
 
   @Test
-  void onPostgresqlAnAppendTakesItsMarkAndItsInsert() {
-    assumeTrue(database.equals("PostgreSQL"), "the other databases mark appends by rows");
+  void onPostgresqlAnAppendTakesItsInsertAndItsNumbering() {
+    assumeTrue(database.equals("PostgreSQL"), "only its round trips are counted");
     run(
         service -> {
           service.commit(() -> service.append("checks the tables"));
@@ -311,63 +310,41 @@ final class JpaServiceIT {
   }
 
   @Test
-  void aCommitOnTheConnectionCannotStoreChangesWithoutTheirMessages() {
-    assumeTrue(database.equals("PostgreSQL"), "the other databases commit the rows that mark");
+  void anAppendIsARowThatACommitOnTheConnectionStores() {
     run(
         service -> {
-          service.jdbc.execute("create table changed (id int)");
-          Runnable undoneAppend =
+          service.commit(
               () -> {
-                service.jdbc.execute("savepoint undone");
-                service.append("undone");
-                service.jdbc.execute("rollback to savepoint undone");
-              };
-          for (Runnable first : List.of(() -> {}, undoneAppend)) {
-            Runnable committing =
-                () -> {
-                  first.run();
-                  service.jdbc.execute("insert into changed values (1)");
-                  service.append("not stored");
-                  service.jdbc.execute("commit");
-                };
-            Exception failure =
-                assertThrows(RuntimeException.class, () -> service.commit(committing));
-            assertEquals(List.of(), service.jdbc.queryForList("select * from changed"));
-            assertThat(CauseChain.of(failure).toString()).contains("Leave the commit to the");
-          }
-          service.commit(() -> service.append("later"));
-          assertEquals(List.of("later"), service.sent());
+                service.append("before");
+                assertEquals(1, service.count("count(*) from bowline_outbox"));
+                service.jdbc.execute("commit");
+                service.append("after");
+              });
+          assertEquals(List.of("before", "after"), service.sent());
         });
   }
 
   @Test
-  void aResetOfPostgresSettingsIsNotTakenForARollback() {
-    assumeTrue(database.equals("PostgreSQL"), "the other databases mark appends by rows");
+  void anAccountThatMayNotUpdateRowsLocksItsKeyAtOnce() {
+    assumeTrue(database.equals("PostgreSQL"), "the other databases copy rows");
     run(
         service -> {
-          for (Runnable last : List.<Runnable>of(() -> {}, () -> service.append("after"))) {
-            Runnable resetting =
-                () -> {
-                  service.append("before");
-                  service.jdbc.execute("reset all");
-                  last.run();
-                };
-            Exception failure =
-                assertThrows(RuntimeException.class, () -> service.commit(resetting));
-            assertTrue(
-                CauseChain.of(failure).toString().contains("RESET ALL"),
-                () -> CauseChain.of(failure).toString());
-          }
+          String role = service.jdbc.queryForObject("select current_schema()", String.class);
+          service.jdbc.execute(
+              """
+              create role %1$s;
+              grant usage on schema %1$s to %1$s;
+              grant select, insert, update on all tables in schema %1$s to %1$s;
+              revoke update on bowline_outbox from %1$s
+              """
+                  .formatted(role));
           service.commit(
               () -> {
-                for (String text : List.of("undone", "undone too")) {
-                  service.jdbc.execute("savepoint undone");
-                  service.append(text);
-                  service.jdbc.execute("rollback to savepoint undone");
-                }
-                service.append("kept");
+                service.jdbc.execute("set local role " + role);
+                service.append("numbered");
+                assertEquals(1, service.count("key_number from bowline_outbox"));
               });
-          assertEquals(List.of("kept"), service.sent());
+          assertEquals(List.of("numbered"), service.sent());
         });
   }
 

@@ -14,7 +14,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
-import io.bowline.spring.engine.transaction.TransactionEndTracker;
+import io.bowline.spring.engine.transaction.append.TransactionTracker;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -525,7 +525,7 @@ final class SharedTransactionsIT {
           var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
           service
               .context
-              .getBean(TransactionEndTracker.class)
+              .getBean(TransactionTracker.class)
               .postProcessBeforeInitialization(other, "");
           service.steps.listener =
               (booking, message) -> {
@@ -546,7 +546,7 @@ final class SharedTransactionsIT {
           var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
           service
               .context
-              .getBean(TransactionEndTracker.class)
+              .getBean(TransactionTracker.class)
               .postProcessBeforeInitialization(other, "");
           service.jdbc.execute("create table audit (id int)");
           service.steps.listener =

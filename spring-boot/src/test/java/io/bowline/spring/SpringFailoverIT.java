@@ -14,7 +14,7 @@ import io.bowline.jdbc.OutboxWork;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
-import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
+import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import io.bowline.testkit.servers.Servers;
 import java.sql.SQLException;
 import java.util.Map;

@@ -10,7 +10,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Received;
 import io.bowline.spring.BowlineProperties.CreateTables;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
-import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
+import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import io.bowline.testkit.servers.Servers;
 import java.util.ArrayList;
 import java.util.List;

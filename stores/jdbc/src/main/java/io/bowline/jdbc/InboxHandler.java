@@ -25,8 +25,9 @@ public interface InboxHandler {
    * fails. If it catches a deadlock that Bowline cannot see (Spring, {@code unwrap}) while another
    * member commits the same message, its later statements are committed a second time.
    *
-   * @param connection valid until this method returns; READ COMMITTED. It cannot be committed,
-   *     rolled back or closed, but savepoints can be used
+   * @param connection valid until this method returns. It has the pool's isolation level if that
+   *     prevents lost updates, and otherwise READ COMMITTED. It cannot be committed, rolled back or
+   *     closed, but savepoints can be used
    * @throws Unprocessable if retrying cannot help: the message is dead-lettered at once
    * @throws Exception if it failed
    */

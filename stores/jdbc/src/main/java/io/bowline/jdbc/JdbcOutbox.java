@@ -7,6 +7,7 @@ import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
 import io.bowline.engine.StoredNameCheck;
 import io.bowline.engine.Threads;
+import io.bowline.jdbc.engine.deferred.CallerTransactions;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import io.bowline.jdbc.engine.deferred.DeferringOutboxAppender;
 import io.bowline.jdbc.engine.jta.JtaOutboxTransactions;
@@ -39,6 +40,7 @@ import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -111,12 +113,7 @@ public final class JdbcOutbox extends RelayOperations {
     this.appendTransactions = new JdbcTransactionRunner(database, settings.tablesForAppend());
     this.scheduleTransactions = new JdbcTransactionRunner(database, settings.tablesForScheduling());
     this.appender =
-        new DeferringOutboxAppender(
-            name,
-            settings.keySequenceSource(),
-            (connection, messages, work) ->
-                runInCallersTransaction(
-                    connection, appendTransactions, describeAppend(messages), work));
+        new DeferringOutboxAppender(name, settings.keySequenceSource(), this::runBeforeCommit);
   }
 
   private JdbcOutbox withSettings(OutboxSettings newSettings) {
@@ -269,8 +266,9 @@ public final class JdbcOutbox extends RelayOperations {
 
   /**
    * Limits the time of each statement of an append. The default is 20 s. With {@link #keySequences}
-   * an append waits for open transactions that appended to the same key. A shorter lock timeout of
-   * PostgreSQL, MariaDB or MySQL applies too.
+   * an append waits for open transactions that appended to the same key; in a transaction of
+   * Spring, its commit waits instead. A shorter lock timeout of PostgreSQL, MariaDB or MySQL
+   * applies too.
    *
    * @param maxWait rounded up to whole seconds
    * @throws IllegalArgumentException unless it is above 0 and at most a day
@@ -382,15 +380,41 @@ public final class JdbcOutbox extends RelayOperations {
     if (!bound.tryAdmit(
         new OutboxRows(transaction, name)::countUpTo,
         this::countPendingInBackground,
-        messages.size())) {
+        messages.size(),
+        !transaction.dialect().startsSnapshotAtFirstRead())) {
       throw new OutboxFull(name, bound.maxPending());
     }
-    return writeAndTrackTargetTable(
-        transaction,
+    Optional<DeferredAppends> deferral = appender.findDeferral(connection, transaction, messages);
+    JdbcTransactionRunner.TransactionWork<Boolean> insert =
         t -> {
-          appender.append(connection, t, messages);
+          if (deferral.isPresent()) {
+            appender.append(t, deferral.get(), messages);
+          } else {
+            new OutboxRowInserter(t, name).append(messages, settings.keySequenceSource());
+          }
           return true;
-        });
+        };
+    // The tracking may read, so it waits for the commit where that would start the snapshot.
+    return deferral.isPresent() && transaction.dialect().startsSnapshotAtFirstRead()
+        ? insert.runIn(transaction)
+        : writeAndTrackTargetTable(transaction, insert);
+  }
+
+  /** Runs the statements that number rows. As the commit itself, they may follow the deadline. */
+  private <T> void runBeforeCommit(
+      Connection connection,
+      Supplier<String> description,
+      JdbcTransactionRunner.TransactionWork<T> work)
+      throws SQLException {
+    runWithLockTimeout(
+        connection,
+        appendTransactions,
+        description,
+        CallerTransactions.installed().findTimeLeft(connection),
+        t ->
+            t.dialect().startsSnapshotAtFirstRead()
+                ? writeAndTrackTargetTable(t, work)
+                : work.runIn(t));
   }
 
   private <T> T writeAndTrackTargetTable(
@@ -445,10 +469,28 @@ public final class JdbcOutbox extends RelayOperations {
       throws SQLException {
     OutboxTransactionRunner.requireOpenTransaction(connection, description);
     writeCheck.accept(database);
+    Optional<Duration> timeLeft = CallerTransactions.installed().findTimeLeft(connection);
+    if (timeLeft.filter(Duration::isNegative).isPresent()) {
+      throw new SQLTimeoutException(
+          description.get()
+              + " was refused, since the timeout of its transaction has passed. Shorten the"
+              + " transaction, or raise its timeout");
+    }
+    return runWithLockTimeout(connection, dialectDetector, description, timeLeft, work);
+  }
+
+  private <T> T runWithLockTimeout(
+      Connection connection,
+      JdbcTransactionRunner dialectDetector,
+      Supplier<String> description,
+      Optional<Duration> timeLeft,
+      JdbcTransactionRunner.TransactionWork<T> work)
+      throws SQLException {
+    LockWaitTimeout wait = timeLeft.map(settings.lockWait()::limitedTo).orElse(settings.lockWait());
     try {
       Dialect dialect = dialectDetector.detectDialectAndCheckTables(connection);
       try {
-        return settings.lockWait().runWithLockTimeout(connection, dialect, description, work);
+        return wait.runWithLockTimeout(connection, dialect, description, work);
       } catch (SQLException failure) {
         throw OutboxTransactionRunner.withConflictAdvice(failure, dialect, description);
       }
@@ -593,12 +635,14 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws SQLException if the transaction was aborted or rolled back: roll back
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
+    Optional<DeferredAppends> deferred =
+        CallerTransactions.installed().findDeferredAppends(connection);
     OutboxTransactionRunner.verifyWouldCommit(
         connection,
         settings,
         name,
         message.id(id),
-        own -> DeferredAppends.hasDeferredAppendRow(own, id));
+        own -> deferred.isPresent() && deferred.get().hasRow(own, id));
   }
 
   private Message prepareMessage(Message message) {

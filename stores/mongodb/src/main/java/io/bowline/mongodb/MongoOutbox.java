@@ -254,7 +254,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
             .map(one -> OutboxMessages.prepareForStorage(name, settings.interceptors, one))
             .toList();
     if (!settings.pendingLimit.tryAdmit(
-        rows::countUpTo, this::countPendingInBackground, named.size())) {
+        rows::countUpTo, this::countPendingInBackground, named.size(), true)) {
       throw new TooManyPending(name, settings.pendingLimit.maxPending());
     }
     AppendObservations.observeAppend(

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * when a part of the remaining room may be used up, when the last count is old, and once a second
  * while the outbox is full; other appends use the last result.
  *
- * <p>An append counts only the first rows. A longer backlog is counted in the background, unless
+ * <p>An append counts at most the first rows. A longer backlog is counted in the background, unless
  * the last background count has failed, or the append would be refused for a result that may be
  * outdated.
  */
@@ -97,17 +97,19 @@ public final class OutboxSizeLimit {
    *
    * @param counting counts in the transaction of the append
    * @param countInBackground starts a count, up to a limit, on another thread and connection
+   * @param mayCountFirstRows false if a read would affect the transaction of the append
    */
   public <E extends Exception> boolean tryAdmit(
       PendingRowCounter<E> counting,
       LongFunction<CompletableFuture<Long>> countInBackground,
-      int appendedCount)
+      int appendedCount,
+      boolean mayCountFirstRows)
       throws E {
     boolean isFull = full;
     long before = appendsUntilCount.getAndAdd(-appendedCount);
     boolean usedUp = !isFull && before >= 0 && before < appendedCount; // true for only one thread
     if (usedUp || tryBeginDueRecount()) {
-      isFull = countAndCheckFull(counting, countInBackground, appendedCount);
+      isFull = countAndCheckFull(counting, countInBackground, appendedCount, mayCountFirstRows);
     }
     if (isFull && refusesWhenFull) {
       return false;
@@ -125,14 +127,15 @@ public final class OutboxSizeLimit {
   private <E extends Exception> boolean countAndCheckFull(
       PendingRowCounter<E> counting,
       LongFunction<CompletableFuture<Long>> countInBackground,
-      int appendedCount)
+      int appendedCount,
+      boolean mayCountFirstRows)
       throws E {
     boolean failed = backgroundCount.isCompletedExceptionally();
     long limit =
         failed || (full && refusesWhenFull)
             ? maxPending
-            : Math.min(maxPending, MAX_ROWS_COUNTED_IN_APPEND);
-    long pending = counting.count(limit);
+            : Math.min(maxPending, mayCountFirstRows ? MAX_ROWS_COUNTED_IN_APPEND : 0);
+    long pending = limit == 0 ? 0 : counting.count(limit);
     if (failed) {
       backgroundCount = CompletableFuture.completedFuture(null);
     }

@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -36,7 +37,7 @@ final class OutboxSizeLimitTest {
   }
 
   private void append(OutboxSizeLimit bound, int messages) throws IOException {
-    if (!bound.tryAdmit(this::count, apart, messages)) {
+    if (!bound.tryAdmit(this::count, apart, messages, true)) {
       throw new TooManyPending("trades", bound.maxPending());
     }
     pending += messages;
@@ -158,6 +159,16 @@ final class OutboxSizeLimitTest {
     pending = 400_000;
     now += SECOND;
     append(bound, 1); // an outdated result refuses nothing
+  }
+
+  @Test
+  void anAppendThatMayNotReadIsRefusedOneCountLater() throws IOException {
+    CompletableFuture<Long> result = new CompletableFuture<>();
+    OutboxSizeLimit bound = bound(2);
+    assertTrue(bound.tryAdmit(this::count, most -> result, 1, false));
+    result.complete(2L);
+    assertFalse(bound.tryAdmit(this::count, most -> result, 1, false));
+    assertEquals(0, counted);
   }
 
   @Test

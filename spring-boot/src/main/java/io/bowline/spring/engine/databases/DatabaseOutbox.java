@@ -4,7 +4,7 @@ package io.bowline.spring.engine.databases;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.tables.UnservedTables;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
-import io.bowline.spring.engine.transaction.OutboxWriter;
+import io.bowline.spring.engine.transaction.append.OutboxWriter;
 import javax.sql.DataSource;
 
 /** The outbox of one of several databases, with its writer and its relay. */

@@ -3,9 +3,8 @@ package io.bowline.spring.engine.databases;
 
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.message.Message;
-import io.bowline.spring.engine.transaction.OutboxWriteVerifier;
-import io.bowline.spring.engine.transaction.OutboxWriter;
-import io.bowline.spring.engine.transaction.SpringTransactionConnections;
+import io.bowline.spring.engine.transaction.append.OutboxWriter;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -74,7 +73,7 @@ public record DatabaseRoutingOutboxWriter(
                   .formatted(name(), address));
     } catch (SQLException failure) {
       refusal =
-          OutboxWriteVerifier.translateException(
+          SpringTransactionConnections.translateException(
               "Finding the database of outbox " + name(), failure);
     } finally {
       connections.release(connection);

@@ -10,7 +10,7 @@ import io.bowline.jdbc.engine.tables.MissingTableFinder;
 import io.bowline.machine.Machine;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
-import io.bowline.spring.engine.transaction.SpringTransactionConnections;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

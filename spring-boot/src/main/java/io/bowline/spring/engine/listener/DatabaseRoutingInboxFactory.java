@@ -6,7 +6,7 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.spring.engine.databases.DatabaseRoutingInbox;
 import io.bowline.spring.engine.databases.InboxRouting;
 import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
-import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
+import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

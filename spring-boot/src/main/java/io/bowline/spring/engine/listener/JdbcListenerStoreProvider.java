@@ -5,7 +5,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.jdbc.JdbcAttemptStore;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
-import io.bowline.spring.engine.transaction.SpringTransactionConnections;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import javax.sql.DataSource;
 
 /** Gives consumers their gap store and attempt store, in a SQL database. */

@@ -3,6 +3,8 @@ package io.bowline.spring.engine.listener;
 
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
@@ -20,6 +22,9 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
  * joins that transaction, and Spring ignores most attributes then. Thread-safe.
  */
 public final class ListenerTransactionAttributeReader {
+  private static final Logger log =
+      LoggerFactory.getLogger(ListenerTransactionAttributeReader.class);
+
   private static final Set<Integer> JOINING_PROPAGATIONS =
       Set.of(
           TransactionDefinition.PROPAGATION_REQUIRED,
@@ -33,12 +38,18 @@ public final class ListenerTransactionAttributeReader {
    * The attributes of a listener's {@code @Transactional} that apply to the transaction of its
    * inbox.
    *
+   * @param isolation negative if the listener names none
    * @param timeoutSeconds in seconds; negative for that of the manager
    */
   public record IsolationAndTimeout(int isolation, int timeoutSeconds) {
     public static final IsolationAndTimeout DEFAULTS =
         new IsolationAndTimeout(
             TransactionDefinition.ISOLATION_READ_COMMITTED, TransactionDefinition.TIMEOUT_DEFAULT);
+
+    /** Takes a missing level for READ COMMITTED, which every inbox provides at least. */
+    private IsolationAndTimeout withLeastLevel() {
+      return new IsolationAndTimeout(Math.max(isolation, DEFAULTS.isolation), timeoutSeconds);
+    }
   }
 
   /** The end of the error for a listener that names another manager than that of the inbox. */
@@ -75,10 +86,19 @@ public final class ListenerTransactionAttributeReader {
     ListenerMethod first = listener.methods().get(0);
     IsolationAndTimeout asked = attributesRequestedBy(first, check);
     for (ListenerMethod method : listener.methods()) {
-      if (!attributesRequestedBy(method, check).equals(asked)) {
+      IsolationAndTimeout ofMethod = attributesRequestedBy(method, check);
+      if (!ofMethod.withLeastLevel().equals(asked.withLeastLevel())) {
         throw method.declarationError(
             "it shares an inbox with %s, so isolation and timeout of @Transactional must be the same on both"
                 .formatted(first));
+      }
+      if (!ofMethod.equals(asked)) {
+        log.warn(
+            "Only some methods of {} ask for READ_COMMITTED, so their inbox keeps a stricter level"
+                + " of the pool. Name that isolation on all of them, or on none",
+            listener);
+        asked =
+            new IsolationAndTimeout(TransactionDefinition.ISOLATION_DEFAULT, asked.timeoutSeconds);
       }
     }
     return asked;
@@ -88,19 +108,16 @@ public final class ListenerTransactionAttributeReader {
     TransactionAttribute declared =
         attributes.getTransactionAttribute(method.declaredMethod(), method.beanClass());
     if (declared == null) {
-      return IsolationAndTimeout.DEFAULTS;
+      return new IsolationAndTimeout(
+          TransactionDefinition.ISOLATION_DEFAULT, TransactionDefinition.TIMEOUT_DEFAULT);
     }
-    int isolation = declared.getIsolationLevel();
     IsolationAndTimeout asked =
-        new IsolationAndTimeout(
-            isolation == TransactionDefinition.ISOLATION_DEFAULT
-                ? IsolationAndTimeout.DEFAULTS.isolation
-                : isolation,
-            declared.getTimeout());
+        new IsolationAndTimeout(declared.getIsolationLevel(), declared.getTimeout());
     String conflict = findUnsupportedAttribute(declared);
     conflict =
         conflict == null
-            ? check.describeAttributeConflict(resolveTransactionManager(method, declared), asked)
+            ? check.describeAttributeConflict(
+                resolveTransactionManager(method, declared), asked.withLeastLevel())
             : conflict;
     if (conflict != null) {
       throw method.declarationError("it has an inbox, and its @Transactional " + conflict);

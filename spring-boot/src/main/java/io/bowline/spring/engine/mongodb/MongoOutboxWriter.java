@@ -4,7 +4,7 @@ package io.bowline.spring.engine.mongodb;
 import com.mongodb.MongoException;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoOutbox;
-import io.bowline.spring.engine.transaction.OutboxWriter;
+import io.bowline.spring.engine.transaction.append.OutboxWriter;
 import java.time.Instant;
 import java.util.List;
 import org.springframework.transaction.support.TransactionSynchronization;

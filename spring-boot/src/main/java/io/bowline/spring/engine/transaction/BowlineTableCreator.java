@@ -3,6 +3,7 @@ package io.bowline.spring.engine.transaction;
 
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.spring.BowlineProperties.CreateTables;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;

@@ -18,9 +18,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param warnWhenFull Whether an append beyond max-pending is accepted with a warning.
  * @param parallelKeys Accepts that the outbox keeps only the order of each key. A service that
  *     keeps the order of lanes, such as a ported one, must set it.
- * @param immediateAppends With true, every append locks its key at once, and other code may commit
- *     the connection; flush JPA before each append. With false, keys are locked at the commit, also
- *     without JPA. Default: depends on the transaction.
+ * @param immediateAppends Whether an append locks its key at once, and not at the commit. That
+ *     saves a round trip, but can cause deadlocks; flush JPA before each append.
  * @param relay The relay, which sends the messages.
  */
 @ConfigurationProperties("bowline.outbox")
@@ -29,7 +28,7 @@ public record OutboxProperties(
     @Nullable Long maxPending,
     @DefaultValue("false") boolean warnWhenFull,
     @DefaultValue("false") boolean parallelKeys,
-    @Nullable Boolean immediateAppends,
+    @DefaultValue("false") boolean immediateAppends,
     @DefaultValue Relay relay) {
   /**
    * The relay.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Spring's transactions and the tables that take part in them. */
+/** The settings and tables of the stores that take part in Spring's transactions. */
 @NullMarked
 package io.bowline.spring.engine.transaction;
 

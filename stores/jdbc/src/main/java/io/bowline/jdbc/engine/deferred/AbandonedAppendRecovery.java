@@ -18,17 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers abandoned appends. An append that is deferred until the commit leaves a placeholder row,
- * its mark. This task appends the messages of such rows that other code has committed, as a stored
- * procedure can, and whose transaction then failed or died. Such a row is the only copy of a
- * message whose change may be stored. Thread-safe.
+ * Adopts the {@link UnnumberedRows} that other code has committed, as a stored procedure can, and
+ * whose transaction then failed or died. Such a row is the only copy of a message whose change may
+ * be stored. Thread-safe.
  */
 public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
 
   /**
-   * How long the placeholder row of a deferred append is left to its own transaction before it
-   * counts as abandoned: 10 s.
+   * How long the unnumbered row is left to its own transaction before it counts as abandoned: 10 s.
    */
   private static final Duration MIN_AGE_TO_COUNT_AS_ABANDONED = Duration.ofSeconds(10);
 
@@ -44,10 +42,10 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
   private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile boolean searchRequested;
 
-  private record PlaceholderRow(long rowId, Message message) {}
+  private record AbandonedRow(long rowId, Message message) {}
 
   /**
-   * Creates the search for placeholder rows that deferred appends have left behind in an outbox.
+   * Creates the search for unnumbered rows that deferred appends have left behind in an outbox.
    *
    * @param keySequenceSource the source of the outbox's key sequences; null without them
    */
@@ -66,13 +64,11 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
   }
 
   /**
-   * Requests the recovery of messages whose placeholder rows were committed but never appended.
-   * Called only when a count of the outbox has found rows, so that an empty outbox costs no further
-   * query.
+   * Requests the recovery of messages whose rows were committed but never numbered. Called only
+   * when a count of the outbox has found rows, so that an empty outbox costs no further query.
    */
   public void requestSearch() {
-    JdbcTransactionRunner.DatabaseInfo kind = transactions.cachedDatabaseInfo();
-    searchRequested = kind != null && !kind.dialect().supportsTransactionLocalSettings();
+    searchRequested = true;
   }
 
   @Override
@@ -88,25 +84,24 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
   }
 
   /**
-   * Appends the message of the oldest placeholder row that a deferred append has left behind. Each
+   * Appends the message of the oldest unnumbered row that a deferred append has left behind. Each
    * transaction takes one message, and so locks only one counter.
    */
   private boolean recoverOldestAbandonedAppend(Transaction transaction) throws SQLException {
-    List<PlaceholderRow> oldest =
+    transaction.forceIndexes();
+    List<AbandonedRow> oldest =
         transaction.queryWithLimit(
             SELECT_OLDEST_ABANDONED_APPENDS.formatted(transaction.dialect().nowMillisSql()),
-            row -> new PlaceholderRow(row.getLong(1), OutboxCodec.decode(row.getBytes(2))),
+            row -> new AbandonedRow(row.getLong(1), OutboxCodec.decode(row.getBytes(2))),
             outboxName,
             OutboxTables.DEFERRED_APPENDS_LANE,
             MIN_AGE_TO_COUNT_AS_ABANDONED.toMillis(),
             1);
-    for (PlaceholderRow mark : oldest) {
-      if (transaction.update(
-              AppendRollbackDetector.PlaceholderRowDetector.DELETE_DEFERRED_APPEND_ROW, mark.rowId)
-          > 0) {
+    for (AbandonedRow row : oldest) {
+      if (transaction.update(UnnumberedRows.DELETE, row.rowId) > 0) {
         new OutboxRowInserter(transaction, outboxName)
-            .append(List.of(mark.message), keySequenceSource);
-        logRecovery(mark.message);
+            .append(List.of(row.message), keySequenceSource);
+        logRecovery(row.message);
       }
     }
     return !oldest.isEmpty();

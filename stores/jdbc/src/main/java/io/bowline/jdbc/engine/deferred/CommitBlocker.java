@@ -25,8 +25,10 @@ public final class CommitBlocker {
       "A listener with messages-per-transaction ended the transaction that other messages share."
           + " Leave that to the transaction manager, or remove the property";
 
+  /** PostgreSQL does not evaluate {@code concat} in advance, and its error quotes the reason. */
   private static final String DECLARE_COMMIT_BLOCKING_CURSOR =
-      declareCursorSql("bowline_shared", BLOCKED_COMMIT_MESSAGE);
+      "declare bowline_shared no scroll cursor with hold for select concat('%s')::int"
+          .formatted(BLOCKED_COMMIT_MESSAGE);
 
   private final Connection connection;
   private final Dialect dialect;
@@ -34,15 +36,6 @@ public final class CommitBlocker {
   private CommitBlocker(Connection connection, Dialect dialect) {
     this.connection = connection;
     this.dialect = dialect;
-  }
-
-  /**
-   * Returns the SQL that declares a cursor which makes the commit fail. PostgreSQL does not
-   * evaluate {@code concat} in advance, and its error at the commit quotes the reason.
-   */
-  static String declareCursorSql(String cursor, String reason) {
-    return "declare %s no scroll cursor with hold for select concat('%s')::int"
-        .formatted(cursor, reason);
   }
 
   /** Whether {@link #blockCommits} accepts the database with this product name. */
@@ -53,7 +46,7 @@ public final class CommitBlocker {
   /** Blocks commits until {@link #allowCommit} or a rollback. */
   public static CommitBlocker blockCommits(Connection connection) throws SQLException {
     Dialect dialect = Dialects.of(connection.getMetaData());
-    if (!dialect.supportsTransactionLocalSettings()) {
+    if (!dialect.equals(Dialects.POSTGRESQL)) {
       throw new IllegalStateException(
           "A listener has messages-per-transaction, but " + UNSUPPORTED_DATABASE_REASON);
     }

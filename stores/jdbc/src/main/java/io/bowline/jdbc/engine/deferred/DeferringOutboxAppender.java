@@ -2,30 +2,46 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
-import io.bowline.jdbc.engine.outbox.OutboxRowInserter.SqlCondition;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
+import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
 import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Appends to one outbox: at once, or by the {@link DeferredAppends} of the thread. Thread-safe. */
+/** Appends rows to one outbox that get their key numbers at the commit. Thread-safe. */
 public final class DeferringOutboxAppender {
-  final String outboxName;
-  final @Nullable String keySequenceSource;
-  private final AppendStatementRunner statementRunner;
-  private volatile @Nullable Boolean hasDeletePermission;
+  private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
 
-  /** Runs the statements that append these messages, with the outbox's time limit and errors. */
-  public interface AppendStatementRunner {
-    boolean run(
+  static final Comparator<DeferringOutboxAppender> LOCK_ORDER =
+      Comparator.comparing(outbox -> outbox.keySequenceSource + " " + outbox.outboxName);
+
+  private final String outboxName;
+  private final @Nullable String keySequenceSource;
+  private final CommitStatementRunner statementRunner;
+
+  /** Whether the account and the table allow a row to be numbered later; null until it is tried. */
+  private volatile @Nullable Boolean canMoveRows;
+
+  /** Runs the last statements of a transaction, with the outbox's time limit and errors. */
+  public interface CommitStatementRunner {
+    void run(
         Connection connection,
-        List<Message> messages,
-        JdbcTransactionRunner.TransactionWork<Boolean> work)
+        Supplier<String> description,
+        JdbcTransactionRunner.TransactionWork<?> work)
         throws SQLException;
   }
 
@@ -37,66 +53,78 @@ public final class DeferringOutboxAppender {
   public DeferringOutboxAppender(
       String outboxName,
       @Nullable String keySequenceSource,
-      AppendStatementRunner statementRunner) {
+      CommitStatementRunner statementRunner) {
     this.outboxName = outboxName;
     this.keySequenceSource = keySequenceSource;
     this.statementRunner = statementRunner;
   }
 
-  /** Appends messages that have ids, in the transaction of this connection. */
-  public void append(Connection connection, Transaction transaction, List<Message> messages)
-      throws SQLException {
-    boolean locks =
-        keySequenceSource != null && messages.stream().anyMatch(one -> one.key().isPresent());
-    if (!locks || !DeferredAppends.tryDefer(connection, transaction, this, messages)) {
-      insertMessages(transaction, messages);
+  /** Finds what will number these messages; empty if they need no numbers, or need them at once. */
+  public Optional<DeferredAppends> findDeferral(
+      Connection connection, Transaction transaction, List<Message> messages) throws SQLException {
+    Optional<Message> keyed = messages.stream().filter(one -> one.key().isPresent()).findFirst();
+    if (keySequenceSource == null || keyed.isEmpty()) {
+      return Optional.empty();
     }
+    Optional<DeferredAppends> appends =
+        CallerTransactions.installed()
+            .findDeferredAppends(connection)
+            .filter(DeferredAppends::isOpen);
+    if (appends.isPresent() && canMoveRows == null) {
+      Optional<String> obstacle = rowsIn(transaction).findObstacleToMoving(connection, keyed.get());
+      obstacle.ifPresent(this::logEarlyLocking);
+      canMoveRows = obstacle.isEmpty();
+    }
+    return appends.filter(any -> Boolean.TRUE.equals(canMoveRows));
   }
 
-  void appendNow(Connection connection, List<Message> messages) throws SQLException {
-    statementRunner.run(connection, messages, transaction -> insertMessages(transaction, messages));
+  private void logEarlyLocking(String obstacle) {
+    log.warn(
+        "Appends to outbox {} lock their keys at once, which can cause deadlocks, since the commit"
+            + " cannot move a row of table bowline_outbox: {}. Remove the cause and restart, or"
+            + " accept it with bowline.outbox.immediate-appends=true",
+        outboxName,
+        obstacle);
   }
 
-  /** Appends the last message before a commit; see {@link OutboxRowInserter#appendIf}. */
-  boolean allowCommitAndAppendIf(
-      Connection connection, AppendRollbackDetector marks, SqlCondition condition, Message message)
+  /** Inserts messages that have ids, and waits for no other transaction. */
+  public void append(Transaction transaction, DeferredAppends appends, List<Message> messages)
       throws SQLException {
-    String numbered =
-        Objects.requireNonNull(keySequenceSource, "only numbered messages are deferred");
-    return statementRunner.run(
+    Map<Boolean, List<Message>> byHasKey =
+        messages.stream().collect(Collectors.partitioningBy(one -> one.key().isPresent()));
+    List<Message> keyed = byHasKey.getOrDefault(true, List.of());
+    List<UnnumberedRows.Row> rows = rowsIn(transaction).insert(keyed);
+    if (rows.size() < keyed.size()) {
+      canMoveRows = false;
+      logEarlyLocking(UnnumberedRows.REDIRECTED);
+      throw new SQLTransactionRollbackException(
+          "An append to outbox %s failed, since %s. Repeat the transaction"
+              .formatted(outboxName, UnnumberedRows.REDIRECTED),
+          "40000");
+    }
+    appends.add(this, rows);
+    new OutboxRowInserter(transaction, outboxName)
+        .append(byHasKey.getOrDefault(false, List.of()), null);
+  }
+
+  void numberRows(Connection connection, List<UnnumberedRows.Row> rows) throws SQLException {
+    statementRunner.run(
         connection,
-        List.of(message),
+        () ->
+            "Appending "
+                + RowKey.summarizeNames(rows.stream().map(Object::toString).toList())
+                + " to outbox "
+                + outboxName,
         transaction -> {
-          marks.allowCommit(transaction);
-          return new OutboxRowInserter(transaction, outboxName)
-              .appendIf(condition, message, numbered);
+          TransactionIntegrityCheck.withRowEvidence(
+                  connection, transaction.dialect(), NoRollbackEvidence.NONE)
+              .verifyNotAborted();
+          rowsIn(transaction).number(rows);
+          return true;
         });
   }
 
-  private boolean insertMessages(Transaction transaction, List<Message> messages)
-      throws SQLException {
-    new OutboxRowInserter(transaction, outboxName).append(messages, keySequenceSource);
-    return true;
-  }
-
-  /**
-   * Whether the account may delete rows of the outbox. An account that only appends need not have
-   * that right.
-   */
-  boolean canDeleteRows(Transaction transaction) {
-    Boolean known = hasDeletePermission;
-    if (known == null) {
-      try {
-        transaction.update(
-            AppendRollbackDetector.PlaceholderRowDetector.DELETE_DEFERRED_APPEND_ROW
-                + " and id < 0",
-            0L);
-        known = true;
-      } catch (SQLException failure) {
-        known = !SqlFailureKind.isAccessDenied(failure);
-      }
-      hasDeletePermission = known;
-    }
-    return known;
+  private UnnumberedRows rowsIn(Transaction transaction) {
+    return new UnnumberedRows(transaction, outboxName, Objects.requireNonNull(keySequenceSource));
   }
 }

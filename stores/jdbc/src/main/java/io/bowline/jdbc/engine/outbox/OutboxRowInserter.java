@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.SqlInClause;
@@ -17,9 +18,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Writes messages into an outbox, in the caller's transaction. */
@@ -30,14 +28,16 @@ public final class OutboxRowInserter {
   private static final String INSERT = INSERT_PREFIX + " values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
 
   /**
-   * Increments a key's counter and inserts a row. The row is selected from the counter, so it gets
-   * its id only once the counter is locked. With a subquery in its values it would get the id
-   * first.
+   * Increments a key's counter and inserts a row, on PostgreSQL. The row is selected from the
+   * counter, so it gets its id only once the counter is locked. With a subquery in its values it
+   * would get the id first.
    */
   private static final String INCREMENT_COUNTER_AND_INSERT =
-      "with counted as (%s) "
-          + INSERT_PREFIX
-          + " select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted";
+      "with counted as (%s) %s select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted"
+          .formatted(
+              Dialects.POSTGRESQL.incrementCounterIfSql("true").orElseThrow(),
+              INSERT_PREFIX,
+              Dialects.POSTGRESQL.nowMillisSql());
 
   /** Finds a message, newest row first, so that only a missing one causes a scan of the lane. */
   private static final String FIND_MESSAGE =
@@ -49,29 +49,8 @@ public final class OutboxRowInserter {
    */
   private static final int MAX_ROWS_PER_BATCH = 1_000;
 
-  /** Caches the statements, since formatting one allocates more than the rest of an append. */
-  private static final Map<SqlCacheKey, Optional<String>> INSERT_SQL_CACHE =
-      new ConcurrentHashMap<>();
-
   private final Transaction transaction;
   private final String outboxName;
-
-  /**
-   * A condition of an append.
-   *
-   * @param sql a constant, with a parameter for each value
-   */
-  public record SqlCondition(String sql, List<Object> values) {
-    static final SqlCondition ALWAYS = new SqlCondition("true", List.of());
-  }
-
-  private record SqlCacheKey(Dialect dialect, String condition) {
-    Optional<String> sql() {
-      return dialect
-          .incrementCounterIfSql(condition)
-          .map(count -> INCREMENT_COUNTER_AND_INSERT.formatted(count, dialect.nowMillisSql()));
-    }
-  }
 
   public OutboxRowInserter(Transaction transaction, String outboxName) {
     this.transaction = transaction;
@@ -87,35 +66,15 @@ public final class OutboxRowInserter {
    */
   public void append(List<Message> messages, @Nullable String source) throws SQLException {
     boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
-    if (source != null
-        && oneWithKey
-        && incrementCounterAndInsertSql(SqlCondition.ALWAYS).isPresent()) {
-      appendIf(SqlCondition.ALWAYS, messages.get(0), source);
-    } else {
+    if (source != null && oneWithKey && transaction.dialect().equals(Dialects.POSTGRESQL)) {
+      Message message = messages.get(0);
+      SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
+      List<Object> values = new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(source, key));
+      values.addAll(columnValues(message, OutboxMessages.lane(message)));
+      transaction.update(INCREMENT_COUNTER_AND_INSERT, values.toArray());
+    } else if (!messages.isEmpty()) {
       numberAndInsert(messages, source);
     }
-  }
-
-  /**
-   * Numbers and appends a message with a key in one round trip, if a condition holds. The dialect
-   * must have {@link Dialect#incrementCounterIfSql}.
-   *
-   * @return false if the condition does not hold, but also if a trigger has redirected the row
-   */
-  public boolean appendIf(SqlCondition condition, Message message, String source)
-      throws SQLException {
-    SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
-    List<Object> values = new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(source, key));
-    values.addAll(condition.values);
-    values.addAll(columnValues(message, OutboxMessages.lane(message)));
-    return transaction.update(
-            incrementCounterAndInsertSql(condition).orElseThrow(), values.toArray())
-        > 0;
-  }
-
-  private Optional<String> incrementCounterAndInsertSql(SqlCondition condition) {
-    return INSERT_SQL_CACHE.computeIfAbsent(
-        new SqlCacheKey(transaction.dialect(), condition.sql), SqlCacheKey::sql);
   }
 
   private void numberAndInsert(List<Message> messages, @Nullable String source)
@@ -147,25 +106,35 @@ public final class OutboxRowInserter {
   }
 
   /**
-   * Inserts a placeholder row for each deferred message, in a lane that no relay reads, and returns
-   * the ids of the rows. The messages must have ids.
+   * Inserts messages that have ids into the lane that no relay reads.
+   *
+   * @param returning the clause that selects what the consumer gets of each row; empty for its id
    */
-  public List<Long> insertDeferredAppendRows(List<Message> messages) throws SQLException {
-    List<Long> ids = new ArrayList<>();
-    String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
-    try (PreparedStatement row = transaction.prepareReturningGeneratedKeys(insert)) {
-      for (Message message : messages) {
-        bindColumns(row, columnValues(message, OutboxTables.DEFERRED_APPENDS_LANE), 0);
-        row.executeUpdate();
-        try (ResultSet key = row.getGeneratedKeys()) {
-          if (!key.next()) {
-            throw new SQLException("The database returned no id for a row of outbox " + outboxName);
+  public void insertUnnumbered(
+      List<Message> messages, String returning, Transaction.RowConsumer consumer)
+      throws SQLException {
+    String insert = INSERT.formatted(transaction.dialect().nowMillisSql()) + returning;
+    if (messages.size() == 1 && !returning.isEmpty()) {
+      List<Object> values =
+          new ArrayList<>(columnValues(messages.get(0), OutboxTables.DEFERRED_APPENDS_LANE));
+      values.add(0L);
+      transaction.forEachRow(insert, consumer, values.toArray());
+      return;
+    }
+    for (List<Message> some : SqlInClause.partition(messages, MAX_ROWS_PER_BATCH)) {
+      try (PreparedStatement row = transaction.prepareReturningGeneratedKeys(insert)) {
+        for (Message message : some) {
+          bindColumns(row, columnValues(message, OutboxTables.DEFERRED_APPENDS_LANE), 0);
+          row.addBatch();
+        }
+        row.executeBatch();
+        try (ResultSet keys = row.getGeneratedKeys()) {
+          while (keys.next()) {
+            consumer.accept(keys);
           }
-          ids.add(key.getLong(1));
         }
       }
     }
-    return ids;
   }
 
   /** Lists the keys and topics of messages, for error messages. */

@@ -10,10 +10,7 @@ public final class OutboxTables {
   /** A lane number that no row has. */
   static final int NO_LANE = Integer.MIN_VALUE;
 
-  /**
-   * The lane of the placeholder rows of appends that are deferred until the commit. No relay owns
-   * this lane.
-   */
+  /** The lane of appended rows until the commit numbers them. No relay owns it. */
   public static final int DEFERRED_APPENDS_LANE = OutboxMessages.LANE_COUNT;
 
   public static final RequiredTable PENDING_MESSAGES =

@@ -187,7 +187,7 @@ public final class OutboxTransactionRunner {
    * scheduled in it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be
    * read.
    *
-   * @param hasDeferredAppendRow whether the message is deferred, and still has its placeholder row
+   * @param hasDeferredAppendRow whether the message is deferred, and still has its row
    */
   public static void verifyWouldCommit(
       Connection connection,

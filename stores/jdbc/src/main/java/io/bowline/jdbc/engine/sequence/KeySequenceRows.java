@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 
 /** The counters of keys in table {@code bowline_key_sequence}. */
 public final class KeySequenceRows {
@@ -100,6 +101,17 @@ public final class KeySequenceRows {
     return one.bindValues(source);
   }
 
+  /** Sorts items in the order in which their counters are locked; those of a key keep theirs. */
+  public static <T> List<T> sortInLockOrder(
+      String source, List<T> items, Function<T, SequenceKey> keyOf) {
+
+    return items.stream()
+        .map(item -> Map.entry(new KeyNumberRequest(source, keyOf.apply(item)).rowKey, item))
+        .sorted(Map.Entry.comparingByKey(Arrays::compare))
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
   /** Locks the row of a key until the transaction ends, and creates it if it is missing. */
   public static void lockOrCreateCounter(Transaction transaction, String source, SequenceKey key)
       throws SQLException {
@@ -173,7 +185,8 @@ public final class KeySequenceRows {
     try (PreparedStatement add =
         transaction.prepare(
             transaction.withoutSnapshotCheck(
-                transaction.dialect().incrementKeyCountersSql(assignmentsInLockOrder.size())),
+                transaction.dialect().incrementKeyCountersSql(assignmentsInLockOrder.size())
+                    + transaction.dialect().returningCountersClause(transaction)),
             values)) {
       if (add.execute()) {
         try (ResultSet rows = add.getResultSet()) {

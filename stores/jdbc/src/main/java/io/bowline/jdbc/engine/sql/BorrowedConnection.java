@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner.DatabaseInfo;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
@@ -27,29 +28,29 @@ public final class BorrowedConnection {
     this.transaction = new Transaction(connection, dialect);
   }
 
-  /** Provides the default isolation level, which is needed to begin a transaction. */
-  interface IsolationLevelReader {
-    /** The default isolation level of connections; asking each one would cost a round trip. */
-    int defaultIsolation() throws SQLException;
+  /** Provides the default isolation level; asking each connection would cost a round trip. */
+  interface DatabaseInfoReader {
+    DatabaseInfo read() throws SQLException;
   }
 
   /**
-   * Prepares a connection for a transaction at READ COMMITTED.
+   * Prepares a connection for a transaction at READ COMMITTED. One that runs statements of the
+   * application keeps a stricter level on which those may rely.
    *
-   * @param isolationReader runs outside a transaction of the caller, and leaves none open
+   * @param databaseInfo runs outside a transaction of the caller, and leaves none open
    * @throws IllegalStateException if a transaction of the caller is open on it
    */
-  static BorrowedConnection beginReadCommitted(
+  static BorrowedConnection begin(
       Connection connection,
       Dialect dialect,
       TransactionTimeouts limits,
-      IsolationLevelReader isolationReader)
+      DatabaseInfoReader databaseInfo)
       throws SQLException {
     BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
     try {
       borrowed.setNetworkTimeout(Math.toIntExact(limits.networkTimeout().toMillis()));
       borrowed.requireNoOpenTransaction();
-      borrowed.beginTransaction(isolationReader.defaultIsolation(), limits);
+      borrowed.beginTransaction(databaseInfo.read(), limits);
       return borrowed;
     } catch (Throwable failure) {
       borrowed.restoreSettings();
@@ -74,14 +75,17 @@ public final class BorrowedConnection {
     }
   }
 
-  private void beginTransaction(int defaultIsolation, TransactionTimeouts limits)
+  private void beginTransaction(DatabaseInfo database, TransactionTimeouts limits)
       throws SQLException {
     if (originalAutoCommit) {
       connection.setAutoCommit(false);
     }
     try {
       TransactionSettings settings =
-          dialect.beginReadCommitted(connection, defaultIsolation, limits);
+          limits.includesApplicationStatements()
+                  && database.dialect().preventsLostUpdates(database.defaultIsolation())
+              ? dialect.setIdleTimeout(connection, limits.idleTimeout())
+              : dialect.beginReadCommitted(connection, database.defaultIsolation(), limits);
       transaction = new Transaction(connection, dialect, limits.statementSeconds(), settings);
     } catch (SQLException | RuntimeException failure) {
       JdbcTransactionRunner.abort(connection); // some of the settings may be in force

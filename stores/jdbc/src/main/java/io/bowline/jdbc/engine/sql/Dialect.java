@@ -195,9 +195,24 @@ public abstract class Dialect {
     return sql;
   }
 
-  /** Whether a transaction can have settings of any name, which a rollback undoes. */
-  public boolean supportsTransactionLocalSettings() {
+  /**
+   * Whether a transaction gets its snapshot only with its first plain read. A read by Bowline would
+   * then hide later commits from the application, or make its updates fail.
+   */
+  public boolean startsSnapshotAtFirstRead() {
     return false;
+  }
+
+  /** Whether this isolation level fails a transaction that would overwrite an unseen change. */
+  public boolean preventsLostUpdates(int isolation) {
+    return isolation >= Connection.TRANSACTION_REPEATABLE_READ;
+  }
+
+  /**
+   * What must follow {@link #incrementKeyCountersSql} so that it returns the counters, if it can.
+   */
+  public String returningCountersClause(Transaction transaction) throws SQLException {
+    return "";
   }
 
   /** What to pass to the driver for the value of a parameter. */

@@ -78,7 +78,7 @@ public final class GuardedConnection {
    * Returns the target of a guarded connection, and any other connection unchanged. The transaction
    * check does not see calls on the result, so it is only for calls that run no statement.
    */
-  static Connection withoutGuard(Connection possiblyGuarded) {
+  public static Connection withoutGuard(Connection possiblyGuarded) {
     return Proxy.isProxyClass(possiblyGuarded.getClass())
             && Proxy.getInvocationHandler(possiblyGuarded) instanceof JdbcCallInterceptor guard
         ? (Connection) guard.target

@@ -309,13 +309,12 @@ public final class JdbcTransactionRunner {
     try {
       DatabaseInfo known = databaseInfo;
       return known == null
-          ? BorrowedConnection.beginReadCommitted(
+          ? BorrowedConnection.begin(
               connection,
               Dialects.of(connection.getMetaData()),
               limits,
-              () -> inspectDatabase(connection).defaultIsolation)
-          : BorrowedConnection.beginReadCommitted(
-              connection, known.dialect, limits, known::defaultIsolation);
+              () -> inspectDatabase(connection))
+          : BorrowedConnection.begin(connection, known.dialect, limits, () -> known);
     } catch (Throwable failure) {
       closeAfterFailure(connection, failure);
       throw failure;

@@ -50,6 +50,12 @@ public record LockWaitTimeout(String settingName, int seconds) {
     return new LockWaitTimeout(setting, (int) maxWait.plusSeconds(1).minusNanos(1).toSeconds());
   }
 
+  /** This limit, or the time that the transaction has left if that is shorter, but at least 1 s. */
+  public LockWaitTimeout limitedTo(Duration timeLeft) {
+    long left = Math.max(1, timeLeft.plusMillis(999).toSeconds());
+    return left < seconds ? new LockWaitTimeout("timeout of the transaction", (int) left) : this;
+  }
+
   /**
    * Runs statements that may wait for the lock of a row.
    *

@@ -132,6 +132,24 @@ final class MysqlDialect extends Dialect {
     return on ? WITH_SNAPSHOT_ISOLATION : this;
   }
 
+  @Override
+  public boolean startsSnapshotAtFirstRead() {
+    return true;
+  }
+
+  @Override
+  public boolean preventsLostUpdates(int isolation) {
+    return isolation == Connection.TRANSACTION_SERIALIZABLE
+        || (snapshotIsolation && super.preventsLostUpdates(isolation));
+  }
+
+  @Override
+  public String returningCountersClause(Transaction transaction) throws SQLException {
+    return returnsInsertedRows(transaction.metaData()) && !transaction.hasSqlFirewall()
+        ? " returning sequence_key, last_number"
+        : "";
+  }
+
   /** Forces the primary key, since the optimizer prefers to scan a small table. */
   @Override
   public String withPrimaryKeyHint(String table) {

@@ -373,11 +373,6 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  public boolean supportsTransactionLocalSettings() {
-    return true;
-  }
-
-  @Override
   public boolean supportsArrays() {
     return true;
   }

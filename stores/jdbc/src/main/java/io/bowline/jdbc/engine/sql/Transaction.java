@@ -97,6 +97,10 @@ public final class Transaction {
     return connection.getMetaData();
   }
 
+  boolean hasSqlFirewall() throws SQLException {
+    return JdbcMiddlewareDetector.hasDruidSqlFirewall(connection);
+  }
+
   /** The address of the database, without secrets. */
   String redactedAddress() {
     return JdbcUrlRedactor.of(connection);
@@ -342,6 +346,14 @@ public final class Transaction {
     Optional<String> set = dialect.forceIndexesSql();
     if (set.isPresent()) {
       applyOrDeferSetting(set.get());
+    }
+  }
+
+  /** As {@link #forceIndexes}, for the last statements of a caller's transaction. */
+  public void forceIndexesWithNextStatement() throws SQLException {
+    Optional<String> set = dialect.forceIndexesSql();
+    if (set.isPresent()) {
+      sendWithNextStatement(set.get());
     }
   }
 

@@ -1,35 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.connection;
 
 import jakarta.persistence.CacheRetrieveMode;
 import jakarta.persistence.CacheStoreMode;
 import jakarta.persistence.EntityManager;
-import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.LockModeType;
-import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
-import javax.sql.DataSource;
 import org.hibernate.LockMode;
 import org.hibernate.Session;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
-import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerHolder;
-import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Inspects and resets the JPA sessions of the current transaction. Loaded only with JPA. */
-final class JpaSessions {
+public final class JpaSessions {
   static final boolean HAS_HIBERNATE =
       ClassUtils.isPresent("org.hibernate.Session", JpaSessions.class.getClassLoader());
 
   private JpaSessions() {}
 
   /** Detaches the entities of the current transaction, which must have been flushed. */
-  static void detachAllEntities() {
+  public static void detachAllEntities() {
     currentEntityManagers()
         .forEach(
             entities -> {
@@ -44,7 +38,7 @@ final class JpaSessions {
    * Keeps the sessions from using the second-level cache. It would keep a row that one message has
    * written and another has read, also after a rollback. Changes still invalidate its entries.
    */
-  static void bypassSecondLevelCache() {
+  public static void bypassSecondLevelCache() {
     currentEntityManagers()
         .forEach(
             entities -> {
@@ -61,25 +55,6 @@ final class JpaSessions {
   static boolean hasEntities() {
     return currentEntityManagers().stream()
         .anyMatch(entities -> !HAS_HIBERNATE || HibernateSessions.hasEntities(entities));
-  }
-
-  /**
-   * The data source of a HibernateTransactionManager; null for other managers. The class is not
-   * named, since Spring 7 moved it.
-   */
-  static @Nullable DataSource findDatabaseOfHibernateManager(Object manager) {
-    if (!(manager instanceof ResourceTransactionManager ofResource
-        && ofResource.getResourceFactory() instanceof EntityManagerFactory)) {
-      return null;
-    }
-    Method getter = ReflectionUtils.findMethod(manager.getClass(), "getDataSource");
-    if (getter == null) {
-      return null;
-    }
-    ReflectionUtils.makeAccessible(getter);
-    return ReflectionUtils.invokeMethod(getter, manager) instanceof DataSource database
-        ? database
-        : null;
   }
 
   /** Whether the thread has sessions, and all of them have committed or rolled back. */

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.append;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.message.Message;
+import io.bowline.spring.engine.transaction.connection.JtaDataSourceSupport;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -16,20 +20,16 @@ import org.springframework.transaction.PlatformTransactionManager;
 /** Writes to a JDBC outbox with the connection of Spring's transaction. */
 public final class JdbcOutboxWriter implements OutboxWriter {
   private static final String DEADLOCK_ADVICE =
-      " ended in a deadlock. Append after your changes, with all messages in one list, or set"
-          + " bowline.outbox.immediate-appends=false so that a JDBC or JPA manager locks keys at"
-          + " the commit";
-  private static final String NEW_TABLE_ADVICE =
-      " failed, since its tables were created or rebuilt after the transaction's first read. Repeat"
-          + " the transaction. If a bean publishes while it starts, give it"
-          + " @DependsOn(\"bowlineTables\"), with the beans of your own migrations named first";
+      " ended in a deadlock, since it locks its key at once. Append after your changes, or remove"
+          + " the cause, such as bowline.outbox.immediate-appends=true, as"
+          + " docs/reference/appends.md describes";
 
   private final JdbcOutbox outbox;
   private final DataSource database;
   private final SpringTransactionConnections connections;
 
   private interface OutboxOperation<T> {
-    T apply(Connection connection, OutboxWriteVerifier appended) throws SQLException;
+    T apply(Connection connection) throws SQLException;
   }
 
   public JdbcOutboxWriter(JdbcOutbox outbox, DataSource database) {
@@ -57,7 +57,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   @Override
   public void appendPublishedEvent(Message event) {
-    if (TransactionAppendState.isInsideOtherTransaction(database)) {
+    if (TrackedTransaction.isInsideOtherTransaction(database)) {
       String reason =
           "An event for topic %s is not published, since the current transaction is not one of the database of outbox %s. It would be sent or dropped with the enclosing transaction. Publish it there, or append it to the TransactionalOutbox of the database that it belongs to"
               .formatted(event.topic(), outbox.name());
@@ -65,23 +65,17 @@ public final class JdbcOutboxWriter implements OutboxWriter {
       preventCommit(refusal);
       throw refusal;
     }
-    append(List.of(event), true);
+    append(List.of(event));
   }
 
   @Override
   public List<String> append(List<Message> messages) {
-    return append(messages, false);
-  }
-
-  private List<String> append(List<Message> messages, boolean isPublishedEvent) {
     return changeInTransaction(
         "Appending to",
-        (connection, appended) -> {
-          TransactionAppendState.current()
-              .ifPresent(late -> late.deferIfApplicable(database, connection, isPublishedEvent));
+        connection -> {
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
-            appended.recordAppend(messages.get(0), ids.get(0));
+            recordWrites(new OutboxWrites(connection, messages.get(0).id(ids.get(0)), Map.of()));
           }
           return ids;
         });
@@ -91,9 +85,9 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public String schedule(Message message, Instant due) {
     return changeInTransaction(
         "Scheduling in",
-        (connection, appended) -> {
+        connection -> {
           String id = outbox.schedule(connection, message, due);
-          appended.recordSchedule(id, due);
+          recordWrites(OutboxWrites.ofDueTime(connection, id, due));
           return id;
         });
   }
@@ -102,10 +96,10 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public boolean reschedule(String id, Instant due) {
     return changeInTransaction(
         "Rescheduling in",
-        (connection, appended) -> {
+        connection -> {
           boolean found = outbox.reschedule(connection, id, due);
           if (found) {
-            appended.recordSchedule(id, due);
+            recordWrites(OutboxWrites.ofDueTime(connection, id, due));
           }
           return found;
         });
@@ -115,10 +109,10 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public boolean cancel(String id) {
     return changeInTransaction(
         "Cancelling in",
-        (connection, appended) -> {
+        connection -> {
           boolean found = outbox.cancel(connection, id);
           if (found) {
-            appended.recordCancellation(id);
+            recordWrites(OutboxWrites.ofDueTime(connection, id, null));
           }
           return found;
         });
@@ -126,52 +120,49 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   @Override
   public void preventCommit(RuntimeException cause) {
-    JpaConnectionTakeoverGuard.bindToJpaTransaction(database);
-    Connection connection = connections.acquireTransactionConnection();
-    try {
-      OutboxWriteVerifier.ofCurrentTransaction(outbox, connection)
-          .recordFailure(new SQLDataException("Its message was refused", cause));
-      JpaConnectionTakeoverGuard.recordWrite(database);
-    } finally {
-      connections.release(connection);
-    }
+    forbidCommit(cause);
+    TrackedTransaction.guardWrite(database);
   }
 
   private <T> T changeInTransaction(String operation, OutboxOperation<T> change) {
-    JpaConnectionTakeoverGuard.bindToJpaTransaction(database);
-
-    Connection connection = connections.acquireTransactionConnection();
-    OutboxWriteVerifier appended = OutboxWriteVerifier.ofCurrentTransaction(outbox, connection);
-
     try {
-      checkForTakeover(appended);
-      return change.apply(connection, appended);
+      // The outbox does not make this check itself if it is no bean, or has another data source.
+      TrackedTransaction.guardWrite(database);
+    } catch (IllegalStateException refusal) {
+      forbidCommit(refusal);
+      throw refusal;
+    }
+    Connection connection = connections.acquireTransactionConnection();
+    try {
+      return change.apply(connection);
     } catch (IllegalArgumentException invalid) {
-      appended.recordFailure(new SQLDataException("Its arguments were refused", invalid));
+      forbidCommit(invalid);
       throw invalid;
     } catch (SQLException failure) {
-      appended.recordFailure(failure);
-      throw OutboxWriteVerifier.translateException(
-          operation + " outbox " + outbox.name() + adviceFor(failure), failure);
+      forbidCommit(failure);
+      String advice = SqlFailureKind.isDeadlock(failure) ? DEADLOCK_ADVICE : "";
+      throw SpringTransactionConnections.translateException(
+          operation + " outbox " + outbox.name() + advice, failure);
     } finally {
       connections.release(connection);
     }
   }
 
-  /** The outbox does not make this check itself if it is no bean, or has another data source. */
-  private void checkForTakeover(OutboxWriteVerifier appended) {
-    try {
-      JpaConnectionTakeoverGuard.recordWrite(database);
-    } catch (IllegalStateException refusal) {
-      appended.recordFailure(new SQLException("The append was refused", refusal));
-      throw refusal;
-    }
+  private void recordWrites(OutboxWrites writes) {
+    TrackedTransaction.current().recordWrites(outbox, writes);
   }
 
-  private static String adviceFor(SQLException failure) {
-    if (SqlFailureKind.isDeadlock(failure)) {
-      return DEADLOCK_ADVICE;
-    }
-    return SqlFailureKind.isTableNewerThanSnapshot(failure) ? NEW_TABLE_ADVICE : "";
+  private void forbidCommit(Exception cause) {
+    SQLException caught =
+        new SQLTransactionRollbackException(
+            "An append or a change of a scheduled message failed, but the exception was caught, so"
+                + " the change would be committed without its message. Let the exception propagate,"
+                + " or give the part that may fail the propagation REQUIRES_NEW",
+            "40000",
+            cause instanceof SQLException ? cause : new SQLDataException("It was refused", cause));
+    TrackedTransaction.current()
+        .forbidCommit(
+            SpringTransactionConnections.translateException(
+                "Committing messages of outbox " + outbox.name(), caught));
   }
 }

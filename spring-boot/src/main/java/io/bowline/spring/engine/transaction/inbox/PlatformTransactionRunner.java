@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.inbox;
 
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.spring.engine.transaction.append.TrackedTransaction;
+import io.bowline.spring.engine.transaction.connection.JpaCommitHook;
+import io.bowline.spring.engine.transaction.connection.JtaDataSourceSupport;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -53,7 +57,8 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
       how.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
     }
     this.definition = how;
-    this.isolationSetter = new TransactionIsolationSetter(this.database, how);
+    this.isolationSetter =
+        new TransactionIsolationSetter(this.database, how, servesInbox() && !isJta());
   }
 
   /**
@@ -66,7 +71,7 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
     DefaultTransactionDefinition how = new DefaultTransactionDefinition();
     how.setName("Bowline inbox");
     how.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-    how.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
+
     return new PlatformTransactionRunner(manager, database, how, connection -> {});
   }
 
@@ -149,20 +154,20 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
   public void run(Duration networkTimeout, Work work) throws Exception {
     TransactionStatus status = isolationSetter.begin(manager);
     try {
-      if (!status.isNewTransaction() && TransactionEndTracker.hasCurrentTransactionEnded()) {
+      if (!status.isNewTransaction() && TrackedTransaction.hasCurrentEnded()) {
         throw new IllegalStateException(
-            "The work of an outbox was not run, since "
-                + TransactionEndTracker.ALREADY_ENDED_MESSAGE);
+            "The work of an outbox was not run, since " + TrackedTransaction.ALREADY_ENDED_MESSAGE);
       }
       if (servesInbox()) {
-        JpaConnectionTakeoverGuard.recordWrite(database);
+        TrackedTransaction.guardWrite(database);
+        TrackedTransaction.current().markAsInbox(status);
       }
       Connection connection = connections.acquireTransactionConnection();
       try {
         connectionCheck.in(connection);
         if (servesInbox()) {
           TransactionSynchronizationManager.registerSynchronization(
-              new InboxTransaction(status, connection, Math.toIntExact(networkTimeout.toMillis())));
+              new InboxTransaction(connection, Math.toIntExact(networkTimeout.toMillis())));
         }
         isolationSetter.runAtIsolationLevel(connection, work);
       } finally {
@@ -177,7 +182,7 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
     } catch (CheckFailed failed) {
       throw failed.failure;
     } catch (TransactionSystemException failed) {
-      throw servesInbox() && TransactionEndTracker.HAS_JPA
+      throw servesInbox() && SpringTransactionConnections.HAS_JPA
           ? JpaCommitHook.unwrapFlushFailure(failed)
           : failed;
     }
@@ -190,23 +195,6 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
 
   private boolean servesInbox() {
     return definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
-  }
-
-  /** Whether the current transaction is that of an inbox, which is checked before its commit. */
-  public static boolean isInInboxTransaction() {
-    return currentInboxTransaction().isPresent();
-  }
-
-  /** The current transaction, which must be that of an inbox. */
-  static TransactionStatus currentInboxTransactionStatus() {
-    return currentInboxTransaction().orElseThrow().status;
-  }
-
-  private static Optional<InboxTransaction> currentInboxTransaction() {
-    return TransactionSynchronizationManager.getSynchronizations().stream()
-        .filter(InboxTransaction.class::isInstance)
-        .map(InboxTransaction.class::cast)
-        .findFirst();
   }
 
   @Override
@@ -223,17 +211,15 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
             throw new CheckFailed(failure);
           }
         };
-    if (TransactionAppendState.current()
-        .filter(late -> late.tryScheduleCheckAfterFlush(unchecked))
-        .isPresent()) {
+    TrackedTransaction transaction = TrackedTransaction.current();
+    if (transaction.trySetInboxCheck(unchecked)) {
       return;
     }
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {
           @Override
           public void beforeCommit(boolean readOnly) {
-            currentInboxTransaction().ifPresent(current -> current.status.flush());
-            TransactionAppendState.current().ifPresent(TransactionAppendState::writeDeferred);
+            transaction.statusOfInbox().flush();
             unchecked.run();
           }
         });
@@ -307,12 +293,11 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
   private final class InboxTransaction extends BeforeConnectionReleaseCallback {
     private static final int NETWORK_TIMEOUT_UNSUPPORTED = -1;
 
-    private final TransactionStatus status;
     private final Connection connection;
     private final int previousNetworkTimeoutMillis;
 
-    InboxTransaction(TransactionStatus status, Connection connection, int networkTimeoutMillis) {
-      this.status = status;
+    InboxTransaction(Connection connection, int networkTimeoutMillis) {
+
       this.connection = connection;
       this.previousNetworkTimeoutMillis = swapNetworkTimeout(networkTimeoutMillis);
     }

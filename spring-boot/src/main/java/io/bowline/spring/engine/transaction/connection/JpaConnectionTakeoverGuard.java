@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.spring.engine.transaction.connection.TakeoverPhase.Event;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
-import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -19,7 +21,6 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * Makes JDBC managers join a JPA transaction that has written to an outbox or an inbox. Left alone,
@@ -28,13 +29,15 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  * transaction.
  *
  * <p>Only the holder of the connection sees a manager that is no bean, so this class replaces JPA's
- * holder: at the start if JPA's manager is a bean, and otherwise at the first write. For the thread
- * of the transaction.
+ * holder: at the start if JPA's manager is a bean, and otherwise at the first write. It translates
+ * Spring's calls to the events of {@link TakeoverPhase}. For the thread of the transaction.
  */
-final class JpaConnectionTakeoverGuard extends ConnectionHolder {
+public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   private static final Logger log = LoggerFactory.getLogger(JpaConnectionTakeoverGuard.class);
   private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
 
+  private static final int MAX_REPORTED_JOINS = 100;
+  private static final Set<String> TRANSACTIONS_WITH_REPORTED_JOIN = ConcurrentHashMap.newKeySet();
   private static final String ADVICE = " Give that code the JpaTransactionManager";
 
   private static final String ROLLBACK_BEFORE_APPEND_MESSAGE =
@@ -56,7 +59,11 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
 
   private final ConnectionHolder jpaHolder;
 
-  private Phase phase = Phase.NOTHING_WRITTEN;
+  private final Predicate<TransactionSynchronization> callbackAdopter;
+  private final String transactionName =
+      Objects.requireNonNullElse(
+          TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
+  private TakeoverPhase phase = TakeoverPhase.NOTHING_WRITTEN;
   private @Nullable JdbcTransaction jdbcTransaction;
 
   /** Why the transaction must not commit, with the stack of the code that caused it. */
@@ -65,23 +72,11 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   /** What joined transactions get; null until one of them has used the connection. */
   private @Nullable Connection connectionWithoutCommit;
 
-  /** The callbacks of joined transactions, which wait for the end of the JPA transaction. */
-  private final List<TransactionSynchronization> postponedCallbacks = new ArrayList<>();
-
-  private enum Phase {
-    /** JDBC managers may end the transaction, as they do without Bowline. */
-    NOTHING_WRITTEN,
-    /** A JDBC manager's rollback may have undone changes, which JPA must no longer announce. */
-    CHANGES_UNDONE,
-    /** Only JPA may end the transaction. */
-    JDBC_MUST_JOIN,
-    /** JPA writes nothing more, so its remaining callbacks may use any manager. */
-    ENDED
-  }
-
-  private JpaConnectionTakeoverGuard(ConnectionHolder jpaHolder) {
+  private JpaConnectionTakeoverGuard(
+      ConnectionHolder jpaHolder, Predicate<TransactionSynchronization> callbackAdopter) {
     super(Objects.requireNonNull(jpaHolder.getConnectionHandle()));
     this.jpaHolder = jpaHolder;
+    this.callbackAdopter = callbackAdopter;
     Date deadline = jpaHolder.getDeadline();
     if (deadline != null) {
       setTimeoutInMillis(deadline.toInstant().toEpochMilli() - System.currentTimeMillis());
@@ -89,88 +84,95 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   }
 
   /**
-   * Replaces JPA's holder, unless that is done. JPA's manager unbinds it as it would its own. Empty
-   * unless the current transaction of the database is one of JPA or Hibernate.
+   * Whether the current transaction of this database is one of JPA or Hibernate without a guard.
    */
-  static Optional<JpaConnectionTakeoverGuard> bindToJpaTransaction(DataSource database) {
-    if (!(TransactionSynchronizationManager.getResource(database)
-            instanceof ConnectionHolder holder)
-        || holder.getConnectionHandle() == null
-        || !SpringTransactionConnections.isJpaHolder(holder)
-        || SpringTransactionConnections.isJdbcTransactionInsideJpa(database)
-        || TransactionEndTracker.hasCurrentTransactionEnded()
-        || !TransactionSynchronizationManager.isSynchronizationActive()) {
-      return Optional.empty();
-    }
-    if (holder instanceof JpaConnectionTakeoverGuard bound) {
-      return Optional.of(bound);
-    }
-    JpaConnectionTakeoverGuard guard = new JpaConnectionTakeoverGuard(holder);
-    TransactionSynchronizationManager.unbindResource(database);
-    TransactionSynchronizationManager.bindResource(database, guard);
-    TransactionSynchronizationManager.registerSynchronization(guard.new JpaTransaction());
-    return Optional.of(guard);
+  public static boolean isMissing(DataSource database) {
+    return TransactionSynchronizationManager.getResource(database)
+            instanceof ConnectionHolder holder
+        && !(holder instanceof JpaConnectionTakeoverGuard)
+        && holder.getConnectionHandle() != null
+        && SpringTransactionConnections.isJpaHolder(holder)
+        && !holder.isSynchronizedWithTransaction()
+        && TransactionSynchronizationManager.isSynchronizationActive();
   }
 
   /**
-   * Records that the thread is about to write to an outbox or an inbox in this database. Does
-   * nothing outside a JPA transaction.
+   * Replaces JPA's holder. JPA's manager unbinds the guard as it would its own.
    *
-   * @throws IllegalStateException if a JDBC manager has separated the write from its changes
+   * @param callbackAdopter is offered each callback of a joined transaction that commits, and
+   *     returns whether it will run that callback at the end of JPA
    */
-  static void recordWrite(DataSource database) {
-    bindToJpaTransaction(database);
-    if (TransactionSynchronizationManager.getResource(database)
-        instanceof JpaConnectionTakeoverGuard guard) {
-      guard.recordWriteOnOwnConnection();
-      if (guard.isTransactionActive() && guard.mustJoin()) {
-        TransactionAppendState.findInnermostOfJpa(database)
-            .ifPresent(TransactionAppendState::deferJoinedAppends);
-      }
-    } else {
-      TransactionAppendState.findInnermostOfJpa(database)
-          .flatMap(TransactionAppendState::takeoverGuard)
-          .ifPresent(JpaConnectionTakeoverGuard::checkWriteOnSecondConnection);
+  public static JpaConnectionTakeoverGuard bind(
+      DataSource database, Predicate<TransactionSynchronization> callbackAdopter) {
+    var guard =
+        new JpaConnectionTakeoverGuard(
+            (ConnectionHolder) TransactionSynchronizationManager.unbindResource(database),
+            callbackAdopter);
+    TransactionSynchronizationManager.bindResource(database, guard);
+    return guard;
+  }
+
+  private void applyEvent(Event event) {
+    phase = phase.after(event);
+    if (phase == TakeoverPhase.REFUSED && refusal == null) {
+      refusal =
+          new IllegalStateException(
+              switch (event) {
+                case WRITE -> ROLLBACK_BEFORE_APPEND_MESSAGE;
+                case ROLLBACK, ROLLBACK_OF_EARLIER_WORK -> ROLLBACK_AFTER_WRITE_MESSAGE;
+                default -> SECOND_CONNECTION_MESSAGE;
+              });
     }
   }
 
-  private void recordWriteOnOwnConnection() {
-    if (phase == Phase.ENDED) {
-      return;
-    }
-    JdbcTransaction writer = isTransactionActive() ? jdbcTransaction : null;
-    if (phase == Phase.CHANGES_UNDONE && (writer == null || hasEntities())) {
-      preventCommit(ROLLBACK_BEFORE_APPEND_MESSAGE);
-    } else if (writer == null) {
-      phase = Phase.JDBC_MUST_JOIN;
+  /**
+   * Without entities a JDBC transaction can commit its own writes, since no change is in memory.
+   */
+  public void recordWrite() {
+    if (jdbcTransaction != null && isTransactionActive() && !hasEntities()) {
+      jdbcTransaction.hasWritten = true;
     } else {
-      writer.hasWritten = true;
+      applyEvent(Event.WRITE);
     }
-    requireNoRefusal();
-  }
-
-  /** A JDBC manager that has taken over the connection can suspend it, but not JPA's session. */
-  private void checkWriteOnSecondConnection() {
-    if (jdbcTransaction != null
-        && (phase == Phase.JDBC_MUST_JOIN || (!jdbcTransaction.hasEnded && hasEntities()))) {
-      preventCommit(SECOND_CONNECTION_MESSAGE);
+    if (phase == TakeoverPhase.REFUSED) {
       requireNoRefusal();
     }
   }
 
-  private static boolean hasEntities() {
-    return !TransactionEndTracker.HAS_JPA || JpaSessions.hasEntities();
-  }
-
-  private void preventCommit(String reason) {
-    phase = Phase.JDBC_MUST_JOIN;
-    if (refusal == null) {
-      refusal = new IllegalStateException(reason);
+  /** A JDBC manager that has taken over the connection can suspend it, but not JPA's session. */
+  public void recordWriteOnSecondConnection() {
+    if (jdbcTransaction != null) {
+      applyEvent(
+          !jdbcTransaction.hasEnded && hasEntities()
+              ? Event.WRITE_ELSEWHERE_WITH_ENTITIES
+              : Event.WRITE_ELSEWHERE);
+      requireNoRefusal();
     }
   }
 
+  public void recordEndOfJpa(boolean committed) {
+    applyEvent(Event.END_OF_JPA);
+    if (!committed && connectionWithoutCommit != null && WARNING_LIMITER.allows(transactionName)) {
+      log.warn(
+          "JPA transaction {} failed, and with it the work of a JDBC transaction manager that had"
+              + " to join it, such as an audit record or the release of a lock."
+              + ADVICE
+              + ", with which it can commit on its own. Logged at most once a minute",
+          transactionName);
+    }
+  }
+
+  /** Whether a JDBC transaction is open that commits the connection without waiting for JPA. */
+  public boolean letsJdbcCommit() {
+    return isTransactionActive() && !phase.mustJdbcJoin();
+  }
+
+  private static boolean hasEntities() {
+    return !SpringTransactionConnections.HAS_JPA || JpaSessions.hasEntities();
+  }
+
   /** Fails if a JDBC manager might have separated changes from their messages. */
-  void requireNoRefusal() {
+  public void requireNoRefusal() {
     if (refusal != null) {
       throw new IllegalStateException(refusal.getMessage(), refusal);
     }
@@ -180,13 +182,13 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   @Override
   public void setSynchronizedWithTransaction(boolean takenOver) {
     // Hibernate's own listeners run after its commit, but before Spring's callbacks.
-    if (takenOver && TransactionEndTracker.HAS_JPA && JpaSessions.haveTransactionsEnded()) {
-      phase = Phase.ENDED;
+    if (takenOver && SpringTransactionConnections.HAS_JPA && JpaSessions.haveTransactionsEnded()) {
+      applyEvent(Event.END_OF_JPA);
     }
-    if (takenOver && phase != Phase.ENDED) {
+    if (takenOver && phase != TakeoverPhase.ENDED) {
       jdbcTransaction =
           new JdbcTransaction(
-              phase != Phase.NOTHING_WRITTEN || hasEntities() || mayHaveRunStatements());
+              phase != TakeoverPhase.NOTHING_WRITTEN || hasEntities() || mayHaveRunStatements());
     }
     super.setSynchronizedWithTransaction(takenOver);
   }
@@ -211,25 +213,35 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
         && TransactionSynchronizationManager.isSynchronizationActive()) {
       TransactionSynchronizationManager.registerSynchronization(jdbcTransaction);
     }
-    if (jdbcTransaction == null || !mustJoin()) {
+    noticeNewEntities();
+    if (jdbcTransaction == null || !phase.mustJdbcJoin()) {
       return super.getConnection();
     }
     if (connectionWithoutCommit == null) {
+      logFirstJoin();
       connectionWithoutCommit =
           ConnectionWithoutCommit.wrap(super.getConnection(), this::postponeCallbacks);
     }
     return connectionWithoutCommit;
   }
 
-  /**
-   * Decides whether a JDBC transaction has to join. Without entities, it can commit its own
-   * appends, since all changes are written.
-   */
-  private boolean mustJoin() {
+  private void noticeNewEntities() {
     if (jdbcTransaction != null && jdbcTransaction.hasWritten && hasEntities()) {
-      phase = Phase.JDBC_MUST_JOIN;
+      applyEvent(Event.ENTITIES_AFTER_JDBC_WRITE);
     }
-    return phase == Phase.JDBC_MUST_JOIN;
+  }
+
+  private void logFirstJoin() {
+    if (TRANSACTIONS_WITH_REPORTED_JOIN.size() < MAX_REPORTED_JOINS
+        && TRANSACTIONS_WITH_REPORTED_JOIN.add(transactionName)) {
+      log.warn(
+          "A JDBC transaction manager has to join JPA transaction {}, which uses an outbox or an"
+              + " inbox. If either rolls back, both do."
+              + ADVICE
+              + ". Logged once for each name of a transaction",
+          transactionName,
+          new IllegalStateException("Called here"));
+    }
   }
 
   /**
@@ -245,12 +257,8 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     TransactionSynchronizationManager.clearSynchronization();
     TransactionSynchronizationManager.initSynchronization();
     for (TransactionSynchronization callback : callbacks) {
-      if (callback instanceof JdbcTransaction
-          || callback instanceof TransactionAppendState
-          || callback instanceof TransactionEndTracker.TrackedTransaction) {
+      if (callback instanceof JdbcTransaction || !callbackAdopter.test(callback)) {
         TransactionSynchronizationManager.registerSynchronization(callback);
-      } else {
-        postponedCallbacks.add(callback);
       }
     }
   }
@@ -301,8 +309,9 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
 
     @Override
     public void savepointRollback(Object savepoint) {
-      if (hasEntities() && (hasWritten || phase == Phase.JDBC_MUST_JOIN)) {
-        preventCommit(ROLLBACK_AFTER_WRITE_MESSAGE);
+      if (hasEntities()) {
+        noticeNewEntities();
+        applyEvent(Event.ROLLBACK);
       }
     }
 
@@ -314,55 +323,8 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     @Override
     public void afterCompletion(int status) {
       hasEnded = true;
-      if (status != STATUS_COMMITTED && phase == Phase.JDBC_MUST_JOIN) {
-        preventCommit(ROLLBACK_AFTER_WRITE_MESSAGE);
-      } else if (status != STATUS_COMMITTED && followsOtherWork) {
-        phase = Phase.CHANGES_UNDONE;
-      }
-    }
-  }
-
-  /** Follows the JPA transaction. It runs first, since later callbacks may use any manager. */
-  private final class JpaTransaction implements TransactionSynchronization {
-    @Override
-    public int getOrder() {
-      return HIGHEST_PRECEDENCE;
-    }
-
-    @Override
-    public void beforeCommit(boolean readOnly) {
-      requireNoRefusal();
-      postponedCallbacks.stream()
-          .filter(OutboxWriteVerifier.class::isInstance)
-          .map(OutboxWriteVerifier.class::cast)
-          .findFirst()
-          .ifPresent(OutboxWriteVerifier::verifyAppendsAgain);
-    }
-
-    @Override
-    public void afterCommit() {
-      phase = Phase.ENDED;
-      TransactionSynchronizationUtils.invokeAfterCommit(postponedCallbacks);
-    }
-
-    @Override
-    public void afterCompletion(int status) {
-      phase = Phase.ENDED;
-      TransactionSynchronizationUtils.invokeAfterCompletion(postponedCallbacks, status);
-      if (status == STATUS_COMMITTED || connectionWithoutCommit == null) {
-        return;
-      }
-      String name =
-          Objects.requireNonNullElse(
-              TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
-      if (WARNING_LIMITER.allows(name)) {
-        log.warn(
-            "JPA transaction {} failed, and with it the work of a JDBC transaction manager inside"
-                + " it, such as an audit record or the release of a lock. That manager had to join,"
-                + " since the transaction used an outbox or an inbox."
-                + ADVICE
-                + ", with which it can commit on its own. Logged at most once a minute",
-            name);
+      if (status != STATUS_COMMITTED) {
+        applyEvent(followsOtherWork ? Event.ROLLBACK_OF_EARLIER_WORK : Event.ROLLBACK);
       }
     }
   }

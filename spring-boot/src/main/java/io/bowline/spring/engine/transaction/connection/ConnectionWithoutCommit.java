@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.connection;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -11,7 +11,7 @@ import org.springframework.jdbc.datasource.ConnectionProxy;
 
 /**
  * A connection for code that has joined the transaction of another manager, which alone commits and
- * closes it. The proxy equals its target, so that Spring and the deferred appends recognize it.
+ * closes it. The proxy equals its target, so that Spring recognizes it.
  */
 final class ConnectionWithoutCommit implements InvocationHandler {
   private final Connection target;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.append;
 
 import io.bowline.message.Message;
 import java.time.Instant;
@@ -10,7 +10,7 @@ import java.util.List;
  * After a failure, that transaction cannot be committed. Thread-safe.
  */
 public interface OutboxWriter {
-  /** Marks the callback that a transaction gets when it appends. */
+  /** Marks the callback that a transaction of MongoDB gets when it appends. */
   interface AppendCallbackMarker {}
 
   /** The name of the outbox. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.inbox;
 
 import java.lang.reflect.Method;
 import org.springframework.beans.factory.BeanFactory;

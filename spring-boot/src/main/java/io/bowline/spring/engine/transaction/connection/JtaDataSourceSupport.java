@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.jdbc.JakartaTransactions;
 import jakarta.transaction.Status;

@@ -1,25 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.jdbc.engine.jta.JtaEnlistmentCheck;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.SimpleConnectionHandle;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** The connection of the transaction that Spring manages on this thread. Thread-safe. */
 public final class SpringTransactionConnections {
+  public static final boolean HAS_JPA =
+      Stream.of("jakarta.persistence.EntityManager", "org.springframework.orm.jpa.JpaDialect")
+          .allMatch(
+              type ->
+                  ClassUtils.isPresent(type, SpringTransactionConnections.class.getClassLoader()));
+
+  private static final String NEW_TABLE_ADVICE =
+      " failed, since its tables were created or rebuilt after the transaction's first read. Repeat"
+          + " the transaction. If a bean publishes while it starts, give it"
+          + " @DependsOn(\"bowlineTables\"), with the beans of your own migrations named first";
+
   /**
    * Only a {@code ConnectionHolder} knows whether its transaction is active, and that method is not
    * public.
@@ -38,7 +60,7 @@ public final class SpringTransactionConnections {
   private final JtaEnlistmentCheck jtaEnlistmentCheck = new JtaEnlistmentCheck();
 
   /** The current transaction is not one of the data source. */
-  static final class OtherTransaction extends IllegalStateException {
+  public static final class OtherTransaction extends IllegalStateException {
     private static final long serialVersionUID = 1;
 
     OtherTransaction(DataSource database) {
@@ -93,7 +115,7 @@ public final class SpringTransactionConnections {
         }
       } catch (SQLException failure) {
         release(connection);
-        throw OutboxWriteVerifier.translateException("Joining the current transaction", failure);
+        throw translateException("Joining the current transaction", failure);
       }
       release(connection);
     }
@@ -117,7 +139,7 @@ public final class SpringTransactionConnections {
   }
 
   /** Whether a JDBC manager has begun a transaction on the connection of one of JPA. */
-  static boolean isJdbcTransactionInsideJpa(DataSource database) {
+  public static boolean isJdbcTransactionInsideJpa(DataSource database) {
     return TransactionSynchronizationManager.getResource(database)
             instanceof ConnectionHolder holder
         && isJpaHolder(holder)
@@ -128,12 +150,54 @@ public final class SpringTransactionConnections {
     return !(holder.getConnectionHandle() instanceof SimpleConnectionHandle);
   }
 
+  /**
+   * Whether a connection is that of a transaction, perhaps behind the wrappers of libraries.
+   *
+   * @param isInUse whether the transaction has run statements; before that, a lazy proxy is not
+   *     asked, since it would choose its database too early
+   */
+  public static boolean isSameSession(Connection ofTransaction, boolean isInUse, Connection given)
+      throws SQLException {
+    Connection other = GuardedConnection.withoutGuard(given);
+    if (ofTransaction.equals(other)) {
+      return true;
+    }
+    if (other instanceof ConnectionProxy proxy) {
+      return isSameSession(ofTransaction, isInUse, proxy.getTargetConnection());
+    }
+    return (isInUse || !(ofTransaction instanceof ConnectionProxy))
+        && !ofTransaction.isClosed()
+        && ofTransaction.getMetaData().getConnection().equals(other.getMetaData().getConnection());
+  }
+
+  /** The time until the transaction of this connection times out; empty if it has no timeout. */
+  public static Optional<Duration> findTimeLeft(Connection connection) throws SQLException {
+    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+      if (resource instanceof ConnectionHolder holder
+          && holder.getDeadline() != null
+          && holder.getConnectionHandle() != null
+          && isSameSession(holder.getConnectionHandle().getConnection(), false, connection)) {
+        return Optional.of(Duration.between(Instant.now(), holder.getDeadline().toInstant()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Converts a failure to Spring's type for it. */
+  public static DataAccessException translateException(String task, SQLException failure) {
+    String advised =
+        SqlFailureKind.isTableNewerThanSnapshot(failure) ? task + NEW_TABLE_ADVICE : task;
+    DataAccessException known =
+        new SQLExceptionSubclassTranslator().translate(advised, null, failure);
+    return known == null ? new UncategorizedSQLException(advised, null, failure) : known;
+  }
+
   /** The JDBC address of a database, read from a connection that is left as it was. */
   public static String readJdbcUrl(DataSource database) throws SQLException {
     return readMetadata(database, metaData -> String.valueOf(metaData.getURL()));
   }
 
-  static String readProductName(DataSource database) throws SQLException {
+  public static String readProductName(DataSource database) throws SQLException {
     return readMetadata(database, DatabaseMetaData::getDatabaseProductName);
   }
 
@@ -149,7 +213,8 @@ public final class SpringTransactionConnections {
         });
   }
 
-  private interface MetadataReader<T> {
+  /** Reads a fact about a database. */
+  public interface MetadataReader<T> {
     T readFrom(DatabaseMetaData metaData) throws SQLException;
   }
 
@@ -157,7 +222,7 @@ public final class SpringTransactionConnections {
    * Reads from the unwrapped connection. A pool that saw the call would roll back, which undoes
    * settings that it has not committed.
    */
-  private static <T> T readMetadata(DataSource database, MetadataReader<T> reader)
+  public static <T> T readMetadata(DataSource database, MetadataReader<T> reader)
       throws SQLException {
     try (Connection pooled = database.getConnection()) {
       Connection target = DataSourceUtils.getTargetConnection(pooled);

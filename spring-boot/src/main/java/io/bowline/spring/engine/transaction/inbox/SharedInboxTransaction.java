@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.spring.engine.transaction;
+package io.bowline.spring.engine.transaction.inbox;
 
 import io.bowline.consumer.Handler;
 import io.bowline.jdbc.engine.deferred.CommitBlocker;
 import io.bowline.message.Received;
 import io.bowline.message.engine.MessageObservationScope;
+import io.bowline.spring.engine.transaction.append.TrackedTransaction;
+import io.bowline.spring.engine.transaction.connection.JpaSessions;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
 import java.util.ArrayList;
@@ -37,8 +40,7 @@ public final class SharedInboxTransaction {
 
   private final boolean hasSeveralMessages;
 
-  private final TransactionStatus status =
-      PlatformTransactionRunner.currentInboxTransactionStatus();
+  private final TransactionStatus status = TrackedTransaction.current().statusOfInbox();
   private final MessageObservationScope messageScope = MessageObservationScope.current();
 
   /** The transaction callbacks that were registered before the current message was handled. */
@@ -61,7 +63,7 @@ public final class SharedInboxTransaction {
     CommitBlocker commits = CommitBlocker.blockCommits(connection);
 
     for (Received message : messages) {
-      if (TransactionEndTracker.HAS_JPA) {
+      if (SpringTransactionConnections.HAS_JPA) {
         // This is repeated for each message, since JTA opens a session at its first use.
         JpaSessions.bypassSecondLevelCache();
       }
@@ -90,7 +92,7 @@ public final class SharedInboxTransaction {
     }
     requireCommittable(message);
     status.flush();
-    if (TransactionEndTracker.HAS_JPA) {
+    if (SpringTransactionConnections.HAS_JPA) {
       JpaSessions.detachAllEntities();
     }
     bindNewCallbacksTo(message);
@@ -113,8 +115,7 @@ public final class SharedInboxTransaction {
 
   /**
    * Wraps the callbacks that this message has registered, so that they run in its scope. Spring can
-   * replace a callback only by replacing all. The outbox's callback serves all messages, and is not
-   * wrapped.
+   * replace a callback only by replacing all.
    */
   private void bindNewCallbacksTo(Received message) {
     List<TransactionSynchronization> all =
@@ -131,7 +132,7 @@ public final class SharedInboxTransaction {
     }
     all.replaceAll(
         one ->
-            callbacksBeforeCurrentMessage.contains(one) || one instanceof OutboxWriteVerifier
+            callbacksBeforeCurrentMessage.contains(one)
                 ? one
                 : new MessageScopedCallback(message, one));
     callbacksBeforeCurrentMessage.addAll(all);

@@ -1,0 +1,367 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction.append;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.deferred.DeferredAppends;
+import io.bowline.spring.engine.transaction.connection.JpaConnectionTakeoverGuard;
+import io.bowline.spring.engine.transaction.connection.LocalTransaction;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+
+/**
+ * All that Bowline knows about one transaction of Spring: what it has appended, why it must not
+ * commit, and whether it is suspended or has ended. {@link #prepareCommit} is its last step.
+ *
+ * <p>The transactions of managers that are beans are tracked from their start, and form a stack.
+ * Any other is tracked from its first write, and only among its own callbacks. For the thread of
+ * the transaction.
+ */
+public final class TrackedTransaction implements TransactionSynchronization {
+  /** Follows "since" in the error for an append after its transaction has ended. */
+  public static final String ALREADY_ENDED_MESSAGE =
+      "the transaction has already been committed or rolled back. Append before that, as in"
+          + " a @TransactionalEventListener(phase = BEFORE_COMMIT)";
+
+  private static final ThreadLocal<@Nullable TrackedTransaction> INNERMOST = new ThreadLocal<>();
+
+  private final @Nullable TrackedTransaction enclosing = findInnermost();
+
+  /** Null if the manager is no bean. */
+  private final @Nullable TransactionExecution execution;
+
+  /** Null unless the manager is a bean, and commits a connection of its own. */
+  private final @Nullable LocalTransaction local;
+
+  private final IdentityHashMap<Object, UndoableState> stateAtSavepoints = new IdentityHashMap<>(0);
+
+  /** The callbacks of JDBC transactions that have joined this one, and wait for its end. */
+  private final List<TransactionSynchronization> postponedCallbacks = new ArrayList<>();
+
+  private UndoableState state = UndoableState.INITIAL;
+  private @Nullable DeferredAppends deferredAppends;
+  private @Nullable JpaConnectionTakeoverGuard guard;
+  private @Nullable TransactionStatus statusOfInbox;
+  private @Nullable Runnable inboxCheck;
+
+  /** What {@link #prepareCommit} has thrown, which Hibernate wraps in types of its own. */
+  private @Nullable RuntimeException commitFailure;
+
+  private boolean suspended;
+  private boolean ended;
+
+  /** What a rollback to a savepoint of Spring resets. */
+  private record UndoableState(
+      Map<JdbcOutbox, OutboxWrites> writes, @Nullable RuntimeException refusal) {
+    static final UndoableState INITIAL = new UndoableState(Map.of(), null);
+  }
+
+  private TrackedTransaction(
+      @Nullable TransactionExecution execution, @Nullable LocalTransaction local) {
+    this.execution = execution;
+    this.local = local;
+    TransactionSynchronizationManager.registerSynchronization(this);
+  }
+
+  static void begin(
+      TransactionExecution execution, @Nullable LocalTransaction local, boolean immediateAppends) {
+    TrackedTransaction begun = new TrackedTransaction(execution, local);
+    INNERMOST.set(begun);
+    if (local != null) {
+      begun.deferredAppends = immediateAppends ? null : new DeferredAppends();
+      if (JpaConnectionTakeoverGuard.isMissing(local.database())) {
+        begun.bindGuard(local.database());
+      }
+    }
+  }
+
+  /** Leaves the stack, and gives the caller of a failed commit the original exception. */
+  void end() {
+    INNERMOST.set(enclosing);
+    if (commitFailure != null) {
+      throw commitFailure;
+    }
+  }
+
+  /** Skips completed transactions, since Spring calls no listener after some failures. */
+  private static @Nullable TrackedTransaction findInnermost() {
+    TrackedTransaction found = INNERMOST.get();
+    while (found != null && found.execution != null && found.execution.isCompleted()) {
+      found = found.enclosing;
+    }
+    return found;
+  }
+
+  static Optional<TrackedTransaction> of(TransactionExecution execution) {
+    return Optional.ofNullable(findInnermost()).filter(one -> execution.equals(one.execution));
+  }
+
+  /** The thread's current transaction, whose synchronization must be active. */
+  public static TrackedTransaction current() {
+    TrackedTransaction innermost = findInnermost();
+    return innermost == null || innermost.suspended || innermost.ended
+        ? findOrTrackLate()
+        : innermost;
+  }
+
+  private static TrackedTransaction findOrTrackLate() {
+    for (Object callback : TransactionSynchronizationManager.getSynchronizations()) {
+      if (callback instanceof TrackedTransaction known && known.execution == null) {
+        return known;
+      }
+    }
+    return new TrackedTransaction(null, null);
+  }
+
+  /**
+   * Whether the thread is in a callback after the commit or rollback. Spring then still reports the
+   * transaction as active, and lets others join it.
+   */
+  public static boolean hasCurrentEnded() {
+    TrackedTransaction innermost = findInnermost();
+    // The second check also works for a manager that is no bean, but not in all callbacks.
+    return (innermost != null && innermost.ended)
+        || (TransactionSynchronizationManager.isActualTransactionActive()
+            && !TransactionSynchronizationManager.isSynchronizationActive());
+  }
+
+  /** Whether a transaction of another resource has begun inside the open one of this database. */
+  static boolean isInsideOtherTransaction(DataSource database) {
+    for (TrackedTransaction one = findInnermost(); one != null; one = one.enclosing) {
+      if (!one.ended && one.local != null && one.local.isBoundTo(database)) {
+        return one.suspended && !SpringTransactionConnections.isJdbcTransactionInsideJpa(database);
+      }
+    }
+    return false;
+  }
+
+  /** Also searches suspended transactions, whose connection another manager leaves in use. */
+  static Optional<DeferredAppends> findDeferredAppends(Connection connection) throws SQLException {
+    for (TrackedTransaction one = findInnermost(); one != null; one = one.enclosing) {
+      DeferredAppends appends = one.deferredAppends;
+      if (appends != null
+          && !one.ended
+          && one.local != null
+          && SpringTransactionConnections.isSameSession(
+              one.local.connection(), !appends.isEmpty(), connection)) {
+        boolean otherManagerCommits = one.guard != null && one.guard.letsJdbcCommit();
+        return otherManagerCommits && appends.isEmpty() ? Optional.empty() : Optional.of(appends);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Reports a write to an outbox or an inbox to the guard of a JPA transaction, if there is one.
+   *
+   * @throws IllegalStateException if a JDBC manager has separated the write from its changes
+   */
+  public static void guardWrite(DataSource database) {
+    if (JpaConnectionTakeoverGuard.isMissing(database) && !hasCurrentEnded()) {
+      findOrTrackLate().bindGuard(database);
+    }
+    if (TransactionSynchronizationManager.getResource(database)
+        instanceof JpaConnectionTakeoverGuard bound) {
+      bound.recordWrite();
+      return;
+    }
+    for (TrackedTransaction one = findInnermost(); one != null; one = one.enclosing) {
+      if (one.guard != null && one.local != null && database.equals(one.local.database())) {
+        one.guard.recordWriteOnSecondConnection();
+        return;
+      }
+    }
+  }
+
+  private void bindGuard(DataSource database) {
+    guard = JpaConnectionTakeoverGuard.bind(database, this::adoptCallback);
+  }
+
+  /** Takes over from a JDBC transaction that has joined. Returns whether its callback must wait. */
+  private boolean adoptCallback(TransactionSynchronization callback) {
+    if (callback instanceof TrackedTransaction joined) {
+      joined.state.writes.forEach(this::recordWrites);
+      return false;
+    }
+    return postponedCallbacks.add(callback);
+  }
+
+  void recordWrites(JdbcOutbox outbox, OutboxWrites writes) {
+    Map<JdbcOutbox, OutboxWrites> all = new HashMap<>(state.writes);
+    all.merge(outbox, writes, OutboxWrites::followedBy);
+    state = new UndoableState(all, state.refusal);
+  }
+
+  public boolean hasOutboxWrites() {
+    return !state.writes.isEmpty();
+  }
+
+  /** Has the commit throw this exception, unless it has an earlier reason to fail. */
+  void forbidCommit(RuntimeException refusal) {
+    state = new UndoableState(state.writes, Objects.requireNonNullElse(state.refusal, refusal));
+  }
+
+  /**
+   * Has the current transaction fail, if there is one that can write, since an event was refused.
+   */
+  public static void forbidCommitWithoutEvent(RuntimeException refusal) {
+    if (TransactionSynchronizationManager.isActualTransactionActive()
+        && TransactionSynchronizationManager.isSynchronizationActive()
+        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+      current()
+          .forbidCommit(
+              new InvalidDataAccessApiUsageException(
+                  "An event was refused, but the exception was caught, so the change would be"
+                      + " committed without its event: "
+                      + refusal.getMessage(),
+                  refusal));
+    }
+  }
+
+  /** Records that an inbox runs this transaction, and so verifies it. */
+  public void markAsInbox(TransactionStatus status) {
+    statusOfInbox = status;
+  }
+
+  public TransactionStatus statusOfInbox() {
+    return Objects.requireNonNull(statusOfInbox, "the transaction is not that of an inbox");
+  }
+
+  /** Has the inbox's check run after the last write; false if the manager does not allow that. */
+  public boolean trySetInboxCheck(Runnable check) {
+    inboxCheck = local == null ? null : check;
+    return local != null;
+  }
+
+  /** Called by the manager's listener, when JTA has already released its connections. */
+  void prepareCommitAfterLastWrite() {
+    if (local == null) {
+      refuseIfForbidden();
+    } else if (local.jpa() == null) {
+      prepareCommit();
+    } else {
+      boolean needsFlush =
+          inboxCheck != null || (deferredAppends != null && !deferredAppends.isEmpty());
+      local
+          .jpa()
+          .runAfterLastWrite(
+              (DefaultTransactionStatus) Objects.requireNonNull(execution),
+              needsFlush,
+              this::prepareCommitOfJpa);
+    }
+  }
+
+  private void prepareCommitOfJpa() {
+    try {
+      prepareCommit();
+    } catch (RuntimeException failure) {
+      commitFailure = failure;
+      throw failure;
+    }
+  }
+
+  /** Runs the last statements of the transaction. {@link #afterCommit} then wakes the relays. */
+  private void prepareCommit() {
+    refuseIfForbidden();
+    try {
+      if (deferredAppends != null && local != null) {
+        deferredAppends.numberRows(local::connection);
+      }
+      if (statusOfInbox == null) {
+        for (var writes : state.writes.entrySet()) {
+          writes.getValue().verify(writes.getKey());
+        }
+      }
+    } catch (SQLException failure) {
+      throw SpringTransactionConnections.translateException(
+          "Committing messages of an outbox", failure);
+    }
+    if (inboxCheck != null) {
+      inboxCheck.run();
+    }
+  }
+
+  private void refuseIfForbidden() {
+    if (guard != null) {
+      guard.requireNoRefusal();
+    }
+    if (state.refusal != null) {
+      throw state.refusal;
+    }
+  }
+
+  /** The end must be known before other callbacks run. Without a listener, the checks come last. */
+  @Override
+  public int getOrder() {
+    return execution == null ? LOWEST_PRECEDENCE : HIGHEST_PRECEDENCE;
+  }
+
+  @Override
+  public void suspend() {
+    suspended = true;
+  }
+
+  @Override
+  public void resume() {
+    suspended = false;
+  }
+
+  @Override
+  public void savepoint(Object savepoint) {
+    if (!state.equals(UndoableState.INITIAL)) {
+      stateAtSavepoints.put(savepoint, state);
+    }
+  }
+
+  @Override
+  public void savepointRollback(Object savepoint) {
+    state = stateAtSavepoints.getOrDefault(savepoint, UndoableState.INITIAL);
+  }
+
+  @Override
+  public void beforeCommit(boolean readOnly) {
+    if (local == null) {
+      prepareCommit();
+    } else {
+      refuseIfForbidden();
+    }
+  }
+
+  @Override
+  public void afterCommit() {
+    markEnded(true);
+    for (JdbcOutbox outbox : state.writes.keySet()) {
+      outbox.wake();
+    }
+    TransactionSynchronizationUtils.invokeAfterCommit(postponedCallbacks);
+  }
+
+  @Override
+  public void afterCompletion(int status) {
+    markEnded(status == STATUS_COMMITTED);
+    TransactionSynchronizationUtils.invokeAfterCompletion(postponedCallbacks, status);
+  }
+
+  private void markEnded(boolean committed) {
+    ended = true;
+    if (guard != null) {
+      guard.recordEndOfJpa(committed);
+    }
+  }
+}

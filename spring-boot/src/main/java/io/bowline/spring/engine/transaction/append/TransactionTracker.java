@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction.append;
+
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.deferred.CallerTransactions;
+import io.bowline.jdbc.engine.deferred.DeferredAppends;
+import io.bowline.spring.engine.transaction.connection.LocalTransaction;
+import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Gives each transaction of a manager that is a bean its {@link TrackedTransaction}. Thread-safe.
+ */
+public final class TransactionTracker implements BeanPostProcessor {
+  private static final boolean HAS_JDBC =
+      ClassUtils.isPresent(
+          "org.springframework.jdbc.datasource.ConnectionHolder",
+          TransactionTracker.class.getClassLoader());
+
+  private final boolean immediateAppends;
+
+  public TransactionTracker(boolean immediateAppends) {
+    this.immediateAppends = immediateAppends;
+  }
+
+  @Override
+  public Object postProcessBeforeInitialization(Object bean, String name) {
+    if (bean instanceof PlatformTransactionManager
+        && bean instanceof ConfigurableTransactionManager manager) {
+      // The list of listeners is copied, since the application may have set one that cannot be
+      // changed.
+      List<TransactionExecutionListener> listeners =
+          new ArrayList<>(manager.getTransactionExecutionListeners());
+      listeners.add(new BoundaryListener(manager, immediateAppends));
+      manager.setTransactionExecutionListeners(listeners);
+      if (HAS_JDBC) {
+        SpringCallerTransactions.install();
+      }
+    } else if (HAS_JDBC
+        && SpringTransactionConnections.HAS_JPA
+        && bean instanceof JdbcOutbox outbox) {
+      // The application may write to this outbox directly, with the connection of its transaction.
+      outbox.setWriteCheck(TrackedTransaction::guardWrite);
+    }
+    return bean;
+  }
+
+  /** Unlike a callback, a manager's listener runs after all that the callbacks have appended. */
+  private record BoundaryListener(Object manager, boolean immediateAppends)
+      implements TransactionExecutionListener {
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+      if (failure == null
+          && transaction.isNewTransaction()
+          && TransactionSynchronizationManager.isSynchronizationActive()) {
+        TrackedTransaction.begin(
+            transaction, HAS_JDBC ? LocalTransaction.of(manager) : null, immediateAppends);
+      }
+    }
+
+    @Override
+    public void beforeCommit(TransactionExecution transaction) {
+      TrackedTransaction.of(transaction).ifPresent(TrackedTransaction::prepareCommitAfterLastWrite);
+    }
+
+    @Override
+    public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+      TrackedTransaction.of(transaction).ifPresent(TrackedTransaction::end);
+    }
+
+    @Override
+    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+      TrackedTransaction.of(transaction).ifPresent(TrackedTransaction::end);
+    }
+  }
+
+  /** Loaded only with Spring's JDBC. */
+  private static final class SpringCallerTransactions implements CallerTransactions {
+    static void install() {
+      INSTALLED.set(new SpringCallerTransactions());
+    }
+
+    @Override
+    public Optional<DeferredAppends> findDeferredAppends(Connection connection)
+        throws SQLException {
+      return TrackedTransaction.findDeferredAppends(connection);
+    }
+
+    @Override
+    public Optional<Duration> findTimeLeft(Connection connection) throws SQLException {
+      return SpringTransactionConnections.findTimeLeft(connection);
+    }
+  }
+}
