@@ -18,6 +18,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
+import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeStore.Answer;
@@ -29,6 +30,8 @@ import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.lock.FencedOff;
 import io.bowline.lock.LockLease;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Parked;
@@ -171,6 +174,12 @@ final class ReleasedTablesIT {
     handler.handle(numbered(2));
     assertEquals(1, guard.duplicates());
     assertThrows(Unprocessable.class, () -> handler.handle(numbered(3)));
+    if (version >= ReleasedTables.WITH_UNAPPLIED_NUMBERS) {
+      Received restart =
+          ReleasedTablesWriter.received(
+              "m7", ReleasedTablesWriter.EPOCH, new KeyNumber(7, 0, true));
+      assertThrows(OutOfTurn.class, () -> handler.handle(restart), "number 6 has waited");
+    }
     for (long next = 5; next <= 7; next++) {
       handler.handle(numbered(next));
     }
