@@ -162,6 +162,8 @@ final class BenchmarksIT {
             "hand-written",
             "Bowline's starter",
             "Bowline's starter, as recommended",
+            "Bowline's starter, immediate appends",
+            "Bowline's starter, JPA",
             "gruelbox",
             "Spring Modulith",
             "hand-written",

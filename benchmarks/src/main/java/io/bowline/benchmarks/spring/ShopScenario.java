@@ -53,6 +53,11 @@ public final class ShopScenario implements BenchmarkScenario {
               "Bowline's starter, as recommended",
               STARTER_KIND,
               List.of("bowline.listener.gap-store=true")),
+          new ServiceVariant(
+              "Bowline's starter, immediate appends",
+              STARTER_KIND,
+              List.of("bowline.outbox.immediate-appends=true")),
+          new ServiceVariant("Bowline's starter, JPA", "starter-jpa", List.of()),
           new ServiceVariant("gruelbox", "gruelbox", List.of()),
           new ServiceVariant("Spring Modulith", "modulith", List.of()));
 

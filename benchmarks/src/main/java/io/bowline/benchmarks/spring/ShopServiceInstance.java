@@ -74,7 +74,7 @@ final class ShopServiceInstance implements AutoCloseable {
             + "&currentSchema="
             + schemaAndTopicName);
     properties.add("shop.topic=" + schemaAndTopicName);
-    boolean starter = kind.equals("starter");
+    boolean starter = kind.startsWith("starter");
     properties.addAll(
         starter
             ? List.of(

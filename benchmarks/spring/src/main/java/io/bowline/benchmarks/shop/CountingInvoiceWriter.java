@@ -15,6 +15,10 @@ final class CountingInvoiceWriter {
 
   void create(PlacedOrder order) {
     jdbc.update("insert into invoices values (?, ?)", order.id(), order.cents());
+    recordCreation();
+  }
+
+  void recordCreation() {
     createdCount.increment();
   }
 

@@ -40,19 +40,21 @@ public final class Shop implements AutoCloseable {
   /**
    * Starts a service.
    *
-   * @param kind {@code starter}, {@code hand-written}, {@code gruelbox} or {@code modulith}
+   * @param kind {@code starter}, {@code starter-jpa}, {@code hand-written}, {@code gruelbox} or
+   *     {@code modulith}
    * @param givenProperties properties, each as {@code name=value}
    */
   public Shop(String kind, List<String> givenProperties) {
     List<String> properties = new ArrayList<>(givenProperties);
     SpringApplicationBuilder application =
         new SpringApplicationBuilder(Application.class, CountingInvoiceWriter.class);
-    if (!kind.equals("starter")) {
+    if (!kind.startsWith("starter")) {
       application.sources(SpringKafkaOrderSender.class, HandWrittenBillingListener.class);
       properties.addAll(SPRING_KAFKA_PROPERTIES);
     }
     switch (kind) {
       case "starter" -> application.sources(StarterOrderService.class);
+      case "starter-jpa" -> application.sources(JpaOrderService.class);
       case "hand-written" -> application.sources(HandWrittenOrderService.class);
       case "gruelbox" -> {
         application.sources(GruelboxOrders.class);
@@ -91,7 +93,7 @@ public final class Shop implements AutoCloseable {
 
   /** The auto-configurations that a service of this kind would not have on its class path. */
   private static String excludedAutoConfigurations(String kind) {
-    boolean starter = kind.equals("starter");
+    boolean starter = kind.startsWith("starter");
     return ImportCandidates.load(AutoConfiguration.class, Shop.class.getClassLoader())
         .getCandidates()
         .stream()
@@ -99,6 +101,8 @@ public final class Shop implements AutoCloseable {
             name ->
                 (name.startsWith("io.bowline.") && !starter)
                     || (name.contains(".boot.kafka.") && starter)
+                    || (name.matches(".*[.]boot[.](hibernate|jpa|data)[.].*")
+                        && !kind.equals("starter-jpa"))
                     || (name.contains(".modulith.") && !kind.equals("modulith")))
         .collect(Collectors.joining(","));
   }

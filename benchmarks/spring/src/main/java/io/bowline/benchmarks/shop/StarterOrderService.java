@@ -9,7 +9,7 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Places and bills orders with Bowline's Spring Boot starter, as the README shows it. */
+/** Places and bills orders with Bowline's Spring Boot starter and JDBC. */
 class StarterOrderService implements ShopOrderService, DirectOrderSender {
   private final JdbcTemplate jdbc;
   private final TransactionalOutbox outbox;
