@@ -395,7 +395,7 @@ public final class JdbcOutbox extends RelayOperations {
           return true;
         };
     // The tracking may read, so it waits for the commit where that would start the snapshot.
-    return deferral.isPresent() && transaction.dialect().startsSnapshotAtFirstRead()
+    return (deferral.isPresent() && transaction.dialect().startsSnapshotAtFirstRead())
         ? insert.runIn(transaction)
         : writeAndTrackTargetTable(transaction, insert);
   }
