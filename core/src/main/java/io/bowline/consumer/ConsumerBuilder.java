@@ -606,7 +606,8 @@ public final class ConsumerBuilder {
    *
    * <p>Bad messages can look like an outage. So after 30 minutes without a success or a new message
    * to try, the trial calls of messages that have failed before count as attempts. The circuit
-   * stays open until a call succeeds.
+   * stays open until a call succeeds. But if the breaker names no exceptions, and every failure was
+   * one of the JDK's exceptions for bugs, it closes then, and such failures use up attempts.
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule) {
     this.breaker = Objects.requireNonNull(rule);
@@ -617,7 +618,7 @@ public final class ConsumerBuilder {
   /**
    * Sets a circuit breaker that gives up after this time without a success or a new message to try.
    * All messages then use up their attempts as without a breaker. A shorter outage dead-letters
-   * nothing, and a longer one can dead-letter the whole backlog. The default is never.
+   * nothing, and a longer one can dead-letter the whole backlog. The default is none.
    *
    * @throws IllegalArgumentException unless the time is above 0
    */

@@ -182,6 +182,7 @@ public final class ReceiveEngine
       if (awaitCloseRequest(STANDBY_CHECK_INTERVAL)) {
         return false;
       }
+      parts.gate().restartOutageTimer();
     }
     setStoredRetriesSuspended(false);
     return true;

@@ -36,8 +36,8 @@ public final class CallAdmissionGate {
   public static final String LONG_OPEN_CIRCUIT_ADVICE =
       "Trial calls of messages that have failed before now use up their attempts. If a dependency"
           + " is down, pause the consumer to prevent that. If the messages are bad, throw"
-          + " Unprocessable for them, or set the breaker's giveUpAfter so that all use up their"
-          + " attempts";
+          + " Unprocessable for them, name only the exceptions of an outage in the breaker, or set"
+          + " its giveUpAfter so that all use up their attempts";
 
   /**
    * The shortest delay of a timer. The burst of the rate limit keeps the tokens that arrive
@@ -322,9 +322,7 @@ public final class CallAdmissionGate {
     try {
       was = isPaused();
       if (was) {
-        if (circuit != null) {
-          circuit.restartOutageTimer(nanoClock.getAsLong());
-        }
+        restartOutageTimer();
         state = new State(null, state.openCircuit(), nanoClock.getAsLong());
         updateAdmitsWithoutLock();
       }
@@ -333,6 +331,19 @@ public final class CallAdmissionGate {
     }
     wakeWaiting();
     return was;
+  }
+
+  /** Starts the circuit breaker's wait again, after a time in which it could not probe. */
+  public void restartOutageTimer() {
+    lock.lock();
+    try {
+      if (circuit != null) {
+        circuit.restartOutageTimer(nanoClock.getAsLong());
+        updateOutageLimitState(circuit);
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 
   public boolean isPaused() {
@@ -452,7 +463,7 @@ public final class CallAdmissionGate {
     long now = nanoClock.getAsLong();
     if (!call.firstMessage.lane.isOpen()
         || !circuit.countsTowardsOpening(failure)
-        || circuit.tryIgnoreFailure(now)) {
+        || circuit.tryIgnoreFailure(failure, now)) {
       return true;
     }
     boolean mayBeOutage = recentFailures.onCallFailed(call);
@@ -506,8 +517,9 @@ public final class CallAdmissionGate {
         log.warn(
             "{} closed its circuit breaker: no probe has ended the failures with {} within {}, so"
                 + " the messages may be bad themselves. They use up their attempts now, as without"
-                + " a breaker. If a dependency is down, pause the consumer, and give the breaker a"
-                + " longer time before it gives up",
+                + " a breaker. If a dependency is down, pause the consumer. To wait longer next"
+                + " time, name the outage's exceptions in the breaker, and raise or remove its"
+                + " giveUpAfter",
             consumerName,
             failure.getClass().getName(),
             Durations.format(circuit.outageLimit()));

@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An outage and bad messages that fill the memory or block their keys look the same, so the wait
  * has a limit. After the default limit the circuit stays open, and only its probes use up attempts,
- * so a long outage costs few dead letters. After a limit that the user has set, it gives up: it
- * closes, and ignores failures until they stop. Pure; not thread-safe.
+ * so a long outage costs few dead letters. It gives up instead if the user has set the limit, or if
+ * every failure looked like a bug: it closes, and ignores such failures until they stop. Pure; not
+ * thread-safe.
  */
 public final class CircuitStateMachine {
   private enum State {
@@ -86,6 +87,7 @@ public final class CircuitStateMachine {
   private int consecutiveFailures;
   private boolean probeUsesUntriedMessage;
   private boolean nextProbeUsesNewestMessage;
+  private boolean onlyBugsSinceOpening;
 
   /** The time from which the limit of an outage is measured. */
   private long outageStartNanos;
@@ -116,7 +118,7 @@ public final class CircuitStateMachine {
   /**
    * Creates a closed circuit.
    *
-   * @param giveUpAfter null to stay open until a probe succeeds
+   * @param giveUpAfter null to give up only on failures that look like bugs
    * @param messageRetry the retries of the consumer's messages
    */
   public CircuitStateMachine(
@@ -178,11 +180,13 @@ public final class CircuitStateMachine {
   }
 
   /**
-   * Whether the circuit has given up, and the failures have not paused since. If so, this failure
-   * extends the time for which they are ignored.
+   * Whether the circuit has given up on such failures, and they have not paused since. If so, this
+   * failure extends the time for which they are ignored.
    */
-  boolean tryIgnoreFailure(long nowNanos) {
-    boolean ignores = nowNanos < Math.min(ignoreFailuresUntilNanos, ignoreFailuresDeadlineNanos);
+  boolean tryIgnoreFailure(Throwable failure, long nowNanos) {
+    boolean ignores =
+        nowNanos < Math.min(ignoreFailuresUntilNanos, ignoreFailuresDeadlineNanos)
+            && (givesUpAtLimit || looksLikeBug(failure));
     if (ignores) {
       extendIgnorePeriod(nowNanos);
     }
@@ -338,10 +342,13 @@ public final class CircuitStateMachine {
    */
   boolean onCallFailed(boolean wasProbe, Throwable failure, long nowNanos) {
     boolean postponed = Deferral.isDeferral(failure);
+    boolean wasClosed = isClosed();
+    onlyBugsSinceOpening =
+        (wasClosed || onlyBugsSinceOpening) && (postponed || looksLikeBug(failure));
     if (wasProbe && postponed) {
       outageStartNanos += nowNanos - lastFailureNanos; // deferrals do not count towards the limit
     } else if (wasProbe && nowNanos - outageStartNanos >= outageLimitNanos) {
-      if (givesUpAtLimit) {
+      if (givesUpAtLimit || onlyBugsSinceOpening) {
         closeCircuit();
         ignoreFailuresDeadlineNanos = Long.MAX_VALUE;
         extendIgnorePeriod(nowNanos);
@@ -349,7 +356,6 @@ public final class CircuitStateMachine {
       }
       pastOutageLimit = true;
     }
-    boolean wasClosed = isClosed();
     if (wasClosed) {
       consecutiveFailures++;
     }

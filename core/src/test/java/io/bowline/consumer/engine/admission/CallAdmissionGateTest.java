@@ -350,6 +350,32 @@ class CallAdmissionGateTest {
   }
 
   @Test
+  void byDefaultItGivesUpOnBugsAndStillProtectsAgainstAnOutage() {
+    CallAdmissionGate gate = breaking(1, null);
+    HandlerInvocation bad = call(lane);
+    Exception bug = new NullPointerException();
+    gate.onCallEnded(bad, bug);
+    assertFalse(probeCounts(gate, bad, 20, new Postponed("the database restarts")));
+    assertFalse(probeCounts(gate, bad, 1_799, bug));
+    assertTrue(probeCounts(gate, bad, 1_840, bug));
+    assertTrue(gate.onCallEnded(call(lane), bug));
+    assertFalse(gate.isCircuitOpen());
+
+    fails(gate, call(lane));
+    assertTrue(gate.isCircuitOpen());
+  }
+
+  @Test
+  void aBugAtTheLimitOfAnOutageLeavesTheCircuitOpen() {
+    CallAdmissionGate gate = breaking(1, null);
+    HandlerInvocation call = call(lane);
+    gate.onCallEnded(call, new NullPointerException());
+    assertFalse(probeCounts(gate, call, 20, down));
+    assertTrue(probeCounts(gate, call, 1_840, new NullPointerException()));
+    assertTrue(gate.isCircuitOpen());
+  }
+
+  @Test
   void timeInWhichProbesArePostponedDoesNotCount() {
     HandlerInvocation stuck = call(lane);
     CallAdmissionGate gate = openedBy(stuck);

@@ -170,7 +170,7 @@ public record ListenerProperties(
    * @param exceptions Exceptions that count as failures for the circuit breaker, also as the cause
    *     of another one. Default: all.
    * @param giveUpAfter Time without a success or a new message to try, after which messages use up
-   *     their attempts as without a circuit breaker. Default: never.
+   *     their attempts as without a circuit breaker. Default: none.
    */
   record Breaker(
       @Nullable Integer failures,

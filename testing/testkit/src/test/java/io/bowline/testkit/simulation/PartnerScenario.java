@@ -3,41 +3,70 @@ package io.bowline.testkit.simulation;
 
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.message.Lanes;
+import io.bowline.message.Received;
+import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.Transport;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** A consumer with a default breaker passes a backlog of valid orders to a partner that fails. */
+/** A consumer with a default breaker passes a backlog of orders to a partner that fails. */
 final class PartnerScenario {
+  private static final String ORDER_HEADER = "order";
+
   record Result(int handled, int deadLetters, String health) {}
+
+  interface PartnerCall {
+    void call(int order, Duration sinceStart) throws IOException;
+  }
 
   private final VirtualTimeScheduler time;
   private final SimulationLedger ledger;
   private final SimulatedBroker broker;
   private final SimulatedMachine service;
   private final int orders;
+  private Duration inboxDownFor = Duration.ZERO;
   private int handled;
   private int deadLetters;
 
   PartnerScenario(long seed, int orders, int bodyBytes) {
+    this(seed, orders, bodyBytes, orders, 1);
+  }
+
+  PartnerScenario(long seed, int orders, int bodyBytes, int keys, int lanes) {
     this.orders = orders;
     time = new VirtualTimeScheduler(seed);
     ledger = new SimulationLedger(time);
     service = createMachine("service");
     broker = new SimulatedBroker(time, createMachine("broker"), ledger, BrokerFlaw.NONE);
-    broker.createTopic(SimulatedBroker.TOPIC, 1);
+    broker.createTopic(SimulatedBroker.TOPIC, lanes);
     broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
     byte[] body = new byte[bodyBytes];
     for (int i = 0; i < orders; i++) {
-      ledger.recordSent("" + i, new SimulationLedger.SentMessage("shop", "k" + i, i));
-      broker.store(new Outgoing("" + i, SimulatedBroker.TOPIC, 0, "k" + i, Map.of(), body), false);
+      String key = "k" + i % keys;
+      ledger.recordSent("" + i, new SimulationLedger.SentMessage("shop", key, i));
+      broker.store(
+          new Outgoing(
+              "" + i,
+              SimulatedBroker.TOPIC,
+              Lanes.of(key, lanes),
+              key,
+              Map.of(ORDER_HEADER, "" + i),
+              body),
+          false);
     }
     ledger.setMessageStoredListener(letter -> deadLetters += letter.key() == null ? 0 : 1);
   }
@@ -47,6 +76,14 @@ final class PartnerScenario {
         name, time, failure -> ledger.recordViolation("a thread ended by " + failure));
   }
 
+  SteadyClock clock() {
+    return service.clock();
+  }
+
+  void useInboxThatIsDownFor(Duration outage) {
+    inboxDownFor = outage;
+  }
+
   /**
    * Runs until every order has ended, or for this long.
    *
@@ -54,11 +91,29 @@ final class PartnerScenario {
    */
   Result play(
       Duration longest, UnaryOperator<ConsumerBuilder> settings, Predicate<Duration> accepts) {
+    return play(
+        longest,
+        settings,
+        (order, now) -> {
+          if (!accepts.test(now)) {
+            throw new ConnectException("on purpose");
+          }
+        });
+  }
+
+  Result play(Duration longest, UnaryOperator<ConsumerBuilder> settings, PartnerCall partner) {
+    Handler handler =
+        inboxDownFor.isZero()
+            ? order -> callPartner(partner, order)
+            : new ModelInbox(
+                false,
+                one -> callPartner(partner, one.get(0)),
+                () -> time.nowNanos() < inboxDownFor.toNanos());
     SimulatedFaultRates network = new SimulatedFaultRates(time);
     network.endFaults();
     Connected connected =
         new Connected(
-                new SimulatedTransport(broker, service, network),
+                withLongerPolls(new SimulatedTransport(broker, service, network)),
                 ProtectionScenario.CONFIG,
                 opened -> {})
             .machine(service);
@@ -68,8 +123,7 @@ final class PartnerScenario {
             .circuitBreaker(CircuitBreaker.after(10));
     List<ReliableConsumer> started = new ArrayList<>();
     try {
-      service.start(
-          () -> started.add(settings.apply(builder).start(order -> callPartner(accepts))), "start");
+      service.start(() -> started.add(settings.apply(builder).start(handler)), "start");
       time.runUntil(() -> handled + deadLetters >= orders, longest);
       return new Result(handled, deadLetters, started.get(0).health().reason());
     } finally {
@@ -78,11 +132,31 @@ final class PartnerScenario {
     }
   }
 
-  private void callPartner(Predicate<Duration> accepts) throws ConnectException {
+  /** Hours of short, empty polls would take most of the simulation's time. */
+  private static Transport withLongerPolls(Transport client) {
+    return Proxies.replacing(
+        Transport.class,
+        client,
+        "subscribe",
+        (values, subscribe) ->
+            Proxies.replacing(
+                Subscription.class,
+                (Subscription) subscribe.call(),
+                "poll",
+                PartnerScenario::pollLonger));
+  }
+
+  private static Object pollLonger(Object[] values, Callable<Object> poll) throws Exception {
+    Duration timeout = (Duration) values[values.length - 1];
+    values[values.length - 1] = timeout.isZero() ? timeout : timeout.plusSeconds(1);
+    return poll.call();
+  }
+
+  private void callPartner(PartnerCall partner, Received order) throws IOException {
     service.sleepInVirtualTime(time.randomDurationUpTo(200));
-    if (!accepts.test(Duration.ofNanos(time.nowNanos()))) {
-      throw new ConnectException("on purpose");
-    }
+    partner.call(
+        Integer.parseInt(Objects.requireNonNull(order.headers().get(ORDER_HEADER))),
+        Duration.ofNanos(time.nowNanos()));
     handled++;
   }
 }
