@@ -2,7 +2,6 @@
 package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
@@ -20,9 +19,10 @@ import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.OptimisticLockingFailureException;
 
-/** An inbox repeats a lost race, but does not keep calling a handler whose conflict lasts. */
+/** An inbox repeats a lost race, unless its exception is fatal. */
 final class InboxConflictsTest {
   private static final Duration SHORT = Duration.ofMillis(1);
 
@@ -75,9 +75,19 @@ final class InboxConflictsTest {
   }
 
   @Test
-  void aVersionConflictThatLastsCostsAtMostFiftyCalls() {
-    int calls = countCalls(stale, 60, consumer -> consumer);
-    assertTrue(calls >= 5 && calls <= 50, calls + " calls");
+  void aVersionConflictOutlastsTheAttemptsThoughNoOtherMessageWinsARace() {
+    assertEquals(61, countCalls(stale, 60, consumer -> consumer));
+  }
+
+  @Test
+  void aConflictThatIsRetryableIsRepeatedBesideAWideFatalClass() {
+    assertEquals(
+        3,
+        countCalls(
+            stale,
+            2,
+            consumer ->
+                consumer.fatal(Throwable.class).retryable(ConcurrencyFailureException.class)));
   }
 
   @Test

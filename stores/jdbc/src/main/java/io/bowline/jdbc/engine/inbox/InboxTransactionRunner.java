@@ -254,13 +254,14 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     } else if (attempt < conflicts.maxTransactionAttempts(messages, now)
         && sinceFirstAttempt.compareTo(InboxFailureAction.RETRY_WINDOW) < 0) {
       log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown);
-      Threads.pause(Machine.REAL, TransactionConflictTracker.randomBackOffAfter(attempt));
-    } else if (conflicts.tryPostpone(
-        messages, SqlFailureKind.findSqlException(conflict.thrown).isPresent(), now)) {
+      Threads.pause(
+          Machine.REAL,
+          TransactionConflictTracker.randomBackOffAfter(attempt, Machine.REAL.random()));
+    } else if (conflicts.tryPostpone(messages, now)) {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
-                  + " s. If that is frequent, lock the contested rows first, or lower the"
-                  + " concurrency: %s")
+               + " s. If that is frequent, key the messages by the contested row, or lock it first."
+               + " If the message is outdated, throw Unprocessable: %s")
               .formatted(
                   descriptionInErrors,
                   TransactionConflictTracker.MAX_POSTPONEMENT.toSeconds(),

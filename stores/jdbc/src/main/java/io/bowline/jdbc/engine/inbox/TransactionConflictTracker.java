@@ -15,17 +15,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import javax.transaction.xa.XAException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes and tracks the conflicts of handlers with other transactions. A lost race is not the
- * fault of the message, so it uses no attempt for a bounded time. But an outdated message fails its
- * version check for good, and each repetition repeats the handler's other effects. So a version
- * conflict is postponed only while other messages show that races are being lost and won.
- * Thread-safe.
+ * fault of the message, so it uses no attempt. That ends after a minute, since an outdated message
+ * fails its version check in the same way, and for good. Thread-safe.
  */
 final class TransactionConflictTracker {
   /**
@@ -33,12 +31,6 @@ final class TransactionConflictTracker {
    * contention.
    */
   static final int MAX_TRANSACTIONS_PER_CALL = 10;
-
-  /**
-   * Contention is assumed when a message succeeds after at least this many conflicts with other
-   * transactions.
-   */
-  private static final int MIN_CONFLICTS_FOR_CONTENTION = 2;
 
   /**
    * How long contention is assumed after a message has succeeded despite conflicts with other
@@ -141,9 +133,9 @@ final class TransactionConflictTracker {
   }
 
   /** A random pause that grows with the attempts, so that the same calls do not conflict again. */
-  static Duration randomBackOffAfter(int attempt) {
+  static Duration randomBackOffAfter(int attempt, RandomGenerator random) {
     long longest = Math.min(MAX_RETRY_PAUSE_NANOS, 2_000_000L << Math.min(attempt, 16));
-    return Duration.ofNanos(ThreadLocalRandom.current().nextLong(longest));
+    return Duration.ofNanos(random.nextLong(longest));
   }
 
   /** How often one call may try the transaction for these messages. */
@@ -161,19 +153,8 @@ final class TransactionConflictTracker {
         && nowNanos - lastContentionNanos < ASSUMED_CONTENTION_DURATION.toNanos();
   }
 
-  /**
-   * Records a postponement; false if the conflict must count as a failure instead.
-   *
-   * @param reportedByDatabase whether the database has reported it, which proves that another
-   *     transaction is its cause
-   */
-  synchronized boolean tryPostpone(
-      List<Received> messages, boolean reportedByDatabase, long nowNanos) {
-    if (!reportedByDatabase
-        && !isContended(nowNanos)
-        && !firstPostponedNanos.containsKey(messageDigest(messages.get(0)))) {
-      return false;
-    }
+  /** Records a postponement; false if the conflict must count as a failure instead. */
+  synchronized boolean tryPostpone(List<Received> messages, long nowNanos) {
     boolean allowed = true;
     for (Received message : messages) {
       long first = firstPostponedNanos.computeIfAbsent(messageDigest(message), any -> nowNanos);
@@ -187,7 +168,7 @@ final class TransactionConflictTracker {
    * transactions in this call.
    */
   synchronized void recordSuccess(List<Received> messages, int conflictCount, long nowNanos) {
-    if (conflictCount >= MIN_CONFLICTS_FOR_CONTENTION) {
+    if (conflictCount > 0) {
       lastContentionNanos = nowNanos;
     }
     if (!firstPostponedNanos.isEmpty()) {

@@ -60,31 +60,30 @@ final class TransactionConflictTrackerTest {
   void eachMessageIsPostponedForABoundedTime() {
     TransactionConflictTracker conflicts = new TransactionConflictTracker();
     long end = TransactionConflictTracker.MAX_POSTPONEMENT.toNanos();
-    assertTrue(conflicts.tryPostpone(message("a"), true, 0));
-    assertTrue(conflicts.tryPostpone(message("a"), true, end - 1));
-    assertFalse(conflicts.tryPostpone(message("a"), true, end));
-    assertTrue(conflicts.tryPostpone(message("b"), true, end));
+    assertTrue(conflicts.tryPostpone(message("a"), 0));
+    assertTrue(conflicts.tryPostpone(message("a"), end - 1));
+    assertFalse(conflicts.tryPostpone(message("a"), end));
+    assertTrue(conflicts.tryPostpone(message("b"), end));
     conflicts.recordSuccess(message("a"), 0, end);
-    assertTrue(conflicts.tryPostpone(message("a"), true, end));
+    assertTrue(conflicts.tryPostpone(message("a"), end));
   }
 
   @Test
-  void aVersionConflictIsPostponedOnlyWhileOtherMessagesWinRaces() {
+  void callsRepeatMoreOftenForAWhileAfterAMessageHasWonARace() {
     TransactionConflictTracker conflicts = new TransactionConflictTracker();
     conflicts.recordSuccess(message("uncontested"), 0, 0);
-    assertFalse(conflicts.tryPostpone(message("a"), false, 1));
-    conflicts.recordSuccess(message("winner"), 2, 0);
-    assertTrue(conflicts.tryPostpone(message("a"), false, 1));
-    assertFalse(
-        conflicts.tryPostpone(
-            message("b"), false, TransactionConflictTracker.ASSUMED_CONTENTION_DURATION.toNanos()));
+    assertEquals(10, conflicts.maxTransactionAttempts(message("a"), 1));
+    conflicts.recordSuccess(message("winner"), 1, 0);
+    assertEquals(20, conflicts.maxTransactionAttempts(message("a"), 1));
+    long end = TransactionConflictTracker.ASSUMED_CONTENTION_DURATION.toNanos();
+    assertEquals(10, conflicts.maxTransactionAttempts(message("a"), end));
   }
 
   @Test
   void aMessageThatWaitsForALockIsNotRepeatedWithinItsLaterCalls() {
     TransactionConflictTracker conflicts = new TransactionConflictTracker();
     assertEquals(10, conflicts.maxTransactionAttempts(message("a"), 0));
-    assertTrue(conflicts.tryPostpone(message("a"), true, 0));
+    assertTrue(conflicts.tryPostpone(message("a"), 0));
     assertEquals(1, conflicts.maxTransactionAttempts(message("a"), 1));
   }
 }
