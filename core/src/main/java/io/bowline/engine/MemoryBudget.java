@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * others hold counts, so idle members and the order of their starts do not lower that.
  *
  * <p>What stalled members hold cannot be taken back, so each member also has a guaranteed minimum.
- * It is an equal part of a quarter of the heap, or of an eighth among caches, and at least a 256th.
- * Thread-safe.
+ * It comes on top of the third: a 256th of the heap, or for those that hold messages an equal part
+ * of an eighth if that is more. Thread-safe.
  */
 public final class MemoryBudget {
   /** About what the objects of a held message take, besides its content. */
@@ -26,14 +26,10 @@ public final class MemoryBudget {
 
   private static final int BUDGET_HEAP_DIVISOR = 3;
 
-  private static final int MESSAGE_GUARANTEES_HEAP_DIVISOR = 4;
-  private static final int CACHE_GUARANTEES_HEAP_DIVISOR = 8;
+  private static final int GUARANTEES_HEAP_DIVISOR = 8;
   private static final int MIN_GUARANTEE_HEAP_DIVISOR = 256;
 
-  /**
-   * A warning is logged if the guaranteed minimums leave the application less than the heap divided
-   * by this number.
-   */
+  /** A warning is logged if the application may be left less than a quarter of the heap. */
   private static final int APPLICATION_HEAP_DIVISOR = 4;
 
   private final long heapBytes;
@@ -152,22 +148,14 @@ public final class MemoryBudget {
     return new MemoryQuota(Math.min(maxBytes, heapBytes / heapDivisor), QuotaKind.CACHE);
   }
 
+  /** Gives equal parts to the quotas for messages. What exceeds a maximum goes to the others. */
   private synchronized void distributeGuaranteedBytes() {
-    distributeGuaranteedBytes(QuotaKind.MESSAGES, heapBytes / MESSAGE_GUARANTEES_HEAP_DIVISOR);
-    distributeGuaranteedBytes(QuotaKind.CACHE, heapBytes / CACHE_GUARANTEES_HEAP_DIVISOR);
-  }
-
-  /**
-   * Divides the guaranteed memory equally among the quotas of a kind. What exceeds a quota's
-   * maximum goes to the others.
-   */
-  private void distributeGuaranteedBytes(QuotaKind kind, long bytes) {
     List<MemoryQuota> smallestFirst =
         trackedQuotas.stream()
-            .filter(member -> member.kind == kind)
+            .filter(member -> member.kind == QuotaKind.MESSAGES)
             .sorted(Comparator.comparingLong(MemoryQuota::maxBytes))
             .toList();
-    long left = bytes;
+    long left = heapBytes / GUARANTEES_HEAP_DIVISOR;
     int sharers = smallestFirst.size();
     for (MemoryQuota member : smallestFirst) {
       member.guaranteedBytes =
@@ -179,9 +167,10 @@ public final class MemoryBudget {
 
   private synchronized void warnIfHeapIsTooSmall() {
     long needed =
-        trackedQuotas.stream()
-            .mapToLong(member -> member.guaranteedBytes + member.busyOverheadBytes)
-            .sum();
+        heapBytes / BUDGET_HEAP_DIVISOR
+            + trackedQuotas.stream()
+                .mapToLong(member -> member.guaranteedBytes + member.busyOverheadBytes)
+                .sum();
     if (needed > heapBytes - heapBytes / APPLICATION_HEAP_DIVISOR && !warnedOfSmallHeap) {
       warnedOfSmallHeap = true;
       log.warn(

@@ -51,8 +51,8 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void howeverManyMembersStallAHealthyOneKeepsAnEqualPartOfAQuarterOfTheHeap() {
-    for (int i = 0; i < 31; i++) {
+  void howeverManyMembersStallAHealthyOneKeepsAnEqualPartOfAnEighthOfTheHeap() {
+    for (int i = 0; i < 15; i++) {
       budget.newCacheQuota(32 * MIB, 16).trackUsage(() -> 0);
       consumerHolding(budget.newMessageQuota(64 * MIB, 16).currentLimitBytes());
     }
@@ -83,7 +83,7 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void floorsThatWouldFillTheHeapAreReportedOnce() {
+  void floorsThatWouldFillTheHeapBesideTheSharedThirdAreReportedOnce() {
     Logger logger = (Logger) LoggerFactory.getLogger(MemoryBudget.class);
     ListAppender<ILoggingEvent> warnings = new ListAppender<>();
     warnings.start();
@@ -91,7 +91,7 @@ class MemoryBudgetTest {
     try {
       for (int members = 1; members <= 7; members++) {
         budget.newCacheQuota(32 * MIB, 16).trackUsage(() -> 0, 100 * MIB);
-        assertEquals(members <= 4 ? 0 : 1, warnings.list.size());
+        assertEquals(members <= 3 ? 0 : 1, warnings.list.size());
       }
     } finally {
       logger.detachAppender(warnings);
