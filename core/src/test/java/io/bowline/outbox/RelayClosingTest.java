@@ -91,6 +91,35 @@ class RelayClosingTest {
     assertEquals(List.of("beat", "leave"), calls);
   }
 
+  @Test
+  void closingEndsThoughTheStoreDoesNotAnswer() {
+    LastingWork silence = new LastingWork();
+    OutboxRelay relay =
+        relay(
+                new EmptyOutbox() {
+                  @Override
+                  public Pending pending() {
+                    silence.run();
+                    return super.pending();
+                  }
+
+                  @Override
+                  public void leave(String relay) {
+                    calls.add("leave");
+                    silence.run();
+                  }
+                })
+            .start();
+    Thread closing = new Thread(() -> relay.close(Duration.ofMillis(10)));
+    closing.start();
+    try {
+      Await.until("it deregisters beside the count that hangs", () -> calls.contains("leave"));
+      Await.until("it is closed", () -> !closing.isAlive());
+    } finally {
+      silence.endUninterrupted();
+    }
+  }
+
   /** Its database may be closed after the relay. */
   @Test
   void closingWaitsForARunningCount() {

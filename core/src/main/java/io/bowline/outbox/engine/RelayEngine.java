@@ -444,7 +444,8 @@ public final class RelayEngine implements AutoCloseable {
     }
     long end = clock.nanos() + timeout.toNanos();
     closing = true;
-    ExecutorService closer = machine.pool(1, threadFactoryFor("closing"), new DiscardPolicy());
+    // Draining, deregistering and counting may each hang in the store.
+    ExecutorService closer = machine.pool(3, threadFactoryFor("closing"), new DiscardPolicy());
     RelayShutdownDrain drain =
         new RelayShutdownDrain(
             relayId,
@@ -474,7 +475,7 @@ public final class RelayEngine implements AutoCloseable {
     producer.withdrawSends(); // the next relay sends these messages
     // The relay deregisters before it closes its producer, whose last watermarks may wait for
     // an offline topic.
-    deregisterRelay();
+    drain.deregister(timeUntil(end));
     producer.close(timeUntil(end));
     lanePool.shutdown();
     readerExecutor.shutdown();
@@ -519,19 +520,6 @@ public final class RelayEngine implements AutoCloseable {
           relayId,
           outboxLabel);
       return false;
-    }
-  }
-
-  private void deregisterRelay() {
-    try {
-      relayStore.deregister(relayId);
-    } catch (RuntimeException failure) {
-      log.warn(
-          "The lanes of relay {} of outbox {} could not be released; their leases end within {}",
-          relayId,
-          outboxLabel,
-          leaseDuration,
-          failure);
     }
   }
 }

@@ -41,6 +41,7 @@ final class RelayShutdownDrain {
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
   private static final Duration EMPTY_LANES_QUERY_INTERVAL = Duration.ofMillis(50);
+  private static final Duration MIN_DEREGISTER_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration MIN_COUNT_TIMEOUT = Duration.ofMillis(500);
   private static final int MAX_COUNTED_ROWS = 100_000;
 
@@ -174,7 +175,25 @@ final class RelayShutdownDrain {
             .anyMatch(stall -> stall.withCauseFrom(producer).cause() != null);
   }
 
-  /** Warns if rows stay in an outbox that has no other relay. */
+  /** Releases the relay's leases. If the store is slow, that goes on in the background. */
+  void deregister(Duration timeLeft) {
+    try {
+      machine.get(
+          CompletableFuture.runAsync(() -> store.deregister(relayId), storeExecutor),
+          Collections.max(List.of(timeLeft, MIN_DEREGISTER_TIMEOUT)));
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException failure) {
+      log.warn(
+          "The lanes of relay {} of outbox {} could not be released, and wait for their leases to"
+              + " end",
+          relayId,
+          store.name(),
+          failure);
+    }
+  }
+
+  /** Warns if rows stay in an outbox that may have no other relay. */
   void warnOfRemainingRows(Duration timeLeft) {
     if (outboxWasEmpty) {
       return;
@@ -185,8 +204,11 @@ final class RelayShutdownDrain {
             .orElse(leases.isLastRelay() ? -1L : 0L);
     if (rows != 0) {
       log.warn(
-          "The last relay of outbox {} has closed. Messages that stay in it until a relay runs"
-              + " again: {}",
+          leases.isLastRelay() || leases.hasEverHeldLane()
+              ? "The last relay of outbox {} has closed. Messages that stay in it until a relay"
+                  + " runs again: {}"
+              : "A relay of outbox {} has closed before it got a lane, perhaps because a killed"
+                  + " relay still has the leases. Messages that wait for another relay: {}",
           store.name(),
           rows < 0
               ? "unknown, since the store did not answer"
@@ -196,10 +218,12 @@ final class RelayShutdownDrain {
 
   /**
    * Counts the waiting rows if no other relay runs. The store is asked for peers again, since
-   * relays that close together each assume that the other continues.
+   * relays that close together each assume that the other continues. Peers that never left it a
+   * lane may be dead.
    */
   private long countRowsIfNoRelayRemains() {
-    boolean last = leases.isLastRelay() || leases.checkIfPeersHaveLeft();
+    boolean last =
+        leases.isLastRelay() || !leases.hasEverHeldLane() || leases.checkIfPeersHaveLeft();
     return last ? store.countPending(MAX_COUNTED_ROWS).rows() : 0;
   }
 

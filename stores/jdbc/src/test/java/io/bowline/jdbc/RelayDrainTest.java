@@ -88,6 +88,16 @@ final class RelayDrainTest {
   }
 
   @Test
+  void aRelayThatNeverGotALaneReportsTheRowsThatRemain() {
+    outbox.beat("killed", ENDLESS);
+    outbox.take("killed", outbox.lanes(), ENDLESS);
+    append("orders", 200);
+    assertCloses(beginClosing(start()));
+    assertTrue(warnings.contain(outbox.name() + " has closed before it got a lane"));
+    assertTrue(warnings.contain("Messages that wait for another relay: 200"));
+  }
+
+  @Test
   void aRelayWhosePeerLeavesAtTheSameMomentReportsTheRowsThatRemain() {
     outbox.beat("peer", ENDLESS);
     append("orders", 200);

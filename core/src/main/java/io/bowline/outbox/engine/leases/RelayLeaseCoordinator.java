@@ -97,6 +97,7 @@ public final class RelayLeaseCoordinator {
   /** When the last renewal that has ended began. */
   private volatile long lastFinishedRenewalStartNanos;
 
+  private volatile boolean everHeldLane;
   private volatile boolean closing;
   private volatile boolean stopped;
 
@@ -197,6 +198,10 @@ public final class RelayLeaseCoordinator {
   /** Whether this relay knows of no other one. */
   public boolean isLastRelay() {
     return relayCount <= 1;
+  }
+
+  public boolean hasEverHeldLane() {
+    return everHeldLane;
   }
 
   /** Asks the store whether no other relay is registered. Only for a relay that has closed. */
@@ -410,6 +415,7 @@ public final class RelayLeaseCoordinator {
   }
 
   private void grantLeases(List<LaneLease> leases) {
+    everHeldLane = true;
     producer.lookUpLanesAgain();
     leases.forEach(lent -> lanes.get(lent.lane()).grantLease(lent));
   }
