@@ -107,7 +107,7 @@ public final class ProducerBuilder {
    */
   @Internal
   public int lanesOf(String topic) {
-    return broker.transport().lanes(topic);
+    return broker.transport().countLanes(topic);
   }
 
   /**
@@ -342,6 +342,7 @@ public final class ProducerBuilder {
                 watermarkInterval,
                 sentLogSettings,
                 sequences,
+                false,
                 false));
     broker.opened().accept(producer);
     return producer;
@@ -373,7 +374,8 @@ public final class ProducerBuilder {
             watermarkInterval,
             sentLogSettings,
             outboxAssignsKeyNumbers ? null : sequences,
-            outboxAssignsKeyNumbers));
+            outboxAssignsKeyNumbers,
+            watermarkInterval.isZero()));
   }
 
   private SendEngine openEngine(ProducerSettings settings) {

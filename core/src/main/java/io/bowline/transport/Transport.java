@@ -23,6 +23,16 @@ public interface Transport extends AutoCloseable {
   int lanes(String topic);
 
   /**
+   * Returns what {@link #lanes} does, but opens no client for the application's sends.
+   *
+   * @hidden for the Kafka transport, whose relays have producers of their own
+   */
+  @Internal
+  default int countLanes(String topic) {
+    return lanes(topic);
+  }
+
+  /**
    * Asks the broker for a topic, without a cache. By this an outbox relay finds out whether it
    * should leave its work to other instances. The default calls {@link #lanes}, so override it if
    * that caches its answer.

@@ -300,13 +300,20 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   @Override
   public int lanes(String topic) {
+    int count = countLanes(topic);
+    senders.preloadPartitions(topic, count);
+    return count;
+  }
+
+  @Override
+  public int countLanes(String topic) {
     Integer known = laneCountsByTopic.get(topic);
     if (known != null) {
       return known;
     }
     requireOpen("Looking up topic " + topic);
     int found = admin.fetchPartitionCount(topic);
-    senders.preloadPartitions(topic, found);
+    senders.reloadPartitions(topic, found);
     laneCountsByTopic.put(topic, found);
     return found;
   }

@@ -66,6 +66,33 @@ final class KafkaNeighboursIT {
     failAlone(Map.of("cleanup.policy", "compact"), message(topic, 0, null, 10));
   }
 
+  @Test
+  void aRelayOpensNoProducerForTheApplication() {
+    InMemoryOutboxStore outbox = new InMemoryOutboxStore("orders");
+    Message order = Message.to(topic).key("k").text("order");
+    try (Bowline bowline = Patience.connect(Servers.kafka().address() + "?client.id=" + topic);
+        ReliableProducer direct = bowline.producer("direct").open();
+        OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("shop")).start()) {
+      bowline.admin().ensure(TopicSpec.of(topic).lanes(1));
+      outbox.append(List.of(order.id("m1")));
+      Patience.until("the row is sent", () -> outbox.pending().rows() == 0, relay::health);
+      assertEquals(List.of("-outbox-0"), suffixesOfOpenProducers());
+
+      direct.send(order).join();
+      assertEquals(List.of("", "-outbox-0"), suffixesOfOpenProducers());
+    }
+  }
+
+  private List<String> suffixesOfOpenProducers() {
+    String prefix = "kafka-producer-network-thread | " + topic;
+    return Thread.getAllStackTraces().keySet().stream()
+        .map(Thread::getName)
+        .filter(name -> name.startsWith(prefix))
+        .map(name -> name.substring(prefix.length()))
+        .sorted()
+        .toList();
+  }
+
   private void failAlone(Map<String, String> settings, Outgoing bad) {
     NewTopic limited = new NewTopic(topic, 2, (short) 1).configs(settings);
     PlainKafka.get(kafka.admin.createTopics(List.of(limited)).all());

@@ -228,7 +228,7 @@ final class TopicBrokerPlacementCheck {
       if (disabled || (found != null && !needsUpdate(found, here))) {
         return Optional.ofNullable(found);
       }
-      int lanes = broker.transport().lanes(topic);
+      int lanes = broker.transport().countLanes(topic);
       BrokerIdentity other = found == null ? null : found.otherBrokerOfMove();
       TopicBrokerPlacement next =
           new TopicBrokerPlacement(

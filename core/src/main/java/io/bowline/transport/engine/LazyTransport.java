@@ -102,6 +102,11 @@ public final class LazyTransport implements Transport, AtRisk {
   }
 
   @Override
+  public int countLanes(String topic) {
+    return awaitTransport().countLanes(topic);
+  }
+
+  @Override
   public void ping(String topic) {
     awaitTransport().ping(topic);
   }

@@ -4,6 +4,7 @@ package io.bowline.producer.engine.lane;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
+import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.SendCompleter;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
@@ -16,6 +17,7 @@ import io.bowline.transport.engine.TopicGrowthMarkerWriter;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +43,7 @@ final class LaneCountUpdater {
   private static final Duration OUTCOME_CHECK_INTERVAL = Duration.ofMillis(2);
 
   private final Transport transport;
+  private final ToIntFunction<String> laneLookup;
   private final Machine machine;
   private final SteadyClock clock;
   private final Duration confirmTimeout;
@@ -77,11 +80,12 @@ final class LaneCountUpdater {
     }
   }
 
-  LaneCountUpdater(Connected broker, Duration confirmTimeout, SendCompleter<LaneSend> outcomes) {
+  LaneCountUpdater(Connected broker, ProducerSettings settings, SendCompleter<LaneSend> outcomes) {
     this.transport = broker.transport();
     this.machine = broker.machine();
     this.clock = machine.clock();
-    this.confirmTimeout = confirmTimeout;
+    this.confirmTimeout = settings.confirmTimeout();
+    this.laneLookup = settings.sendsOnlyOutboxRows() ? transport::countLanes : transport::lanes;
     this.outcomes = outcomes;
   }
 
@@ -92,7 +96,7 @@ final class LaneCountUpdater {
    */
   void lookUpAndApplyLaneCount(ProducerTopicState topic) {
     int own = topic.laneCount();
-    int count = own > 0 ? own : transport.lanes(topic.name);
+    int count = own > 0 ? own : laneLookup.applyAsInt(topic.name);
     if (count < 1) {
       throw new TransportException(
           Verdict.NOT_STORED,
@@ -154,7 +158,7 @@ final class LaneCountUpdater {
    */
   void shrinkIfRecreated(ProducerTopicState topic) {
     int own = topic.laneCount();
-    int count = transport.lanes(topic.name);
+    int count = laneLookup.applyAsInt(topic.name);
     if (count >= 1 && count < own && !mayBrokerCountBeOutdated(topic, count)) {
       topic.bufferNewSends();
       topic.resumeWithLaneCount(count);

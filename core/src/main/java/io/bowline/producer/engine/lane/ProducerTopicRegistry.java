@@ -79,7 +79,7 @@ public final class ProducerTopicRegistry {
     dispatcher =
         new SendDispatcher(
             broker, settings, new MessageStamper(instance), outcomes, threads, this::recountLanes);
-    laneCountUpdater = new LaneCountUpdater(broker, settings.confirmTimeout(), outcomes);
+    laneCountUpdater = new LaneCountUpdater(broker, settings, outcomes);
   }
 
   /** Gives a message its lane, by key or in rotation; false if its topic is not known yet. */

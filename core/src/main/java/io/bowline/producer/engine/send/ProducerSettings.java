@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param sequences assigns the numbers of keys; null if no store is asked for them
  * @param messagesComeNumbered whether each message comes with the number of its key, as from an
  *     outbox
+ * @param sendsOnlyOutboxRows whether it belongs to a relay, and writes no watermarks
  */
 public record ProducerSettings(
     String source,
@@ -38,7 +39,8 @@ public record ProducerSettings(
     Duration watermarkInterval,
     @Nullable SentLogSettings sentLogSettings,
     @Nullable KeySequences sequences,
-    boolean messagesComeNumbered) {
+    boolean messagesComeNumbered,
+    boolean sendsOnlyOutboxRows) {
 
   /** A log of what was sent, and how often it is written. */
   public record SentLogSettings(SentLog log, Duration writeInterval) {}

@@ -6,6 +6,8 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.SendCallback;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -18,6 +20,7 @@ public final class KafkaSenderRouter implements AutoCloseable {
   private final SendersByBatchSize applicationSenders;
   private final SendersByBatchSize relaySenders;
   private final PipelinedRelaySenders pipelinedRelaySenders;
+  private final Set<String> preloadedTopics = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates the sender pairs of the application and of the relays, which report to the same events.
@@ -33,9 +36,17 @@ public final class KafkaSenderRouter implements AutoCloseable {
     this.relaySenders = relays.apply(merged);
   }
 
-  /** Loads the partitions of a topic before the first send, and again after it has changed. */
+  /** Loads the partitions of a topic for the application's sends, unless that has been done. */
   public void preloadPartitions(String topic, int lanes) {
-    applicationSenders.preloadPartitions(topic, lanes);
+    if (!preloadedTopics.contains(topic)) {
+      applicationSenders.preloadPartitions(topic, lanes);
+      preloadedTopics.add(topic);
+    }
+  }
+
+  /** Has the senders that use a topic load its partitions again, since it may have changed. */
+  public void reloadPartitions(String topic, int lanes) {
+    preloadedTopics.remove(topic);
     if (relaySenders.hasTopic(topic)) {
       relaySenders.preloadPartitions(topic, lanes);
     }
