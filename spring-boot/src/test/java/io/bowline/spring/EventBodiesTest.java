@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonIgnoreType;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.bowline.codec.jackson.JacksonCodec;
 import io.bowline.message.BowlineEvent;
@@ -18,7 +21,9 @@ import io.bowline.message.Received;
 import io.bowline.twins.WrongEvents;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
@@ -201,15 +206,84 @@ final class EventBodiesTest {
   }
 
   @Test
-  void anEventIsRefusedIfTheMapperWouldLoseItsData() {
+  void aClassWithDataIsNotWrittenAsAnEmptyObject() {
     new Billing()
         .run(
             context -> {
               assertRefused(context, new Fluent("anna"), "[customer] of " + Fluent.class.getName());
-              assertRefused(context, new Checked(), "[customer] of " + Checked.class.getName());
-              assertRefused(context, new Partial(1), "[cents] of " + Partial.class.getName());
               assertRefused(
                   context, new Priced(new Money(1)), "[cents] of " + Money.class.getName());
+            });
+  }
+
+  @BowlineEvent(type = "stamped")
+  static class Stamped extends Fluent {
+    private final UUID eventId = UUID.randomUUID();
+    @JsonProperty final UUID traceId = UUID.randomUUID();
+    @JsonUnwrapped public Counted counted = new Counted(1);
+    @JsonIgnore int ignored;
+    transient int cached;
+    Session session = new Session();
+
+    @JsonCreator
+    Stamped(@JsonProperty("customer") String customer) {
+      super(customer);
+    }
+
+    public String getCustomer() {
+      return customer();
+    }
+
+    public UUID getEventId() {
+      return eventId;
+    }
+  }
+
+  @Test
+  void aFieldThatIsNotWrittenOrNotReadBackGetsOneWarning() {
+    try (ConnectionLog log = new ConnectionLog()) {
+      new Billing()
+          .with("spring.jackson.mapper.allow-final-fields-as-mutators=false")
+          .run(
+              context -> {
+                for (Object event : List.of(new Checked(), new Partial(1), new Stamped("anna"))) {
+                  body(context, event);
+                  body(context, new Nesting(event));
+                }
+              });
+      assertThat(log.warnings())
+          .anyMatch(
+              line -> line.contains("without the fields [customer] of " + Checked.class.getName()))
+          .anyMatch(
+              line ->
+                  line.contains(
+                      "without the fields [cents, hashCode] of " + Partial.class.getName()))
+          .filteredOn(line -> line.contains("Stamped"))
+          .singleElement()
+          .asString()
+          .contains("[eventId]", "cannot set them");
+    }
+  }
+
+  @BowlineEvent(topic = Billing.TOPIC, type = "nesting")
+  record Nesting(Object content) {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  static final class Free {
+    final long fee = 0;
+  }
+
+  static final class Basket {
+    final List<String> articles = new ArrayList<>();
+  }
+
+  @Test
+  void aConstantIsNoDataButAFinalCollectionIs() {
+    new Billing()
+        .run(
+            context -> {
+              assertEquals("{\"content\":{}}", body(context, new Nesting(new Free())));
+              assertRefused(context, new Nesting(new Basket()), "[articles]");
             });
   }
 

@@ -1,32 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
-import io.bowline.message.Received;
-import java.lang.reflect.Array;
 import java.lang.reflect.Field;
-import java.lang.reflect.Member;
 import java.lang.reflect.Modifier;
-import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the fields of an event, or of a value in it, with what a JSON mapper writes. Immutable.
+ * Compares the fields of an event, or of a value in it, with what a JSON mapper writes and reads.
+ * Immutable.
  *
- * @param writtenProperties the names in Java of the properties that the mapper can write
+ * @param writtenProperties the name in Java of each property that the mapper writes, by its name in
+ *     JSON
  * @param excludedMembers the fields and methods that the application has excluded from the mapping
+ * @param readProperties the names in JSON that the mapper reads; empty if other code, such as a
+ *     custom deserializer, decides that
  */
 public record EventFieldMapping(
-    Class<?> type, Set<String> writtenProperties, Set<String> excludedMembers) {
+    Class<?> type,
+    Map<String, String> writtenProperties,
+    Set<String> excludedMembers,
+    Optional<Set<String>> readProperties) {
   private static final Logger log = LoggerFactory.getLogger(EventFieldMapping.class);
 
   private static final String UNWRITTEN_FIELDS_ADVICE =
       "Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore";
+
+  /** The warnings given for a class, which many codecs may write and read. */
+  private static final ClassValue<Set<String>> WARNINGS =
+      new ClassValue<>() {
+        @Override
+        protected Set<String> computeValue(Class<?> type) {
+          return ConcurrentHashMap.newKeySet();
+        }
+      };
 
   /**
    * Thrown through the mapper for an event that would lose fields. Its message contains nothing of
@@ -41,77 +57,75 @@ public record EventFieldMapping(
   }
 
   /**
-   * Whether the missing key of a decoded event shows that the body was of another type. If the
-   * message names its type, or bodies never have the key, all other fields must be missing too.
+   * Returns the error for a class with data that would be written as {@code {}}. For any other
+   * class, warns once of the fields that are not written, or not read back.
    */
-  public boolean isMissingKeyAnError(Received message, Object event, String keyProperty) {
-    return isWrittenToBody(keyProperty)
-        ? message.type().isEmpty() || fieldsOf(type).allMatch(one -> isUnset(event, one))
-        : excludedMembers.isEmpty() && areOtherFieldsUnset(event, keyProperty);
-  }
-
-  private boolean isWrittenToBody(String field) {
-    return writtenProperties.contains(field)
-        && !isExcluded(field)
-        && fieldsOf(type).anyMatch(one -> one.getName().equals(field));
-  }
-
-  /**
-   * The error for a class whose data would be lost; empty if it may be written. Only a certain loss
-   * is refused: the mapper writes nothing at all, or nothing that could stand for an argument of
-   * the constructor. Other unwritten fields with an accessor are logged.
-   */
-  public Optional<String> findDataLoss() {
-    List<Field> unwritten =
-        fieldsOf(type)
-            .filter(one -> !isWritten(one) && !isExcluded(one.getName()))
-            .filter(one -> writtenProperties.isEmpty() || (!type.isRecord() && hasAccessor(one)))
-            .toList();
-    List<String> names = unwritten.stream().map(Field::getName).toList();
-    if (unwritten.stream()
-        .anyMatch(
-            one ->
-                writtenProperties.isEmpty()
-                    || (isConstructorArgument(one) && !mayBeWrittenByOtherGetter(one)))) {
+  public Optional<String> checkForWriting() {
+    List<Field> fields = fieldsOf(type).filter(one -> !isExcluded(one.getName())).toList();
+    if (writtenProperties.isEmpty() && !fields.stream().allMatch(this::isConstant)) {
       return Optional.of(
           "An event is not sent, since the mapper does not write the fields %s of %s. %s"
-              .formatted(names, type.getName(), UNWRITTEN_FIELDS_ADVICE));
+              .formatted(
+                  fields.stream().map(Field::getName).toList(),
+                  type.getName(),
+                  UNWRITTEN_FIELDS_ADVICE));
     }
-    if (!names.isEmpty()) {
-      log.warn(
-          "Events are sent without the fields {} of {}. {}",
-          names,
-          type.getName(),
-          UNWRITTEN_FIELDS_ADVICE);
-    }
+    warnOf(
+        fields,
+        List::isEmpty,
+        "Events are sent without the fields {} of {}. " + UNWRITTEN_FIELDS_ADVICE);
+    readProperties.ifPresent(
+        read ->
+            warnOf(
+                fields,
+                names -> !names.isEmpty() && Collections.disjoint(names, read),
+                "The mapper writes the fields {} of {}, but cannot set them, so a receiver with"
+                    + " that class gets other values. Give each @JsonProperty, a setter or a"
+                    + " constructor parameter"));
     return Optional.empty();
   }
 
+  /** Whether no caller can choose the field's value, or add to it. */
+  private boolean isConstant(Field field) {
+    return Modifier.isFinal(field.getModifiers())
+        && !field.getType().isArray()
+        && Stream.of(Collection.class, Map.class)
+            .noneMatch(one -> one.isAssignableFrom(field.getType()))
+        && Stream.of(type.getDeclaredConstructors())
+            .allMatch(one -> one.isSynthetic() || one.getParameterCount() == 0);
+  }
+
+  private void warnOf(
+      List<Field> fields, Predicate<List<String>> isLostWithJsonNames, String warning) {
+    List<String> lost =
+        fields.stream()
+            .map(Field::getName)
+            .filter(field -> !field.contains("$")) // generated, as for Kotlin's "by lazy"
+            .filter(field -> isLostWithJsonNames.test(jsonNamesOf(field)))
+            .toList();
+    if (!lost.isEmpty() && isFirstWarning(warning + lost)) {
+      log.warn(warning, lost, type.getName());
+    }
+  }
+
+  boolean isFirstWarning(String subject) {
+    return WARNINGS.get(type).add(subject);
+  }
+
   /**
-   * Whether the mapper writes this field. A field such as {@code isPaid} may be written as {@code
-   * paid}.
+   * The names under which a field is written. The property of {@code isPaid} may be {@code paid}.
    */
-  private boolean isWritten(Field field) {
-    return writtenProperties.stream()
-        .anyMatch(
-            name -> field.getName().equals(name) || field.getName().equalsIgnoreCase("is" + name));
+  private List<String> jsonNamesOf(String field) {
+    return writtenProperties.entrySet().stream()
+        .filter(
+            one ->
+                field.equalsIgnoreCase(one.getValue())
+                    || field.equalsIgnoreCase("is" + one.getValue()))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
-  /** Whether the mapper writes a getter that has no field, and could return this one. */
-  private boolean mayBeWrittenByOtherGetter(Field field) {
-    boolean isBoolean = field.getType() == boolean.class || field.getType() == Boolean.class;
-    return writtenProperties.stream()
-        .filter(name -> isBoolean || !hasBooleanGetter(name))
-        .anyMatch(name -> fieldsOf(type).noneMatch(one -> one.getName().equals(name)));
-  }
-
-  /** Whether a property comes from a getter such as {@code isZero()}. */
-  private boolean hasBooleanGetter(String property) {
-    return Stream.of(type.getMethods())
-        .anyMatch(one -> one.getName().equalsIgnoreCase("is" + property));
-  }
-
-  private boolean isExcluded(String field) {
+  boolean isExcluded(String field) {
     return excludedMembers.stream()
         .anyMatch(
             member ->
@@ -119,43 +133,7 @@ public record EventFieldMapping(
                     .anyMatch(member::equalsIgnoreCase));
   }
 
-  private boolean hasAccessor(Field field) {
-    return EventKeyReader.findMethod(type, field.getName())
-            .filter(one -> !Modifier.isPrivate(((Member) one).getModifiers()))
-            .isPresent()
-        && EventKeyReader.findMethod(Object.class, field.getName()).isEmpty();
-  }
-
-  /**
-   * Whether a constructor has a parameter for this field; false for a class that was compiled
-   * without the names of its parameters.
-   */
-  private static boolean isConstructorArgument(Field field) {
-    return Stream.of(field.getDeclaringClass().getDeclaredConstructors())
-        .flatMap(one -> Stream.of(one.getParameters()))
-        .anyMatch(one -> one.getName().equals(field.getName()));
-  }
-
-  /** Whether an event has fields beside its key, and all are null, empty, 0 or false. */
-  public static boolean areOtherFieldsUnset(Object event, String keyProperty) {
-    List<Field> others =
-        fieldsOf(event.getClass()).filter(one -> !one.getName().equals(keyProperty)).toList();
-    return others.stream().anyMatch(one -> !one.getType().isPrimitive())
-        && others.stream().allMatch(one -> isUnset(event, one));
-  }
-
-  private static boolean isUnset(Object event, Field field) {
-    Object unset = Array.get(Array.newInstance(field.getType(), 1), 0);
-    try {
-      return field.trySetAccessible()
-          && Arrays.asList(unset, Optional.empty(), List.of(), Set.of(), Map.of())
-              .contains(field.get(event));
-    } catch (IllegalAccessException unreadable) {
-      return false;
-    }
-  }
-
-  private static Stream<Field> fieldsOf(Class<?> type) {
+  static Stream<Field> fieldsOf(Class<?> type) {
     return EventKeyReader.withSuperclasses(type)
         .flatMap(one -> Stream.of(one.getDeclaredFields()))
         .filter(

@@ -2,78 +2,82 @@
 package io.bowline.codec.jackson;
 
 import com.fasterxml.jackson.annotation.JsonProperty.Access;
-import io.bowline.message.Received;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.EventFieldMapping;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import tools.jackson.core.JsonGenerator;
-import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.introspect.AnnotatedClass;
-import tools.jackson.databind.introspect.AnnotatedField;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.TypeSerializer;
-import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.bean.BeanSerializerBase;
 import tools.jackson.databind.ser.impl.UnknownSerializer;
 
-/** Refuses declared events whose data Jackson would not write, or has not read. Thread-safe. */
-final class EventDataLossCheck {
+/** Asks Jackson which fields it writes and reads, and applies the rules for events. Thread-safe. */
+final class EventDataLossCheck extends ValueSerializerModifier {
+  private static final long serialVersionUID = 1;
+
   private final JsonMapper mapper;
 
-  /**
-   * Caches the fields of event classes. A class is added when one of its events is decoded with a
-   * missing key.
-   */
-  private final Map<Class<?>, EventFieldMapping> fieldsByClass = new ConcurrentHashMap<>();
+  /** Whether the codec's type is a declared event, so that every class in it is checked. */
+  private final boolean isEventCodec;
 
-  EventDataLossCheck(JsonMapper mapper) {
+  EventDataLossCheck(JsonMapper mapper, Class<?> codecClass) {
     this.mapper = mapper;
+    this.isEventCodec =
+        DeclaredEvent.ifValid(codecClass).isPresent()
+            || DeclaredEvent.allInHierarchy(codecClass).findAny().isPresent();
   }
 
-  /**
-   * Creates a Jackson module that refuses to write an event whose data would be lost. Only writing
-   * is checked, since a class that is only read needs no getters.
-   */
-  static SimpleModule newDataLossCheckModule(Class<?> codecValueClass) {
-    SimpleModule module = new SimpleModule("bowline-events");
-    module.setSerializerModifier(
-        new DataLossSerializerModifier(
-            DeclaredEvent.allInHierarchy(codecValueClass).findAny().isPresent()));
-    return module;
+  @Override
+  public ValueSerializer<?> modifySerializer(
+      SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
+    boolean checked =
+        (serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)
+            && (isEventCodec || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent());
+    Optional<String> loss =
+        checked ? mappingOf(bean.getBeanClass()).checkForWriting() : Optional.empty();
+    return loss.isPresent() ? new FailingSerializer(loss.get()) : serializer;
   }
 
-  void requireKey(Received message, Object value) {
-    DeclaredEvent.requireKey(
-        message,
-        value,
-        key ->
-            fieldsByClass
-                .computeIfAbsent(value.getClass(), this::introspectFields)
-                .isMissingKeyAnError(message, value, key));
+  /** Whether a body chooses the subclass into which it is read. */
+  boolean isPolymorphic(JavaType type) {
+    var config = mapper.deserializationConfig();
+    return config.getAnnotationIntrospector().findPolymorphicTypeInfo(config, annotationsOf(type))
+        != null;
   }
 
-  private EventFieldMapping introspectFields(Class<?> type) {
-    return fieldsOf(
-        mapper.serializationConfig(),
-        mapper._serializationContext().introspectBeanDescription(mapper.constructType(type)));
+  EventFieldMapping mappingOf(Class<?> type) {
+    BeanDescription bean =
+        mapper._serializationContext().introspectBeanDescription(mapper.constructType(type));
+    Map<String, String> written = new HashMap<>();
+    bean.findProperties().stream()
+        .filter(BeanPropertyDefinition::couldSerialize)
+        .forEach(one -> written.put(one.getName(), one.getInternalName()));
+    if (bean.findAnyGetter() != null) {
+      written.put("*", bean.findAnyGetter().getName());
+    }
+    return new EventFieldMapping(type, written, excludedMembers(bean), readProperties(bean));
   }
 
-  private static EventFieldMapping fieldsOf(SerializationConfig config, BeanDescription bean) {
-    AnnotationIntrospector annotations = config.getAnnotationIntrospector();
+  private Set<String> excludedMembers(BeanDescription bean) {
+    SerializationConfig config = mapper.serializationConfig();
+    var annotations = config.getAnnotationIntrospector();
     AnnotatedClass type = bean.getClassInfo();
     Set<String> excluded = new HashSet<>();
     var ignored = config.getDefaultPropertyIgnorals(bean.getBeanClass(), type);
@@ -86,50 +90,61 @@ final class EventDataLossCheck {
     var included = config.getDefaultPropertyInclusions(bean.getBeanClass(), type);
     Set<String> only = included == null ? null : included.getIncluded();
     List<AnnotatedMember> members = new ArrayList<>();
-    type.fields().forEach(members::add);
     type.memberMethods().forEach(members::add);
+    for (AnnotatedMember field : type.fields()) {
+      members.add(field);
+      if ((only != null && !only.contains(field.getName()))
+          || (bean.findAnyGetter() != null && field.getType().isMapLikeType())
+          || Boolean.TRUE.equals(
+              annotations.isIgnorableType(config, annotationsOf(field.getType())))) {
+        excluded.add(field.getName());
+      }
+    }
     for (AnnotatedMember member : members) {
       Access access = annotations.findPropertyAccess(config, member);
       if (annotations.hasIgnoreMarker(config, member)
           || access == Access.READ_ONLY
-          || access == Access.WRITE_ONLY
-          || (only != null
-              && member instanceof AnnotatedField
-              && !only.contains(member.getName()))) {
+          || access == Access.WRITE_ONLY) {
         excluded.add(member.getName());
       }
     }
-    Set<String> written =
-        bean.findProperties().stream()
-            .filter(BeanPropertyDefinition::couldSerialize)
-            .map(BeanPropertyDefinition::getInternalName)
-            .collect(Collectors.toSet());
-    return new EventFieldMapping(bean.getBeanClass(), written, excluded);
+    return excluded;
   }
 
-  private static final class DataLossSerializerModifier extends ValueSerializerModifier {
-    private static final long serialVersionUID = 1;
+  private AnnotatedClass annotationsOf(JavaType type) {
+    return mapper._serializationContext().introspectClassAnnotations(type);
+  }
 
-    /**
-     * Whether the codec's type is a declared event, so that every class that it writes is checked
-     * for data loss.
-     */
-    private final boolean isEventCodec;
-
-    DataLossSerializerModifier(boolean isEventCodec) {
-      this.isEventCodec = isEventCodec;
-    }
-
-    @Override
-    public ValueSerializer<?> modifySerializer(
-        SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
-      boolean checked =
-          (serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)
-              && (isEventCodec || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent())
-              && bean.get().findAnyGetter() == null;
-      Optional<String> loss =
-          checked ? fieldsOf(config, bean.get()).findDataLoss() : Optional.empty();
-      return loss.isPresent() ? new FailingSerializer(loss.get()) : serializer;
+  private Optional<Set<String>> readProperties(BeanDescription written) {
+    JavaType type = written.getType();
+    var config = mapper.deserializationConfig();
+    var context = mapper._deserializationContext();
+    try {
+      BeanDescription bean = context.introspectBeanDescription(type);
+      if (!(context.findNonContextualValueDeserializer(type) instanceof BeanDeserializerBase reader)
+          || reader.getValueInstantiator().canCreateUsingDelegate()
+          || bean.findAnySetterAccessor() != null) {
+        return Optional.empty();
+      }
+      // The deserializer lists a builder's properties, but no unwrapped or externally typed ones.
+      Set<String> names = new HashSet<>();
+      written.findProperties().stream()
+          .filter(
+              one -> one.couldSerialize() && one.getAccessor().hasAnnotation(JsonUnwrapped.class))
+          .forEach(one -> names.add(one.getName()));
+      bean.findProperties().stream()
+          .filter(BeanPropertyDefinition::couldDeserialize)
+          .forEach(one -> names.add(one.getName()));
+      reader
+          .properties()
+          .forEachRemaining(
+              one -> {
+                names.add(one.getName());
+                one.findAliases(config).forEach(alias -> names.add(alias.getSimpleName()));
+              });
+      return Optional.of(names);
+    } catch (RuntimeException unreadable) {
+      return Optional.empty(); // a sender need not be able to read its class
     }
   }
 

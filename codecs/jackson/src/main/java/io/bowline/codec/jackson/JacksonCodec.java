@@ -5,6 +5,7 @@ import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.message.engine.JsonBodyCheck;
 import java.util.Objects;
 import java.util.Optional;
 import tools.jackson.core.JacksonException;
@@ -15,6 +16,7 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 
 /**
  * Reads and writes values of one type as JSON in UTF-8, {@code application/json}.
@@ -25,7 +27,9 @@ import tools.jackson.databind.json.JsonMapper;
  * for the whole value. Times of {@code java.time} are ISO 8601 texts. A body cannot select the
  * class that is created, unless annotations of the type allow that. For a class with {@link
  * io.bowline.message.BowlineEvent}, a message that names another type or lacks its fields is
- * undecodable too, and an event whose fields the mapper cannot see is not written.
+ * undecodable too, and an event with data that would become {@code {}} is not written. Any other
+ * field that would not arrive is named in a warning. A structured CloudEvent is undecodable unless
+ * the type can hold its envelope.
  *
  * <p>Errors never contain parts of the body, so messages of Jackson and of constructors are not
  * included. They contain the type, line, column and path, with {@code *} for names from the body,
@@ -42,22 +46,25 @@ public final class JacksonCodec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
   private final JacksonFailureDescriber failureDescriber;
-  private final EventDataLossCheck eventCheck;
+  private final JsonBodyCheck bodyCheck;
+  private final boolean isPolymorphic;
   private final Optional<DeclaredEvent> declaredEvent;
 
   private JacksonCodec(JavaType type, JsonMapper mapper) {
+    var eventCheck = new EventDataLossCheck(mapper, type.getRawClass());
     JsonMapper silent =
         mapper
             .rebuild()
             .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
             .addModule(TimeUnitCheck.newJacksonModule())
-            .addModule(EventDataLossCheck.newDataLossCheckModule(type.getRawClass()))
+            .addModule(new SimpleModule("bowline-events").setSerializerModifier(eventCheck))
             .build();
     this.type = type;
     this.reader = silent.readerFor(type);
     this.writer = silent.writerFor(type);
     this.failureDescriber = new JacksonFailureDescriber(type, silent);
-    this.eventCheck = new EventDataLossCheck(silent);
+    this.bodyCheck = new JsonBodyCheck(eventCheck::mappingOf);
+    this.isPolymorphic = eventCheck.isPolymorphic(type);
     this.declaredEvent = DeclaredEvent.of(type.getRawClass());
     requireSupportedType();
   }
@@ -148,6 +155,9 @@ public final class JacksonCodec<T> implements Codec<T> {
     if (given != null && !ContentTypes.mayBeJson(given)) {
       throw new Undecodable(message, failureDescriber.describeWrongContentType(given));
     }
+    if (!isPolymorphic) {
+      bodyCheck.rejectCloudEventEnvelope(message, type.getRawClass());
+    }
     T value;
     try {
       value = reader.readValue(message.body());
@@ -159,7 +169,10 @@ public final class JacksonCodec<T> implements Codec<T> {
     if (value == null) {
       throw new Undecodable(message, failureDescriber.describeNullBody());
     }
-    eventCheck.requireKey(message, value);
+    if (isPolymorphic) {
+      bodyCheck.rejectCloudEventEnvelope(message, value.getClass());
+    }
+    bodyCheck.checkKey(message, value);
     return value;
   }
 

@@ -14,11 +14,13 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.EventFieldMapping;
+import io.bowline.message.engine.JsonBodyCheck;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Type;
@@ -40,14 +42,17 @@ public final class Jackson2Codec implements Codec<Object> {
   private final ObjectMapper mapper;
   private final JavaType type;
   private final ObjectReader reader;
-  private final Jackson2EventDataLossCheck eventCheck;
+  private final JsonBodyCheck bodyCheck;
+  private final boolean isPolymorphic;
 
   public Jackson2Codec(ObjectMapper mapper, Type type, Environment environment) {
     this.type = mapper.constructType(type);
+    var eventCheck = new Jackson2EventDataLossCheck(mapper, this.type.getRawClass());
     this.mapper =
         Jackson2TimeUnitCheck.copyWithChecks(
-            mapper, Jackson2EventDataLossCheck.newDataLossCheckModule(this.type.getRawClass()));
-    this.eventCheck = new Jackson2EventDataLossCheck(mapper);
+            mapper, new SimpleModule("bowline-events").setSerializerModifier(eventCheck));
+    this.bodyCheck = new JsonBodyCheck(eventCheck::mappingOf);
+    this.isPolymorphic = eventCheck.isPolymorphic(this.type);
     ObjectReader usual = this.mapper.readerFor(this.type);
     // A declared event fails on a missing number, as with Jackson 3. Other classes have always
     // got 0 for one.
@@ -142,6 +147,9 @@ public final class Jackson2Codec implements Codec<Object> {
 
   @Override
   public Object decode(Received message) {
+    if (!isPolymorphic) {
+      bodyCheck.rejectCloudEventEnvelope(message, type.getRawClass());
+    }
     Object value;
     try {
       value = reader.readValue(message.body());
@@ -156,7 +164,10 @@ public final class Jackson2Codec implements Codec<Object> {
     if (value == null) {
       throw new Undecodable(message, errorMessagePrefix() + "it is null");
     }
-    eventCheck.requireKey(message, value);
+    if (isPolymorphic) {
+      bodyCheck.rejectCloudEventEnvelope(message, value.getClass());
+    }
+    bodyCheck.checkKey(message, value);
     return value;
   }
 

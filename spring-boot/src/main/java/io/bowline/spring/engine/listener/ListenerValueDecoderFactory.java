@@ -5,12 +5,13 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
-import io.bowline.message.engine.EventFieldMapping;
+import io.bowline.message.engine.JsonBodyCheck;
 import io.bowline.spring.ValueCodecs;
 import io.bowline.spring.engine.codec.EventClassRegistry;
 import io.bowline.spring.engine.codec.KafkaSerializerCodecs;
 import io.bowline.spring.engine.codec.TextConvertingCodecs;
 import io.bowline.spring.engine.ported.JsonStringUnquoter;
+import io.bowline.spring.engine.ported.PortedServiceCodecs;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedParameterizedType;
 import java.lang.reflect.AnnotatedType;
@@ -78,6 +79,17 @@ public record ListenerValueDecoderFactory(
     }
   }
 
+  /** The codec of the service's Kafka deserializer, which chooses a value's class by itself. */
+  Optional<Codec<?>> kafkaDeserializer() {
+    ValueCodecs values = codecs.getIfUnique();
+    if (values instanceof KafkaSerializerCodecs own && own.hasDeserializer()) {
+      return Optional.of(own.of(Object.class));
+    }
+    return values instanceof PortedServiceCodecs legacy && legacy.hasDeserializer()
+        ? Optional.of(legacy.of(Object.class))
+        : Optional.empty();
+  }
+
   Function<Received, Object> createDecoder(ListenerMethod method, Type type) {
     if (type == String.class && !(codecs.getIfUnique() instanceof TextConvertingCodecs)) {
       return Received::text;
@@ -124,7 +136,7 @@ public record ListenerValueDecoderFactory(
         DeclaredEvent.requireKey(
             message,
             event,
-            key -> message.body().length > 0 && EventFieldMapping.areOtherFieldsUnset(event, key));
+            key -> message.body().length > 0 && JsonBodyCheck.areOtherFieldsUnset(event, key));
       }
       return event;
     };

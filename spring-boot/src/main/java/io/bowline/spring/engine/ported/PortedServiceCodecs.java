@@ -52,6 +52,11 @@ public final class PortedServiceCodecs implements TextConvertingCodecs, AutoClos
             : new SpringAmqpValueFormat(spring);
   }
 
+  /** Whether values are read by a Kafka deserializer other than those for text and bytes. */
+  public boolean hasDeserializer() {
+    return legacyValueFormat instanceof SpringKafkaValueFormat kafka && kafka.hasDeserializer();
+  }
+
   @Override
   public Codec<?> of(Type type) {
     return new PortedValueCodec(type);

@@ -75,6 +75,10 @@ final class SpringKafkaValueFormat implements LegacyValueFormat {
     return true;
   }
 
+  boolean hasDeserializer() {
+    return reader != null;
+  }
+
   private Object decode(Codec<Object> codec, Received message) {
     try {
       return codec.decode(message);
