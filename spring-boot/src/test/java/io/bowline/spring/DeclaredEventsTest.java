@@ -305,8 +305,8 @@ final class DeclaredEventsTest {
   void skippingADeclaredEventIsNoWarning() {
     Billing billing = new Billing(Lone.class).with(SKIP);
     try (ConnectionLog log = new ConnectionLog()) {
-      billing.run(context -> billing.handle(event(1).type("order.uninteresting")));
-      assertFalse(log.warnings(Listener.class).contains("order.uninteresting"));
+      billing.run(context -> billing.handle(event(1).type("order.cancelled")));
+      assertFalse(log.warnings(Listener.class).contains("order.cancelled"));
     }
   }
 

@@ -92,6 +92,11 @@ public final class EventClassRegistry {
     return known == null ? topicResolver.apply(event) : known;
   }
 
+  /** Whether the service has a class for this type name on a topic. */
+  public boolean hasClassFor(String topic, String typeName) {
+    return classesByTopicAndName.getOrDefault(topic, Map.of()).containsKey(typeName);
+  }
+
   public Set<String> topics() {
     return new TreeSet<>(topicsByEvent.values());
   }

@@ -5,7 +5,7 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TypeRoutes;
-import io.bowline.engine.LogSafeText;
+import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.spring.BowlineListener;
@@ -24,17 +24,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 import org.springframework.core.ResolvableType;
-import org.springframework.core.log.LogFormatUtils;
 
 /**
  * The methods that one consumer calls: a single one, or those of a topic and group that take
@@ -48,9 +44,6 @@ public final class Listener {
 
   /** In {@link BowlineListener#types}: all types that no other method takes. */
   private static final String ALL_OTHER_TYPES = "*";
-
-  /** The most names of skipped types that a listener logs. */
-  private static final int MAX_LOGGED_SKIPPED_TYPES = 100;
 
   private final ListenerSettings settings;
   private final List<ResolvedMethod> listenerMethods;
@@ -123,9 +116,10 @@ public final class Listener {
         members.forEach(one -> requireSameFilters(one, members.get(0)));
         if (members.stream().allMatch(one -> takesSameMessages(one, members.get(0)))) {
           rejectOrWarnOfCompetingMethods(members);
-          members.forEach(one -> listeners.add(new Listener(List.of(one))));
+          members.forEach(
+              one -> listeners.add(new Listener(List.of(one), argumentSources.get().values())));
         } else {
-          listeners.add(new Listener(members));
+          listeners.add(new Listener(members, argumentSources.get().values()));
         }
       }
       return listeners;
@@ -228,23 +222,27 @@ public final class Listener {
     }
   }
 
-  private Listener(List<ResolvedMethod> listenerMethods) {
+  private Listener(List<ResolvedMethod> listenerMethods, ListenerValueDecoderFactory values) {
     ResolvedMethod first = listenerMethods.get(0);
     this.listenerMethods = listenerMethods;
     this.settings = first.settings;
+    SkippedTypeLog skipLog =
+        new SkippedTypeLog(
+            settings.annotationValues().group(),
+            listenerMethods.stream()
+                .flatMap(one -> one.arguments.possibleEvents().stream())
+                .toList(),
+            values.events());
     boolean takesAll = listenerMethods.size() == 1 && first.annotatedTypeNames.isEmpty();
     this.callsByMessageType =
         takesAll
             ? TypeRoutes.<MethodInvoker>empty().otherwise(first)
-            : buildRoutes(listenerMethods);
+            : buildRoutes(listenerMethods, skipLog, values.kafkaDeserializer());
     Type value = first.arguments.valueType();
     this.singleMethodTypeFilter =
         takesAll && value != null
             ? SingleMethodTypeFilter.of(
-                first.method,
-                settings,
-                ResolvableType.forType(value).toClass(),
-                newSkipLogger(listenerMethods))
+                first.method, settings, ResolvableType.forType(value).toClass(), skipLog::report)
             : Optional.empty();
     if (takesAll && singleMethodTypeFilter.isEmpty() && settings.skipsUnknownTypes()) {
       log.warn(
@@ -254,12 +252,12 @@ public final class Listener {
     }
   }
 
-  private static TypeRoutes<MethodInvoker> buildRoutes(List<ResolvedMethod> members) {
+  private static TypeRoutes<MethodInvoker> buildRoutes(
+      List<ResolvedMethod> members, SkippedTypeLog skipLog, Optional<Codec<?>> deserializer) {
     ResolvedMethod first = members.get(0);
-    Consumer<Received> skipped = newSkipLogger(members);
     MethodInvoker skip =
         (messages, connection) -> {
-          skipped.accept(messages.get(0));
+          skipLog.report(messages.get(0));
           return COMPLETED_STAGE;
         };
     TypeRoutes<MethodInvoker> routes = TypeRoutes.empty();
@@ -281,32 +279,29 @@ public final class Listener {
         routes = type.equals(ALL_OTHER_TYPES) ? routes.otherwise(member) : routes.on(type, member);
       }
     }
-    return routes;
+    Map<Class<?>, MethodInvoker> byClass = methodsByValueClass(members);
+    if (deserializer.isEmpty() || byClass.isEmpty()) {
+      return routes;
+    }
+    return TypeRoutes.<MethodInvoker>empty()
+        .otherwise(
+            new DecodedClassRouter(
+                deserializer.get(),
+                byClass,
+                routes,
+                Optional.ofNullable(taken.get(ALL_OTHER_TYPES)),
+                first.settings.skipsUnknownTypes() ? Optional.of(skipLog) : Optional.empty()));
   }
 
-  /**
-   * Creates the callback that logs messages that are skipped for their type. It warns only for
-   * classes without {@code @BowlineEvent}, whose type names change with a renaming.
-   */
-  private static Consumer<Received> newSkipLogger(List<ResolvedMethod> members) {
-    boolean declared = members.stream().noneMatch(one -> one.arguments.possibleEvents().isEmpty());
-    Set<String> logged = ConcurrentHashMap.newKeySet();
-    return message -> {
-      String type =
-          message.type().map(name -> LogFormatUtils.formatValue(name, true)).orElse("(none)");
-      if (logged.size() < MAX_LOGGED_SKIPPED_TYPES && logged.add(type)) {
-        log.atLevel(declared ? Level.INFO : Level.WARN)
-            .log(
-                "Group {} skips message {} of {}, since no method takes its type {}"
-                    + " (unknown-types=skip). If one should, add that name to {}. Logged once for"
-                    + " each type",
-                members.get(0).settings.annotationValues().group(),
-                LogSafeText.escape(message.id()),
-                message.topic(),
-                type,
-                declared ? "the formerTypes of its event" : "its types");
+  /** The methods that select their messages by a class, and not by names in {@code types}. */
+  private static Map<Class<?>, MethodInvoker> methodsByValueClass(List<ResolvedMethod> members) {
+    Map<Class<?>, MethodInvoker> methods = new LinkedHashMap<>();
+    for (ResolvedMethod member : members) {
+      if (member.annotatedTypeNames.isEmpty()) {
+        methods.put(ResolvableType.forType(member.arguments.valueType()).toClass(), member);
       }
-    };
+    }
+    return methods;
   }
 
   private static void requireSharableConsumer(ResolvedMethod member, ResolvedMethod first) {

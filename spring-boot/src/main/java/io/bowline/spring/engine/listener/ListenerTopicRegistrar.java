@@ -93,7 +93,7 @@ record ListenerTopicRegistrar(
     List<String> unhandled = listener.unhandledTypes();
     if (!unhandled.isEmpty()) {
       String why =
-          "its topic also has the types %s, which no method of group %s takes, and such a message would block its key: add a method, set deadLetters, or set bowline.listeners[%s].unknown-types=skip"
+          "its topic also has the types %s, which no method of group %s takes, and such a message would block its key: add a method, which may be empty, or set deadLetters. With bowline.listeners[%s].unknown-types=skip, types that are added later are dropped too"
               .formatted(unhandled, listener.group(), settings.annotationValues().id());
       boolean selects =
           listener.filter().isPresent()

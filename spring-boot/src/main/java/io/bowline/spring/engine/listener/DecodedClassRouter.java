@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.TypeRoutes;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Codec;
+import io.bowline.message.Received;
+import io.bowline.spring.engine.listener.Listener.MethodInvoker;
+import java.sql.Connection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the method for a message without a type by the class that a Kafka deserializer makes of
+ * it, since senders with a schema registry write no type header. Thread-safe.
+ *
+ * @param methodsByType the routes of all other messages
+ * @param otherTypesMethod the method with {@code types = "*"}
+ * @param skipLog present if the group skips unknown types
+ */
+record DecodedClassRouter(
+    Codec<?> deserializer,
+    Map<Class<?>, MethodInvoker> methodsByClass,
+    TypeRoutes<MethodInvoker> methodsByType,
+    Optional<MethodInvoker> otherTypesMethod,
+    Optional<SkippedTypeLog> skipLog)
+    implements MethodInvoker {
+
+  @Override
+  public CompletionStage<?> invoke(List<Received> messages, @Nullable Connection connection)
+      throws Exception {
+    return chooseMethod(messages.get(0)).invoke(messages, connection);
+  }
+
+  private MethodInvoker chooseMethod(Received message) {
+    if (message.type().isPresent() || message.body().length == 0) {
+      return methodsByType.of(message);
+    }
+    Class<?> decoded;
+    try {
+      decoded = message.body(deserializer).getClass();
+    } catch (Postponed outage) {
+      throw outage;
+    } catch (RuntimeException unreadable) {
+      return otherTypesMethod.orElseThrow(() -> unreadable);
+    }
+    return methodsByClass.entrySet().stream()
+        .filter(one -> one.getKey().isAssignableFrom(decoded))
+        .reduce((one, other) -> one.getKey().isAssignableFrom(other.getKey()) ? other : one)
+        .map(Map.Entry::getValue)
+        .or(() -> otherTypesMethod)
+        .orElseGet(() -> skipOrReject(message, decoded));
+  }
+
+  private MethodInvoker skipOrReject(Received message, Class<?> decoded) {
+    if (skipLog.isEmpty()) {
+      throw new Unprocessable(
+          "Message %s of %s has no type header and was read as a %s, but there are methods only for %s. Add a method, or check the deserializer's settings"
+              .formatted(
+                  message.id(),
+                  message.topic(),
+                  decoded.getName(),
+                  methodsByClass.keySet().stream().map(Class::getName).toList()));
+    }
+    skipLog.get().report(message, decoded.getName());
+    return (messages, connection) -> Listener.COMPLETED_STAGE;
+  }
+}

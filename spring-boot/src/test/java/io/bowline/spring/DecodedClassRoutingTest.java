@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import java.nio.BufferUnderflowException;
+import java.util.List;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** With a Kafka deserializer, a message without a type goes to the method for its class. */
+public final class DecodedClassRoutingTest {
+  private static final Message[] UNTYPED = {
+    Billing.order("placed"),
+    Billing.order("cancelled"),
+    Billing.order("rated"),
+    Billing.order("garbage")
+  };
+
+  record Placed() {}
+
+  record Cancelled() {}
+
+  record Rated() {}
+
+  /** Chooses the class by the body, as a deserializer with a schema registry does. */
+  public static final class ByBody implements Deserializer<Object> {
+    @Override
+    public Object deserialize(String topic, byte[] body) {
+      return switch (new String(body, UTF_8)) {
+        case "placed" -> new Placed();
+        case "cancelled" -> new Cancelled();
+        case "rated" -> new Rated();
+        default -> throw new BufferUnderflowException();
+      };
+    }
+  }
+
+  static class Each extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Placed event) {
+      seen().add(event);
+    }
+
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Cancelled event) {
+      seen().add(event);
+    }
+  }
+
+  static class WithOthers extends Each {
+    @BowlineListener(
+        topic = Billing.TOPIC,
+        group = Billing.GROUP,
+        deadLetters = Billing.DEAD,
+        types = "*")
+    void other(Received message) {
+      seen().add(message.text());
+    }
+  }
+
+  private static Billing service(Class<?> listener) {
+    return new Billing(listener).with("bowline.values.deserializer=" + ByBody.class.getName());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachMethodGetsItsClassAndAnotherClassIsADeadLetter(boolean ported) {
+    Billing billing =
+        ported
+            ? service(Each.class).with("bowline.ported=true", "bowline.ported-from=kafka")
+            : service(Each.class);
+    billing.run(
+        context -> {
+          assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
+          assertThat(billing.deadLetters())
+              .hasSize(2)
+              .first()
+              .asString()
+              .contains("$Rated", "$Placed");
+        });
+  }
+
+  @Test
+  void anotherClassMayBeSkippedButNotAnUnreadableBody() {
+    Billing billing = service(Each.class).with("bowline.listener.unknown-types=skip");
+    billing.run(
+        context -> {
+          assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
+          assertThat(billing.deadLetters())
+              .singleElement()
+              .asString()
+              .contains("cannot be decoded");
+        });
+  }
+
+  @Test
+  void theMethodForOtherTypesGetsTheRest() {
+    Billing billing = service(WithOthers.class);
+    billing.run(
+        context ->
+            assertEquals(
+                List.of(new Placed(), new Cancelled(), "rated", "garbage"),
+                billing.handle(UNTYPED)));
+  }
+}
