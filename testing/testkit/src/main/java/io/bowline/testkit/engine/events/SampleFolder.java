@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.engine.events;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The bodies that earlier runs have kept, as files named {@code topic/type/number.json}. */
+public final class SampleFolder {
+  private static final Logger log = LoggerFactory.getLogger(SampleFolder.class);
+
+  private final Path root;
+  private final Map<Path, byte[]> bodies = new TreeMap<>();
+
+  public SampleFolder(Path root) throws IOException {
+    this.root = (Files.isDirectory(root) ? root : Files.createDirectories(root)).toRealPath();
+    try (Stream<Path> files = Files.walk(this.root)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        if (file.toString().matches(".*\\.(json|bin)")) {
+          bodies.put(file, Files.readAllBytes(file));
+        }
+      }
+    }
+  }
+
+  private Path folderOf(Path file) {
+    return root.relativize(Objects.requireNonNull(file.getParent()));
+  }
+
+  /** Describes each kept body that the classes of these samples do not read whole. */
+  public List<String> checkBodies(List<EventSample> samples) {
+    List<String> findings = new ArrayList<>();
+    bodies.forEach(
+        (file, body) -> {
+          List<EventSample> readers =
+              samples.stream().filter(one -> one.reads(folderOf(file))).toList();
+          checkBody(body, readers).ifPresent(finding -> findings.add(file + ": " + finding));
+        });
+    return findings;
+  }
+
+  private static Optional<String> checkBody(byte[] body, List<EventSample> readers) {
+    if (readers.isEmpty()) {
+      return Optional.of(
+          "no sample has this topic and type name any more. Add its sample, or list the name in the"
+              + " formerTypes of a renamed event. If no such message is left, delete the file");
+    }
+    EventSample reader = readers.get(0);
+    List<JsonValues.Value> lost;
+    try {
+      Object event = reader.read(body);
+      JsonValues rewritten = JsonValues.of(reader.write(event).body());
+      // If the event equals a sample, another value at the same path is only another format.
+      boolean isSample = readers.stream().anyMatch(one -> one.hasSameFields(event));
+      lost =
+          JsonValues.of(body).missingIn(rewritten).stream()
+              .filter(one -> !isSample || !rewritten.paths().contains(one.path()))
+              .toList();
+    } catch (RuntimeException failure) {
+      return Optional.of(
+          "%s can no longer read it. A new field must accept null, and a renamed one needs @JsonAlias. %s"
+              .formatted(reader, failure));
+    }
+    return lost.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "%s loses %s. Give a renamed field @JsonAlias with its old name. If no receiver needs a field any more, remove it from the file"
+                .formatted(reader, lost));
+  }
+
+  /**
+   * Gives each sample a file. One with the same fields will do, since a sample may have a new id or
+   * time in each run.
+   */
+  public void addNewBodies(List<EventSample> samples) throws IOException {
+    Map<Path, byte[]> unclaimed = new TreeMap<>(bodies);
+    List<EventSample> unkept = new ArrayList<>(samples);
+    unkept.removeIf(sample -> claimFile(unclaimed, sample, Arrays::equals));
+    unkept.removeIf(
+        sample ->
+            claimFile(
+                unclaimed,
+                sample,
+                (one, other) ->
+                    JsonValues.isJson(one)
+                        ? JsonValues.of(one).paths().equals(JsonValues.of(other).paths())
+                        : one.length == other.length));
+    for (EventSample sample : unkept) {
+      byte[] body = sample.body();
+      Path folder = Files.createDirectories(root.resolve(sample.folder()));
+      String suffix = JsonValues.isJson(body) ? ".json" : ".bin";
+      int number = 1;
+      while (Files.exists(folder.resolve(number + suffix))) {
+        number++;
+      }
+      Path file = Files.write(folder.resolve(number + suffix), body);
+      log.warn("The body of {} is new, and was written to {}. Commit that file", sample, file);
+    }
+  }
+
+  private boolean claimFile(
+      Map<Path, byte[]> unclaimed, EventSample sample, BiPredicate<byte[], byte[]> matches) {
+    byte[] body = sample.body();
+    Optional<Path> file =
+        unclaimed.entrySet().stream()
+            .filter(
+                one ->
+                    folderOf(one.getKey()).equals(sample.folder())
+                        && matches.test(one.getValue(), body))
+            .map(Map.Entry::getKey)
+            .findFirst();
+    file.ifPresent(unclaimed::remove);
+    return file.isPresent();
+  }
+}
