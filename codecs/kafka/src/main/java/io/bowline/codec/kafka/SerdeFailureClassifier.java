@@ -75,6 +75,9 @@ final class SerdeFailureClassifier {
   private static final Pattern JDK_HTTP_STATUS_PATTERN =
       Pattern.compile("HTTP response code: (\\d{3})");
 
+  /** The superclass of all error responses in the client of Apicurio 3. */
+  private static final String KIOTA_EXCEPTION = "com.microsoft.kiota.ApiException";
+
   private static final String SCHEMA_NOT_FOUND_SUFFIX = "; error code: 40403";
   private static final Set<Integer> RETRYABLE_HTTP_STATUSES = Set.of(401, 403, 408, 429);
 
@@ -125,7 +128,22 @@ final class SerdeFailureClassifier {
         isThrownByHttpClient(cause)
             ? JDK_HTTP_STATUS_PATTERN.matcher(Objects.toString(cause.getMessage(), ""))
             : CONFLUENT_ERROR_CODE.matcher(registryResponseOf(cause));
-    return code.find() ? Integer.parseInt(code.group(1)) : 0;
+    return code.find() ? Integer.parseInt(code.group(1)) : kiotaStatusOf(cause);
+  }
+
+  private static int kiotaStatusOf(Throwable cause) {
+    for (Class<?> type = cause.getClass(); type != null; type = type.getSuperclass()) {
+      if (type.getName().equals(KIOTA_EXCEPTION)) {
+        try {
+          return type.getMethod("getResponseStatusCode").invoke(cause) instanceof Integer status
+              ? status
+              : 0;
+        } catch (ReflectiveOperationException otherVersion) {
+          return 0;
+        }
+      }
+    }
+    return 0;
   }
 
   /**

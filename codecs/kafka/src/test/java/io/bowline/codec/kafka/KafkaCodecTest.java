@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.microsoft.kiota.ApiExceptionBuilder;
 import io.bowline.Bowline;
 import io.bowline.codec.kafka.KafkaCodec.Failure;
 import io.bowline.consumer.ConsumerBuilder;
@@ -204,6 +205,18 @@ final class KafkaCodecTest {
                     .send(HttpRequest.newBuilder(schema).build(), BodyHandlers.ofByteArray())
                     .body());
     assertThrows(Postponed.class, () -> letter().body(codec));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"401,true", "503,true", "404,false"})
+  void anOutageIsRecognisedFromTheClientOfApicurio3(int status, boolean outage) {
+    KafkaCodec<byte[]> codec =
+        asking(
+            schema -> {
+              throw new ApiExceptionBuilder().withResponseStatusCode(status).build();
+            });
+    Exception thrown = assertThrows(RuntimeException.class, () -> letter().body(codec));
+    assertEquals(outage ? Postponed.class : SerializationException.class, thrown.getClass());
   }
 
   @Test
