@@ -18,7 +18,7 @@ create table if not exists bowline_gap_chain (
   chain_key binary(16) not null,
   source varchar(255) not null,
   epoch bigint not null,
-  state blob not null,
+  state binary large object not null,
   saved_at timestamp(6) with time zone not null,
   primary key (lane_key, chain_key)
 );

@@ -20,7 +20,7 @@ create table if not exists bowline_outbox (
   topic varchar(255) not null,
   key_name varchar(255) not null,
   message_id varchar(255) not null,
-  message blob not null,
+  message binary large object not null,
   appended_at bigint not null,
   primary key (id)
 );
@@ -63,7 +63,7 @@ create table if not exists bowline_outbox_sent (
   topic varchar(255) not null,
   key_name varchar(255) not null,
   message_id varchar(255) not null,
-  message blob not null,
+  message binary large object not null,
   appended_at bigint not null,
   sent_at bigint not null,
   primary key (id)
@@ -78,7 +78,7 @@ create table if not exists bowline_gap_chain (
   chain_key binary(16) not null,
   source varchar(255) not null,
   epoch bigint not null,
-  state blob not null,
+  state binary large object not null,
   saved_at timestamp(6) with time zone not null,
   primary key (lane_key, chain_key)
 );

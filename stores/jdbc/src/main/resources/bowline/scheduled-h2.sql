@@ -11,7 +11,7 @@ create table if not exists bowline_outbox_scheduled (
   key_name varchar(255) not null,
   message_id varchar(255) not null,
   message_size integer not null,
-  message blob not null,
+  message binary large object not null,
   due_at bigint not null,
   scheduled_at bigint not null,
   primary key (message_key)

@@ -122,4 +122,18 @@ final class IgnoredPropertiesTest {
         .run(context -> assertThat(context).hasNotFailed());
     assertThat(log.warnings(IgnoredPropertyWarnings.class)).contains("bowline.audit");
   }
+
+  @Test
+  void aPropertyOfTheProductionBrokerDoesNotStopATestInMemory() {
+    Billing billing = new Billing().with("bowline.properties.compression.type=lz4");
+    billing.run(context -> billing.send(Billing.order("1")));
+    assertEquals(1, billing.broker.stored(Billing.TOPIC).size());
+  }
+
+  @Test
+  void aKeepSentWithoutAUnitIsNamed() {
+    new Shop(false).property("bowline.outbox.keep-sent", "7").run(context -> {});
+    assertThat(log.warnings(IgnoredPropertyWarnings.class))
+        .contains("keep-sent is less than a second");
+  }
 }

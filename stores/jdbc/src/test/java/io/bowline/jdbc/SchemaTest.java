@@ -13,9 +13,11 @@ import io.bowline.jdbc.engine.sql.SchemaScript;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The tables, on H2 in memory; on the real databases {@code DatabasesIT} makes them. */
 final class SchemaTest {
@@ -97,5 +99,16 @@ final class SchemaTest {
         .distinct()
         .sorted()
         .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PostgreSQL", "MySQL", "MariaDB"})
+  void tablesAreMadeInAnH2ThatImitatesAnotherDatabase(String mode) throws SQLException {
+    JdbcDataSource database = new JdbcDataSource();
+    database.setURL("jdbc:h2:mem:imitating%s;MODE=%s;DATABASE_TO_LOWER=TRUE".formatted(mode, mode));
+    try (Connection connection = database.getConnection()) {
+      JdbcSchema.of(database).create();
+      TestDatabases.LANES.requireReadable(connection, Dialects.H2);
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.bowline.audit.AuditMode;
 import io.bowline.spring.BowlineProperties;
 import io.bowline.spring.engine.access.BootPropertyReader;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
+import io.bowline.spring.engine.transaction.OutboxProperties;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -35,7 +36,10 @@ public final class IgnoredPropertyWarnings {
 
   private IgnoredPropertyWarnings() {}
 
-  /** Warns of properties under {@code bowline} that no class of properties has bound. */
+  /**
+   * Warns of properties under {@code bowline} that no class of properties has bound, and of a time
+   * too short to have an effect.
+   */
   public static void warnOfUnknown(ApplicationContext context) {
     Stream.of(context.getBeanNamesForAnnotation(ConfigurationProperties.class))
         .filter(name -> name.startsWith("bowline"))
@@ -50,6 +54,17 @@ public final class IgnoredPropertyWarnings {
           "Bowline does not use the properties {}. Check their spelling in"
               + " docs/reference/spring-properties.md, or remove them",
           unknown);
+    }
+    context
+        .getBeanProvider(OutboxProperties.class)
+        .ifUnique(IgnoredPropertyWarnings::warnOfShortKeepSent);
+  }
+
+  private static void warnOfShortKeepSent(OutboxProperties outbox) {
+    if (outbox.keepSent() != null && outbox.keepSent().toSeconds() == 0) {
+      log.warn(
+          "bowline.outbox.keep-sent is less than a second, so no message can be sent again. A"
+              + " number without a unit means milliseconds: write a unit, as in 7d");
     }
   }
 

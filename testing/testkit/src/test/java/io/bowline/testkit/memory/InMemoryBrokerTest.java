@@ -161,11 +161,15 @@ final class InMemoryBrokerTest {
   }
 
   @Test
-  void anUnknownPropertyIsRefused() {
-    TransportConfig config = config().properties(Map.of("acks", "1"));
-    TransportException refused =
-        assertThrows(TransportException.class, () -> Transports.open(config));
-    assertEquals(Verdict.REFUSED, refused.verdict());
+  void anUnknownOptionInTheAddressOrABadValueIsRefused() {
+    for (TransportConfig config :
+        List.of(
+            TransportConfig.of(BrokerAddress.parse(broker.address() + "?limit=kafka")),
+            config().properties(Map.of("lease.ms", "soon")))) {
+      assertEquals(
+          Verdict.REFUSED,
+          assertThrows(TransportException.class, () -> Transports.open(config)).verdict());
+    }
   }
 
   private TransportConfig config() {

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -39,9 +40,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A client of an {@link InMemoryBroker}. */
 final class MemoryTransport implements Transport, GroupStarting {
+  private static final Logger log = LoggerFactory.getLogger(MemoryTransport.class);
+
   private static final String LEASE_PROPERTY = "lease.ms";
   private static final String LIMITS_PROPERTY = "limits";
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(10);
@@ -78,17 +83,19 @@ final class MemoryTransport implements Transport, GroupStarting {
   }
 
   private static Duration checkPropertiesAndParseLease(TransportConfig config) {
-    for (String name : config.properties().keySet()) {
-      if (!name.equals(LEASE_PROPERTY) && !name.equals(LIMITS_PROPERTY)) {
+    // A test inherits the properties of the production broker, but has an address of its own.
+    Set<String> foreign = new TreeSet<>(config.properties().keySet());
+    foreign.removeAll(Set.of(LEASE_PROPERTY, LIMITS_PROPERTY));
+    for (String name : foreign) {
+      if (config.address().query().containsKey(name)) {
         throw new TransportException(
             Verdict.REFUSED,
-            "Property "
-                + name
-                + ": the in-memory broker knows only "
-                + LEASE_PROPERTY
-                + " and "
-                + LIMITS_PROPERTY);
+            "Property %s: the in-memory broker knows only %s and %s"
+                .formatted(name, LEASE_PROPERTY, LIMITS_PROPERTY));
       }
+    }
+    if (!foreign.isEmpty()) {
+      log.info("The properties {} have no effect on the in-memory broker", foreign);
     }
     String millis = config.properties().getOrDefault(LEASE_PROPERTY, "" + DEFAULT_LEASE.toMillis());
     try {
