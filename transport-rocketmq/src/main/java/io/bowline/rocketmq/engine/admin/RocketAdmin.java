@@ -35,6 +35,7 @@ import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -148,7 +149,8 @@ final class RocketAdmin implements RocketTopicAdmin {
 
   /**
    * Runs an admin call, and repeats it once for each further name server if connecting fails.
-   * RocketMQ's client switches to the next name server only at the next call.
+   * RocketMQ's client switches to the next name server only at the next call. If all fail, the
+   * other addresses of their hosts get a second round.
    */
   private <T> T callWithFailover(AdminCall<T> call) throws Exception {
     int servers = settings.nameServers().orElse("").split(";").length;
@@ -156,12 +158,20 @@ final class RocketAdmin implements RocketTopicAdmin {
       try {
         return call.run(admin);
       } catch (RemotingConnectException e) {
-        if (tried >= servers) {
+        if (tried >= 2 * servers || (tried == servers && !switchToReachableAddresses())) {
           throw e;
         }
         log.debug("Asking the next name server", e);
       }
     }
+  }
+
+  /** Resolves the name servers anew; returns whether the client has other addresses to try. */
+  private boolean switchToReachableAddresses() {
+    String configured = settings.nameServers().orElse("");
+    String reachable = NameServerAddresses.chooseReachable(configured, InetAddress::getAllByName);
+    RocketBrokerLookup.internalApi(admin).updateNameServerAddressList(reachable);
+    return !reachable.equals(configured);
   }
 
   private TransportException requestFailure(Verdict verdict, String operation, Exception cause) {
