@@ -151,7 +151,6 @@ final class AdvisedPropertiesTest {
     Billing service = new Billing();
     service.with("bowline.topics[0].lanes=3").run(context -> {});
     new Billing().with("bowline.address=" + service.broker.address()).run(context -> {});
-    service.with("bowline.topics[0].lanes=8").isRefused("is 3, not 8");
   }
 
   @Test

@@ -197,4 +197,23 @@ final class CreatedTopicsTest {
                       && shop.broker.stored("parcels").size() == 1);
         });
   }
+
+  @Test
+  void anOwnerThatStartsAfterASubscriberUsesItsLanesWithAWarning() {
+    Billing subscriber = new Billing(Parcels.class).with(ALWAYS);
+    subscriber.run(context -> {});
+    try (ConnectionLog log = new ConnectionLog()) {
+      new Billing()
+          .with(
+              "bowline.address=" + subscriber.broker.address(),
+              "bowline.topics[1].name=parcels",
+              "bowline.topics[1].lanes=16",
+              "bowline.topics[1].groups=shipping")
+          .run(
+              context ->
+                  assertThat(admin(context).groups("parcels")).contains("shipping", "tracking"));
+      assertThat(log.warnings())
+          .anyMatch(line -> line.matches("Topic parcels exists with 8 lanes.* 16.*"));
+    }
+  }
 }

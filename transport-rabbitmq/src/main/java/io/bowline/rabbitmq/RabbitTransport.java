@@ -179,7 +179,9 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
     List<QueueTraits> queues =
         groups.ensureQueues(
             spec.topic(), spec.group(), topic, byTags ? BindingKeys.NONE : BindingKeys.ALL);
-    groups.lateGroupWarner().warnIfAddedLate(spec);
+    groups
+        .lateGroupWarner()
+        .warnIfAddedLate(spec, () -> admin.isOnlyGroup(spec.topic(), spec.group()));
     boolean filtered = bindings.addBindings(queues.get(0));
     GroupQueueAccess membership =
         new GroupQueueAccess(

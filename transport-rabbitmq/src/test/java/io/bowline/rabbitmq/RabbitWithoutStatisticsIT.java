@@ -2,6 +2,7 @@
 package io.bowline.rabbitmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -118,5 +119,16 @@ final class RabbitWithoutStatisticsIT {
     Patience.until(
         "the alarm has ended",
         () -> bowline.audit("alarmed").topics().get(0).finding("alarms").status() == Status.PASS);
+  }
+
+  @Test
+  void theFirstGroupOfATopicIsNotWarnedOfEarlierMessages() {
+    bowline.admin().ensure(TopicSpec.of("joined").lanes(1));
+    try (CapturedLog log = CapturedLog.begin()) {
+      bowline.consumer("joined", "first").start(message -> {}).close();
+      bowline.consumer("joined", "second").start(message -> {}).close();
+      assertLinesMatch(
+          List.of(".*Group second .*"), log.with("added to the existing topic joined"));
+    }
   }
 }

@@ -153,7 +153,8 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
         Verdict.REFUSED,
         "RocketMQ at %s has no topic '%s': create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, admin().ensure(…) or mqadmin updateTopic -a"
                 .formatted(settings.endpoints(), RocketNames.toBrokerTopic(topic))
-            + " +message.type=FIFO");
+            + " +message.type=FIFO. If the broker has lost it, restart the service that creates"
+            + " it");
   }
 
   @Override

@@ -11,6 +11,8 @@ import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -165,7 +167,8 @@ public final class ServiceTopicCreator {
       }
       boolean withDeadLetters = spec.deadLetters().isPresent() || !createsTopicsNamedInCode();
       Provisioning found =
-          broker.admin().ensure(spec, properties.storage(topic.name(), withDeadLetters));
+          ensureWithExistingLanes(
+              broker.admin(), spec, properties.storage(topic.name(), withDeadLetters));
       if (!found.isAsAsked()) {
         log.warn(
             "Topic {} is not as bowline.topics says, and was not changed:\n{}",
@@ -177,6 +180,29 @@ public final class ServiceTopicCreator {
     }
     if (settings.audit() != AuditMode.OFF) {
       broker.audit(settings.audit(), audited);
+    }
+  }
+
+  /** Accepts the lanes of a topic that another service has created first, with a warning. */
+  private static Provisioning ensureWithExistingLanes(
+      BrokerAdmin admin, TopicSpec spec, TopicStorage storage) {
+    try {
+      return admin.ensure(spec, storage);
+    } catch (TransportException failure) {
+      int lanes = failure.verdict() == Verdict.REFUSED ? admin.plan(spec).lanes() : spec.lanes();
+      if (lanes == spec.lanes()) {
+        throw failure;
+      }
+      log.warn(
+          "Topic {} exists with {} lanes, so this service uses those instead of {}. The first"
+              + " service that creates a topic decides its lanes. {}",
+          spec.topic(),
+          lanes,
+          spec.lanes(),
+          admin.growable().isPresent()
+              ? "For more lanes, see bowline grow"
+              : "Another number needs a new topic");
+      return admin.ensure(spec.lanes(lanes), storage);
     }
   }
 
@@ -265,7 +291,7 @@ public final class ServiceTopicCreator {
   private static void createMissing(BrokerAdmin admin, TopicSpec spec, TopicStorage storage) {
     // Unlike a plan, ensure waits until every lane of an existing topic is online.
     if (!admin.plan(spec).parts(State.MISSING).isEmpty()) {
-      Provisioning result = admin.ensure(spec, storage);
+      Provisioning result = ensureWithExistingLanes(admin, spec, storage);
       log.info(
           "Topic {} is set up for the groups {} (bowline.create-topics)",
           spec.deadLetters().orElse(spec.topic()),

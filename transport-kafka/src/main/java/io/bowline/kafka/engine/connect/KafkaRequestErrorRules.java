@@ -28,7 +28,8 @@ final class KafkaRequestErrorRules {
               UnknownTopicOrPartitionException.class,
               "Check its name, or create it: bowline.create-topics=always or bowline.topics in"
                   + " Spring Boot, bowline ensure ADDRESS TOPIC, or"
-                  + " admin().ensure(TopicSpec.of(topic))"),
+                  + " admin().ensure(TopicSpec.of(topic)). If the broker has lost it, restart the"
+                  + " service that creates it"),
           adminRefusalRule(InvalidTopicException.class, KafkaSendErrorRules.TOPIC_NAME_ADVICE),
           adminRefusalRule(AuthenticationException.class, KafkaSendErrorRules.LOGIN_ADVICE),
           adminRefusalRule(AuthorizationException.class, KafkaSendErrorRules.PERMISSION_ADVICE),

@@ -269,6 +269,15 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessageCheck {
         .toList();
   }
 
+  /** Whether the management API shows that a topic has this group and no other. */
+  public boolean isOnlyGroup(String topic, String group) {
+    try {
+      return groups(topic).equals(List.of(group));
+    } catch (TransportException notListed) {
+      return false;
+    }
+  }
+
   private static <T> List<T> requireListing(String subject, Fact<List<T>> found) {
     return found
         .value()

@@ -5,6 +5,7 @@ import io.bowline.engine.BoundedMap;
 import io.bowline.transport.SubscriptionSpec;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,14 +37,26 @@ public final class LateGroupWarner {
     shouldWarnByGroup.put(List.of(spec.topic(), spec.group()), false);
   }
 
-  public synchronized void warnIfAddedLate(SubscriptionSpec spec) {
-    if (Boolean.TRUE.equals(shouldWarnByGroup.put(List.of(spec.topic(), spec.group()), false))) {
+  /**
+   * Warns once if this connection has added the group to an existing topic.
+   *
+   * @param isOnlyGroup whether the topic is known to have no other group. It has then refused all
+   *     earlier messages, so none was missed
+   */
+  public void warnIfAddedLate(SubscriptionSpec spec, BooleanSupplier isOnlyGroup) {
+    if (takePendingWarning(spec) && !isOnlyGroup.getAsBoolean()) {
       log.warn(
           "Group {} was added to the existing topic {}, and does not receive earlier messages:"
-              + " RabbitMQ keeps none for it. If that is intended, start it with fromNewest()."
-              + " Otherwise check its name, and name all groups when the topic is created",
+              + " RabbitMQ keeps none for it. If it is the topic's first group, it has missed"
+              + " nothing, since sends failed until now. If it needs no earlier messages, start it"
+              + " with fromNewest(). Otherwise check its name, and name all groups when the topic"
+              + " is created",
           spec.group(),
           spec.topic());
     }
+  }
+
+  private synchronized boolean takePendingWarning(SubscriptionSpec spec) {
+    return Boolean.TRUE.equals(shouldWarnByGroup.put(List.of(spec.topic(), spec.group()), false));
   }
 }

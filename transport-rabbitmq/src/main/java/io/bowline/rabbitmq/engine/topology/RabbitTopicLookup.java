@@ -210,7 +210,7 @@ public final class RabbitTopicLookup {
   private TransportException missingTopicFailure(String topic) {
     return new TransportException(
         Verdict.REFUSED,
-        "Topic '%s': no exchange of that name in virtual host %s of %s; create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, or admin().ensure(…)"
+        "Topic '%s': no exchange of that name in virtual host %s of %s. If the broker has lost it, restart the services that create it, receivers first. Otherwise create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, or admin().ensure(…)"
                 .formatted(topic, settings.vhost(), settings.hostsWithPorts())
             + ", or declare the exchange yourself. For an existing queue, add queue.TOPIC=QUEUE to"
             + " the address for sending, and queue.TOPIC/GROUP=QUEUE for consuming");
