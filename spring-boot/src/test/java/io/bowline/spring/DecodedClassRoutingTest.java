@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -9,10 +8,10 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import java.nio.BufferUnderflowException;
 import java.util.List;
-import org.apache.kafka.common.serialization.Deserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.kafka.support.serializer.ParseStringDeserializer;
 
 /** With a Kafka deserializer, a message without a type goes to the method for its class. */
 public final class DecodedClassRoutingTest {
@@ -30,10 +29,13 @@ public final class DecodedClassRoutingTest {
   record Rated() {}
 
   /** Chooses the class by the body, as a deserializer with a schema registry does. */
-  public static final class ByBody implements Deserializer<Object> {
-    @Override
-    public Object deserialize(String topic, byte[] body) {
-      return switch (new String(body, UTF_8)) {
+  public static final class ByBody extends ParseStringDeserializer<Object> {
+    public ByBody() {
+      super(ByBody::parse);
+    }
+
+    private static Object parse(String body) {
+      return switch (body) {
         case "placed" -> new Placed();
         case "cancelled" -> new Cancelled();
         case "rated" -> new Rated();
