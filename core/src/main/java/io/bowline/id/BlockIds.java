@@ -24,8 +24,11 @@ import org.slf4j.LoggerFactory;
  * store only if they use up blocks faster than that. Lock-free and thread-safe.
  *
  * <pre>{@code
- * MessageIds ids = BlockIds.of(blocks).prefix("orders-").open();    // orders-1001, orders-1002 …
+ * MessageIds ids = BlockIds.of(blocks).prefix("shop-").open();    // shop-1001, shop-1002 …
  * }</pre>
+ *
+ * <p>Different counters give the same numbers. Senders of a topic that do not share a counter
+ * therefore need different prefixes, or an inbox skips their messages as duplicates.
  *
  * <p>The numbers of one object increase. Numbers left over when a process ends are lost, so there
  * are gaps, and the numbers of several processes are interleaved. If the counter of the store goes

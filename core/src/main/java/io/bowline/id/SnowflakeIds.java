@@ -73,7 +73,12 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
     return new SnowflakeBuilder(null, one);
   }
 
-  /** Configures ids with a worker id that a store leases to one process at a time. */
+  /**
+   * Configures ids with a worker id that a store leases to one process at a time. All senders of a
+   * topic must lease from one store under one name, or have separate {@linkplain
+   * SnowflakeBuilder#workers ranges}. Otherwise their ids can be equal, and an inbox skips
+   * messages.
+   */
   public static SnowflakeBuilder leased(WorkerLeases store) {
     return new SnowflakeBuilder(store, WorkerRange.ALL);
   }

@@ -2,15 +2,22 @@
 package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.id.BlockIds;
 import io.bowline.id.IdsUnavailable;
+import io.bowline.id.LeaseTerms;
 import io.bowline.id.SnowflakeIds;
-import java.util.OptionalInt;
+import io.bowline.id.WorkerRange;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Ids of an H2 in memory, as a user opens them. */
 final class IdTablesTest {
@@ -32,9 +39,26 @@ final class IdTablesTest {
     JdbcWorkerLeases leases = JdbcWorkerLeases.in(database, "shop");
     try (SnowflakeIds one = SnowflakeIds.leased(leases).open();
         SnowflakeIds two = SnowflakeIds.leased(leases).open()) {
-      assertEquals(OptionalInt.of(0), SnowflakeIds.workerOf(one.next()));
-      assertEquals(OptionalInt.of(1), SnowflakeIds.workerOf(two.next()));
+      assertNotEquals(SnowflakeIds.workerOf(one.next()), SnowflakeIds.workerOf(two.next()));
     }
+  }
+
+  /** Ten random choices among 1,024 are all equal once in 2^90 runs. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void separateStoresDoNotAllChooseTheSameWorkerId(boolean firstWorkerWasUsed) {
+    JdbcSchema.of(database).create();
+    LeaseTerms earlier = new LeaseTerms(Duration.ofMinutes(1), Duration.ZERO, 10, 20);
+    LeaseTerms later = new LeaseTerms(Duration.ofMinutes(1), Duration.ZERO, 30, 40);
+    Set<Integer> chosen = new HashSet<>();
+    for (int service = 0; service < 10; service++) {
+      JdbcWorkerLeases leases = JdbcWorkerLeases.in(database, "service-" + service);
+      if (firstWorkerWasUsed) {
+        leases.giveBack(leases.take(new WorkerRange(0, 0), "old", earlier).orElseThrow(), earlier);
+      }
+      chosen.add(leases.take(WorkerRange.ALL, "new", later).orElseThrow().worker());
+    }
+    assertNotEquals(1, chosen.size());
   }
 
   @Test

@@ -388,7 +388,7 @@ final class ReleasedTablesWriter {
     JdbcWorkerLeases workers = JdbcWorkerLeases.in(database, "orders");
     WorkerRange two = new WorkerRange(0, 1);
     LeaseTerms terms = terms(ReleasedTables.FOREVER, 5_000);
-    assertEquals(0, workers.take(two, OLD_OWNER, terms).orElseThrow().worker());
+    assertEquals(0, workers.take(new WorkerRange(0, 0), OLD_OWNER, terms).orElseThrow().worker());
     WorkerLease ended = workers.take(two, "owner-that-ended", terms).orElseThrow();
     workers.giveBack(ended, terms(Duration.ZERO, 5_000));
 

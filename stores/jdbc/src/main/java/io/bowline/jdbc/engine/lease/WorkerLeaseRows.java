@@ -6,8 +6,14 @@ import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
 import io.bowline.jdbc.engine.sql.Transaction;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 
 /** Reads and changes the leases of one pool of worker ids, in one transaction. */
 public final class WorkerLeaseRows {
@@ -17,7 +23,7 @@ public final class WorkerLeaseRows {
           + " values (?, ?, ?, ?, ?)";
   private static final String SELECT_LEASES_IN_WORKER_RANGE =
       "select worker, owner, free_at, used_up_to from bowline_worker_lease"
-          + " where name = ? and worker between ? and ? order by free_at, worker";
+          + " where name = ? and worker between ? and ?";
   private static final String TAKE_OVER_LEASE =
       "update bowline_worker_lease set owner = ?, free_at = ?, used_up_to = ?"
           + WHERE_WORKER
@@ -54,26 +60,31 @@ public final class WorkerLeaseRows {
     }
   }
 
-  /** Takes the worker id that has been free the longest, or one that was never taken. */
+  /**
+   * Takes a free worker id at random, so that services which lease from different stores rarely get
+   * the same one.
+   */
   public Optional<WorkerLease> acquireWorkerId(WorkerRange range, String owner, LeaseTerms terms)
       throws SQLException {
     lockMutexRow();
     long now = transaction.queryNowMillis();
-    List<WorkerLeaseRow> rows = readRows(range);
-    for (WorkerLeaseRow row : rows) {
-      // Only the row's last owner can have changed it since the read, and then keeps the worker
-      // id.
-      if (row.isFree(now, terms.from()) && tryTakeOver(row, owner, now, terms)) {
-        return Optional.of(new WorkerLease(row.workerId, owner));
-      }
-      shortenOverlongLease(row, now);
-    }
-    for (int worker = range.first(); worker <= range.last(); worker++) {
-      int candidate = worker;
-      if (rows.stream().noneMatch(row -> row.workerId == candidate)) {
+    Map<Integer, WorkerLeaseRow> rowsByWorker = new HashMap<>();
+    readRows(range).forEach(row -> rowsByWorker.put(row.workerId, row));
+    List<Integer> workers =
+        new ArrayList<>(IntStream.rangeClosed(range.first(), range.last()).boxed().toList());
+    Collections.shuffle(workers, ThreadLocalRandom.current());
+    for (int worker : workers) {
+      WorkerLeaseRow row = rowsByWorker.get(worker);
+      if (row == null) {
         insertLease(worker, formatOwner(owner, terms), freeAtMillis(now, terms), terms.upTo());
         return Optional.of(new WorkerLease(worker, owner));
       }
+      // Only the row's last owner can have changed it since the read, and then keeps the worker
+      // id.
+      if (row.isFree(now, terms.from()) && tryTakeOver(row, owner, now, terms)) {
+        return Optional.of(new WorkerLease(worker, owner));
+      }
+      shortenOverlongLease(row, now);
     }
     return Optional.empty();
   }
