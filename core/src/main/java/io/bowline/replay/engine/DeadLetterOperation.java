@@ -105,8 +105,9 @@ public final class DeadLetterOperation {
   /** Replays, or reports what that would do. */
   public ReplayReport replay(String operator, Consumer<Entry> results) {
     ReplayResultCollector tally = new ReplayResultCollector(request, results);
-    DeadLetterPassResult ending = runWithChangeLog(operator, tally);
     List<String> warnings = new ArrayList<>();
+    DeadLetterPassResult ending =
+        refuseAmbiguousCorrection(warnings).orElseGet(() -> runWithChangeLog(operator, tally));
     if (!request.action().onlyToGroup()) {
       warnings.addAll(
           OtherGroups.warnThatReplayReachesOthers(
@@ -114,6 +115,17 @@ public final class DeadLetterOperation {
     }
     Optional.ofNullable(unrecordedPositionWarning).ifPresent(warnings::add);
     return tally.replayReport(limits.dryRun(), ending, warnings);
+  }
+
+  private Optional<DeadLetterPassResult> refuseAmbiguousCorrection(List<String> warnings) {
+    if (request.action().correctedBody() == null) {
+      return Optional.empty();
+    }
+    DeadLetterScanner dryRun =
+        new DeadLetterScanner(
+            broker.transport(), request, limits.asDryRun(), timeBudget, progressListener);
+    return new CorrectionTargetCheck(request, limits.maxLetters())
+        .findRefusal(dryRun, warnings::add);
   }
 
   /** Discards, or reports what that would do. */

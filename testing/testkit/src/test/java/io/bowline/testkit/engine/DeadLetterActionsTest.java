@@ -39,6 +39,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Reading, selecting, discarding and correcting dead letters, through a broker in memory. */
@@ -233,6 +235,27 @@ class DeadLetterActionsTest {
     assertEquals("a right", sent.messageId() + " " + new String(sent.body(), UTF_8));
     assertEquals(1, fixture.replay().ids(Set.of("b")).body(body).run(LONG).count(Fate.REFUSED));
     assertEquals(List.of("b"), ids(fixture.replay().where(letter -> letter.text().equals("b"))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"key", "body", "sender"})
+  void aCorrectionReachesCopiesButNoOtherMessageWithTheSameId(String difference) {
+    Message north = dead("a", "k").header("tenant", "north");
+    Message south =
+        switch (difference) {
+          case "key" -> dead("a", "other");
+          case "body" -> dead("a", "k").text("other");
+          default -> dead("a", "k").header(DeadLetterHeaders.SOURCE, "shop-south");
+        };
+    fixture.send(north, south, north);
+    ReplayBuilder correction = fixture.replay().ids(Set.of("a")).body("right".getBytes(UTF_8));
+
+    assertEquals(ReplayReport.End.TROUBLE, correction.run(LONG).end());
+    assertEquals(List.of(), fixture.ids("orders"));
+
+    assertEquals(
+        2, correction.where(letter -> letter.headers().containsKey("tenant")).run(LONG).replayed());
+    assertEquals(List.of("a"), ids(fixture.replay().all()));
   }
 
   @Test
