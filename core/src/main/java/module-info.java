@@ -71,6 +71,7 @@ module io.bowline.core {
       io.bowline.jdbc,
       io.bowline.mongodb;
   exports io.bowline.retrystore.engine to
+      io.bowline.jdbc,
       io.bowline.spring;
   exports io.bowline.transport.engine to
       io.bowline.cli,

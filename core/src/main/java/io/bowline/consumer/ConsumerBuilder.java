@@ -124,6 +124,7 @@ public final class ConsumerBuilder {
   private @Nullable Duration breakerGiveUpAfter;
   private @Nullable SharedConcurrency sharedConcurrency;
   private Bulkheads.@Nullable BulkheadSettings bulkheads;
+  private Function<Received, String> databaseOf = message -> "";
   private Duration stuckAfter = DEFAULT_STUCK_AFTER;
   private Duration lagCheckInterval = DEFAULT_LAG_EVERY;
   private ConsumerSettings.@Nullable BacklogAlarmSettings backlogAlarm;
@@ -791,6 +792,18 @@ public final class ConsumerBuilder {
   }
 
   /**
+   * Keeps messages of different databases apart in the retry store and the attempt store, even if
+   * their ids are equal.
+   *
+   * @param databaseOf names the database of a message, or returns an empty text; it must not throw
+   * @hidden for Spring listeners whose messages belong to several databases
+   */
+  @Internal
+  public void scopeIdsByDatabase(Function<Received, String> databaseOf) {
+    this.databaseOf = databaseOf;
+  }
+
+  /**
    * As {@link #start}, but the {@link #concurrency} applies to each of several resources. This must
    * be the last call of the builder.
    *
@@ -843,7 +856,13 @@ public final class ConsumerBuilder {
     return retryStore == null
         ? null
         : new RetryStoreSettings(
-            retryStore, storeRetriesAfter, maxStoredKeys, maxStoredMessages, maxParkedKeys, tooOld);
+            retryStore,
+            storeRetriesAfter,
+            maxStoredKeys,
+            maxStoredMessages,
+            maxParkedKeys,
+            tooOld,
+            databaseOf);
   }
 
   private ConsumerSettings buildSettings() {
@@ -873,6 +892,7 @@ public final class ConsumerBuilder {
         buildRetryStoreSettings(),
         dedupeStore,
         dedupeIdentity,
+        databaseOf,
         new RedeliveryWindow(redeliveredFor, replayedFor),
         new GapSettings(topic, group, gapListener, gapStore),
         sentLog,

@@ -136,7 +136,8 @@ public final class Message {
 
   /**
    * Sets the message id; by default the producer generates one. Use it to send the same business
-   * message again under the same id.
+   * message again under the same id. An inbox skips any other message of the topic with this id, so
+   * it should name the sender, the tenant and the event, as in {@code shop/north/order-17-placed}.
    *
    * @throws IllegalArgumentException if the id is blank
    */

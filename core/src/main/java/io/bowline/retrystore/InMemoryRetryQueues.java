@@ -3,6 +3,8 @@ package io.bowline.retrystore;
 
 import static java.util.Comparator.comparing;
 
+import io.bowline.retrystore.engine.RetryEnvelopeCodec;
+import io.bowline.retrystore.engine.StoredDuplicates;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -92,9 +94,19 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
       }
     }
 
-    void changeMessagesWithId(String messageId, UnaryOperator<StoredMessage> change) {
-      messages.replaceAll(
-          (row, was) -> was.content().id().equals(messageId) ? change.apply(was) : was);
+    /** Changes the last of these rows that has this id, and its duplicates. */
+    void changeWithDuplicates(
+        String messageId, List<Long> rows, UnaryOperator<StoredMessage> change) {
+      Map<Long, String> databasesByRow = new HashMap<>();
+      for (StoredMessage message : messages.values()) {
+        if (message.content().id().equals(messageId)) {
+          databasesByRow.put(
+              message.row(), RetryEnvelopeCodec.databaseOf(message.content().envelope()));
+        }
+      }
+      for (long row : StoredDuplicates.findRows(databasesByRow, rows)) {
+        messages.computeIfPresent(row, (same, was) -> change.apply(was));
+      }
     }
   }
 
@@ -221,14 +233,14 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
 
   private void applyProgress(
       StoredQueue queue, Progress progress, @Nullable Long newFirstRow, Duration leaseDuration) {
-    progress.done().forEach(queue.messages::remove);
     progress
         .tried()
         .forEach(tried -> queue.setAttemptCounts(tried.row(), tried.attempts(), tried.deferrals()));
     String deadLettered = progress.deadLettered();
     if (deadLettered != null) {
-      queue.changeMessagesWithId(deadLettered, InMemoryRetryQueues::asSkipped);
+      queue.changeWithDuplicates(deadLettered, progress.done(), InMemoryRetryQueues::asSkipped);
     }
+    progress.done().forEach(queue.messages::remove);
     if (newFirstRow != null) {
       queue.moveToFront(newFirstRow);
     }
@@ -363,7 +375,7 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
                     queue.dueAt.isEmpty() && queue.firstMessage().content().id().equals(messageId))
             .toList();
     for (StoredQueue queue : parked) {
-      queue.changeMessagesWithId(messageId, change);
+      queue.changeWithDuplicates(messageId, List.of(queue.firstMessage().row()), change);
       resetAttemptsAndMakeDue(queue);
     }
     return !parked.isEmpty();

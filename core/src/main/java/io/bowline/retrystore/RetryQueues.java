@@ -129,10 +129,11 @@ public interface RetryQueues {
    * What has happened to a leased queue.
    *
    * @param id of the {@link Leased} queue
-   * @param done the rows to remove; those that are gone already are ignored
+   * @param done the rows to remove, in the order in which they were finished; those that are gone
+   *     already are ignored
    * @param tried new counts
    * @param deadLettered the id of a message whose remaining duplicates in this queue are to be
-   *     marked as skipped; or null
+   *     marked as skipped; or null. It is the last message of {@code done} with this id
    * @param release ends the lease with this wait; null to renew it for another term
    */
   record Progress(

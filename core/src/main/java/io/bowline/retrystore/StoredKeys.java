@@ -11,6 +11,9 @@ import java.util.Optional;
  * affect no other group; a running member takes them up within about a second. If a key has
  * messages from several lanes, as after lanes were added, a change applies to each lane, and {@link
  * #find} and {@link #messages} begin with the lane that has its oldest message. Thread-safe.
+ *
+ * <p>Duplicates are messages of a key that have the same id. In Bowline's own stores, messages that
+ * a Spring listener routes to the inboxes of different databases are never duplicates.
  */
 public interface StoredKeys {
 

@@ -104,7 +104,8 @@ final class ArchitectureTest {
                   "io.bowline.redis")),
           Map.entry("io.bowline.backlog", List.of("io.bowline.consumer..")),
           Map.entry(
-              "io.bowline.retrystore", List.of("io.bowline.consumer..", "io.bowline.spring..")),
+              "io.bowline.retrystore",
+              List.of("io.bowline.consumer..", "io.bowline.jdbc..", "io.bowline.spring..")),
           Map.entry(
               "io.bowline.transport",
               List.of(

@@ -447,7 +447,7 @@ public final class ConsumerAssembler {
       return null;
     }
     requireDeadLetterTopic("A message whose counted attempts are used up goes to the dead letters");
-    return new AttemptCounter(store, settings.retry(), settings.group());
+    return new AttemptCounter(store, settings.retry(), settings.group(), settings.databaseOf());
   }
 
   private @Nullable DedupeClaimTracker createDedupeClaims(

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +69,7 @@ public record ConsumerSettings(
     @Nullable RetryStoreSettings retryStore,
     @Nullable DedupeStore dedupeStore,
     DedupeIdResolver identity,
+    Function<Received, String> databaseOf,
     RedeliveryWindow redeliveryWindow,
     GapSettings gapSettings,
     @Nullable SentLog sentLog,

@@ -61,6 +61,34 @@ public final class RetryEnvelopeCodec {
   }
 
   /**
+   * Adds the name of the database that a message belongs to, unless it is empty. It stands last,
+   * where earlier releases do not read.
+   */
+  public static byte[] withDatabase(byte[] envelope, String database) {
+    if (database.isEmpty()) {
+      return envelope;
+    }
+    Writer out = new Writer(unused -> new byte[0]);
+    out.writeBytes(envelope);
+    out.writeValue(database);
+    return out.toByteArray();
+  }
+
+  /**
+   * The database that an envelope names; empty if it names none or cannot be read. Messages with
+   * one id are duplicates only if this is equal too, since each database has its own inbox.
+   */
+  public static String databaseOf(byte[] envelope) {
+    Reader in = new Reader(ByteBuffer.wrap(envelope), bytes -> bytes);
+    try {
+      var unused = readDelivery(in, new byte[0]);
+      return in.bytes.hasRemaining() ? in.readText() : "";
+    } catch (IllegalArgumentException | BufferUnderflowException | ClassCastException unreadable) {
+      return "";
+    }
+  }
+
+  /**
    * The delivery of an envelope, at its first attempt.
    *
    * @param clientValueDecoder decodes header values that are neither text nor bytes
@@ -68,7 +96,10 @@ public final class RetryEnvelopeCodec {
    */
   public static Delivery decode(
       byte[] envelope, byte[] body, Function<byte[], Object> clientValueDecoder) {
-    Reader in = new Reader(ByteBuffer.wrap(envelope), clientValueDecoder);
+    return readDelivery(new Reader(ByteBuffer.wrap(envelope), clientValueDecoder), body);
+  }
+
+  private static Delivery readDelivery(Reader in, byte[] body) {
     try {
       int version = in.bytes.get();
       if (version != VERSION) {

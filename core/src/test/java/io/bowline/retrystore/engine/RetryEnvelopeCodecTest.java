@@ -118,4 +118,14 @@ class RetryEnvelopeCodecTest {
       assertThrows(IllegalArgumentException.class, () -> read(cut));
     }
   }
+
+  @Test
+  void theDatabaseFollowsAllThatEarlierReleasesRead() {
+    byte[] envelope = RetryEnvelopeCodec.withDatabase(written(), "north");
+    assertEquals(FORMAT_1 + "01000000056e6f727468", HexFormat.of().formatHex(envelope));
+    assertEquals("north", RetryEnvelopeCodec.databaseOf(envelope));
+    assertEquals(read(written()).asReceived().id(), read(envelope).asReceived().id());
+    assertEquals("", RetryEnvelopeCodec.databaseOf(written()));
+    assertArrayEquals(written(), RetryEnvelopeCodec.withDatabase(written(), ""));
+  }
 }

@@ -9,9 +9,11 @@ import io.bowline.consumer.engine.handling.Deferral;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,12 +29,15 @@ public final class AttemptCounter {
   private final AttemptStore store;
   private final Retry retry;
   private final String group;
+  private final Function<Received, String> databaseOf;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
-  public AttemptCounter(AttemptStore store, Retry retry, String group) {
+  public AttemptCounter(
+      AttemptStore store, Retry retry, String group, Function<Received, String> databaseOf) {
     this.store = store;
     this.retry = retry;
     this.group = group;
+    this.databaseOf = databaseOf;
   }
 
   /**
@@ -114,6 +119,9 @@ public final class AttemptCounter {
   }
 
   private AttemptKey toAttemptKey(InFlightMessage inFlight) {
-    return new AttemptKey(inFlight.message.topic(), group, inFlight.message.id());
+    Received message = inFlight.message;
+    String database = databaseOf.apply(message);
+    return new AttemptKey(
+        message.topic(), group, database.isEmpty() ? message.id() : database + " " + message.id());
   }
 }

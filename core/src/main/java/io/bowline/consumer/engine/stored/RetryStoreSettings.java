@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.stored;
 
+import io.bowline.message.Received;
 import io.bowline.retrystore.RetryStore;
 import java.time.Duration;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxMessages the most stored messages of the group
  * @param maxParkedKeys the most parked keys of the group; 0 if keys are never parked
  * @param degradedAfterMessageAge the age from which a stored message is reported
+ * @param databaseOf names the database of a message; empty unless the consumer has several
  */
 public record RetryStoreSettings(
     RetryStore store,
@@ -20,7 +23,8 @@ public record RetryStoreSettings(
     int maxKeys,
     int maxMessages,
     int maxParkedKeys,
-    Duration degradedAfterMessageAge) {
+    Duration degradedAfterMessageAge,
+    Function<Received, String> databaseOf) {
 
   /** Whether keys enter the store; if not, it is only drained. */
   public boolean acceptsNewKeys() {

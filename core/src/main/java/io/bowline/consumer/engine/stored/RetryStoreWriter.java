@@ -341,10 +341,13 @@ final class RetryStoreWriter {
   }
 
   private Content toStoredContent(InFlightMessage inFlight) {
+    byte[] envelope =
+        RetryEnvelopeCodec.encode(
+            inFlight.delivery, TransportCapabilityLookup.headerCodec(parts.transport())::encode);
     return new Content(
         inFlight.message.id(),
-        RetryEnvelopeCodec.encode(
-            inFlight.delivery, TransportCapabilityLookup.headerCodec(parts.transport())::encode),
+        RetryEnvelopeCodec.withDatabase(
+            envelope, parts.settings().databaseOf().apply(inFlight.message)),
         inFlight.message.body(),
         inFlight.attempts.usedAttempts(),
         inFlight.attempts.consecutiveDeferrals());

@@ -20,7 +20,8 @@ class AttemptCounterTest {
   private final MemoryAttempts store = new MemoryAttempts();
   private final HandlerInvocation call =
       Arrivals.call(Arrivals.stamped(new AssignedLaneState(0), "m"));
-  private final AttemptCounter attempts = new AttemptCounter(store, Retry.attempts(3), "billing");
+  private final AttemptCounter attempts =
+      new AttemptCounter(store, Retry.attempts(3), "billing", message -> "");
 
   @Test
   void aCallThatCountsForNothingIsForgiven() {

@@ -66,7 +66,8 @@ final class SteppedMember implements AutoCloseable {
 
   /** The store has room for 3 keys, 1 of them parked, and 5 messages; 2 keys are leased at once. */
   SteppedMember() {
-    RetryStoreSettings settings = new RetryStoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR);
+    RetryStoreSettings settings =
+        new RetryStoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR, message -> "");
     SteadyClock clock = machine.clock();
     parts =
         new RetryStoreComponents(

@@ -17,10 +17,12 @@ import io.bowline.retrystore.RetryQueues.Progress;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredMessage;
 import io.bowline.retrystore.StoredMessage.Content;
+import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -412,6 +414,27 @@ class StoredRetryRunnerTest {
     assertEquals(List.of("a2", "a1"), texts(rest));
     assertEquals(
         List.of(false, true), rest.stream().map(lease(rest.get(0))::isSkippedByOperator).toList());
+  }
+
+  @Test
+  void aDeadLetterSkipsNoMessageOfAnotherDatabase() {
+    Content plain = content("a1");
+    member.storeElsewhere(
+        0,
+        "a",
+        Stream.of("south", "north", "south", "north", "")
+            .map(database -> RetryEnvelopeCodec.withDatabase(plain.envelope(), database))
+            .map(envelope -> new Content(plain.id(), envelope, plain.body(), 0, 0))
+            .toList());
+    List<InFlightMessage> leased = round();
+
+    handle(leased.get(0));
+    leased.get(1).finish(ProcessingOutcome.DEAD_LETTERED);
+
+    List<InFlightMessage> rest = round();
+    assertEquals(
+        List.of(false, true, false),
+        rest.stream().map(lease(rest.get(0))::isSkippedByOperator).toList());
   }
 
   @Test

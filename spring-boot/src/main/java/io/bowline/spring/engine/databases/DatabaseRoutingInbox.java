@@ -20,6 +20,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -74,6 +75,7 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
 
   /** Starts a consumer in which each database has its own share of the handlers. */
   public ReliableConsumer startConsumer(ConsumerBuilder builder) {
+    builder.scopeIdsByDatabase(this::databaseNameOrEmpty);
     return builder.startWithBulkheads(this, this::bulkheadOf, RoutedDatabaseRegistry.MAX_DATABASES);
   }
 
@@ -83,12 +85,16 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
    * that hangs.
    */
   private String bulkheadOf(Received message) {
+    return databases
+        .findByName(databaseNameOrEmpty(message))
+        .filter(database -> database.lastCheckFailure().isEmpty())
+        .map(RoutedDatabase::name)
+        .orElse("");
+  }
+
+  private String databaseNameOrEmpty(Received message) {
     try {
-      return Optional.ofNullable(routing.databaseOf().apply(message))
-          .flatMap(databases::findByName)
-          .filter(database -> database.lastCheckFailure().isEmpty())
-          .map(RoutedDatabase::name)
-          .orElse("");
+      return Objects.requireNonNullElse(routing.databaseOf().apply(message), "");
     } catch (Throwable thrownAgainByHandle) {
       return "";
     }

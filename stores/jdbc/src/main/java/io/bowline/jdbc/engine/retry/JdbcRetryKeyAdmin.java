@@ -195,7 +195,8 @@ public final class JdbcRetryKeyAdmin implements StoredKeys {
         (transaction, queue, now) -> {
           boolean applies = isParkedWithFirstMessage(transaction, queue, messageId);
           if (applies) {
-            RetryMessageRows.markSkipped(transaction, queue, messageId);
+            RetryMessageRows.markSkipped(
+                transaction, queue, messageId, List.of(queue.firstRowNumber));
           }
           return applies;
         });

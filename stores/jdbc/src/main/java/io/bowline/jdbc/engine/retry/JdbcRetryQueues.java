@@ -229,6 +229,7 @@ public final class JdbcRetryQueues implements RetryQueues {
               lost.add(one.id());
             } else {
               changed.put(queue, one);
+              skipDuplicatesOfDeadLetter(transaction, queue, one);
             }
           }
           deleteCompletedMessages(transaction, changed);
@@ -245,6 +246,15 @@ public final class JdbcRetryQueues implements RetryQueues {
           RetryQueueRows.saveOrDeleteIfEmpty(transaction, changed.keySet());
           return lost;
         });
+  }
+
+  /** Must run before the dead letter's own row is deleted, which names its database. */
+  private static void skipDuplicatesOfDeadLetter(
+      Transaction transaction, LockedRetryQueue queue, Progress progress) throws SQLException {
+    String deadLettered = progress.deadLettered();
+    if (deadLettered != null) {
+      RetryMessageRows.markSkipped(transaction, queue, deadLettered, progress.done());
+    }
   }
 
   /**
@@ -275,11 +285,6 @@ public final class JdbcRetryQueues implements RetryQueues {
       Duration leaseDuration,
       long nowMillis)
       throws SQLException {
-
-    String deadLettered = progress.deadLettered();
-    if (deadLettered != null) {
-      RetryMessageRows.markSkipped(transaction, queue, deadLettered);
-    }
     if (rowToMoveToFront != null) {
       RetryMessageRows.moveToFront(transaction, queue, rowToMoveToFront);
     }

@@ -9,11 +9,14 @@ import io.bowline.retrystore.RetryQueues.Progress;
 import io.bowline.retrystore.RetryQueues.Tried;
 import io.bowline.retrystore.StoredMessage;
 import io.bowline.retrystore.StoredMessage.Content;
+import io.bowline.retrystore.engine.RetryEnvelopeCodec;
+import io.bowline.retrystore.engine.StoredDuplicates;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,11 +64,14 @@ public final class RetryMessageRows {
   private static final String COUNT_ROW_WITH_ID =
       "select count(*) from bowline_retry_message"
           + " where queue_key = ? and row_id = ? and message_key = ?";
+  private static final String SELECT_ENVELOPES_WITH_ID =
+      "select row_id, envelope from bowline_retry_message where message_key = ?";
   private static final String MARK_SKIPPED =
-      "update bowline_retry_message set skipped = 1 where message_key = ?";
+      "update bowline_retry_message set skipped = 1 where queue_key = ? and row_id = ?";
   private static final String SET_EDITED_BODY =
       "update bowline_retry_message set edited_body = ?,"
-          + " message_size = octet_length(envelope) + octet_length(body) + ? where message_key = ?";
+          + " message_size = octet_length(envelope) + octet_length(body) + ?"
+          + " where queue_key = ? and row_id = ?";
 
   /** A message that has been given its row number in a retry queue, but is not inserted yet. */
   record NewMessage(LockedRetryQueue queue, long rowNumber, Content content) {
@@ -273,17 +279,36 @@ public final class RetryMessageRows {
         > 0;
   }
 
-  /** Marks as skipped all messages of a retry queue that have this id. */
-  static void markSkipped(Transaction transaction, LockedRetryQueue queue, String messageId)
+  /** Marks as skipped the last of these rows that has this id, and its duplicates. */
+  static void markSkipped(
+      Transaction transaction, LockedRetryQueue queue, String messageId, List<Long> rows)
       throws SQLException {
-    transaction.update(MARK_SKIPPED, digestOfQueueAndMessageId(queue, messageId));
+    transaction.executeBatch(
+        MARK_SKIPPED,
+        findWithDuplicates(transaction, queue, messageId, rows),
+        row -> List.of(queue.rowKey, row));
   }
 
-  /** Gives all messages of a queue that have this id another body. */
+  /** Gives another body to the first message of a queue, which has this id, and its duplicates. */
   static void editBody(
       Transaction transaction, LockedRetryQueue queue, String messageId, byte[] body)
       throws SQLException {
-    transaction.update(
-        SET_EDITED_BODY, body, body.length, digestOfQueueAndMessageId(queue, messageId));
+    for (long row :
+        findWithDuplicates(transaction, queue, messageId, List.of(queue.firstRowNumber))) {
+      transaction.update(SET_EDITED_BODY, body, body.length, queue.rowKey, row);
+    }
+  }
+
+  private static List<Long> findWithDuplicates(
+      Transaction transaction, LockedRetryQueue queue, String messageId, List<Long> candidateRows)
+      throws SQLException {
+    Map<Long, String> databasesByRow = new HashMap<>();
+    transaction
+        .queryList(
+            SELECT_ENVELOPES_WITH_ID,
+            row -> Map.entry(row.getLong(1), RetryEnvelopeCodec.databaseOf(row.getBytes(2))),
+            digestOfQueueAndMessageId(queue, messageId))
+        .forEach(row -> databasesByRow.put(row.getKey(), row.getValue()));
+    return StoredDuplicates.findRows(databasesByRow, candidateRows);
   }
 }
