@@ -64,9 +64,9 @@ public final class BowlineDatabases {
   /**
    * The databases of any other kind of routing, named by the text of the keys of a map.
    *
-   * @param poolsByName called once a second, so that databases can be added and removed. It must be
-   *     quick and thread-safe, and return the same pool objects each time. Bowline never closes
-   *     them
+   * @param poolsByName called at least once a second, so that databases can be added and removed.
+   *     It must be quick and thread-safe, and return the same pool objects each time. Bowline never
+   *     closes them
    */
   public static BowlineDatabases listedBy(
       Supplier<? extends Map<?, ? extends DataSource>> poolsByName) {
@@ -88,7 +88,8 @@ public final class BowlineDatabases {
    * @param databaseOf returns the name of a message's database, from the message alone. It is
    *     called more than once, and what it throws counts as thrown by the listener
    * @param select makes the application's routing choose the named database on this thread. It runs
-   *     before the inbox begins its transaction
+   *     before the inbox begins its transaction. With shards, it gets the name of the shard and not
+   *     that of a tenant
    * @param clear undoes that after the transaction
    */
   public BowlineDatabases routeInboxes(

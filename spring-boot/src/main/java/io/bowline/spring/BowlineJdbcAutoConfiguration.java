@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.attempt.AttemptStore;
+import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSentLog;
@@ -13,6 +15,7 @@ import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.databases.RoutedDatabase;
 import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import io.bowline.spring.engine.listener.BeanListenerStoreProvider;
 import io.bowline.spring.engine.listener.DatabaseRoutingInboxFactory;
 import io.bowline.spring.engine.listener.InboxConnectionAllocator;
 import io.bowline.spring.engine.listener.JdbcListenerInboxFactory;
@@ -178,8 +181,8 @@ public final class BowlineJdbcAutoConfiguration {
     routing.requireSingleDatabase(
         database,
         "The retry store",
-        "its own thread chooses no target. Declare a bean JdbcRetryStore.in(target) for one of"
-            + " them");
+        "its own thread chooses no target. Declare a bean JdbcRetryStore.in(pool) on a database"
+            + " that belongs to no tenant, since it holds the messages of all");
     return JdbcRetryStore.in(SpringTransactionConnections.unwrapProxy(database));
   }
 
@@ -196,7 +199,8 @@ public final class BowlineJdbcAutoConfiguration {
     routing.requireSingleDatabase(
         database,
         "The sent log",
-        "its own thread chooses no target. Declare a bean JdbcSentLog.in(target) for one of them");
+        "its own thread chooses no target. Declare a bean JdbcSentLog.in(pool) on a database that"
+            + " belongs to no tenant");
     return JdbcSentLog.in(SpringTransactionConnections.unwrapProxy(database));
   }
 
@@ -207,8 +211,14 @@ public final class BowlineJdbcAutoConfiguration {
    */
   @Bean
   ListenerStoreProvider bowlineListenerStores(
-      DataSource database, BowlineTableCreator tables, DatabaseProperties routing) {
-    return new JdbcListenerStoreProvider(database, routing);
+      DataSource database,
+      BowlineTableCreator tables,
+      DatabaseProperties routing,
+      ObjectProvider<GapStore> gapStores,
+      ObjectProvider<AttemptStore> attemptStores) {
+    return routing.mayLeadToSeveralDatabases(database)
+        ? new BeanListenerStoreProvider(gapStores, attemptStores)
+        : new JdbcListenerStoreProvider(database);
   }
 
   /**

@@ -1,19 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.attempt.AttemptStore;
+import io.bowline.gap.GapStore;
+import io.bowline.jdbc.JdbcAttemptStore;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.OutboxFull;
 import io.bowline.message.Message;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKeys;
 import io.bowline.testkit.Patience;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -21,13 +31,17 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -122,6 +136,34 @@ final class SeveralDatabasesTest {
     @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true, deadLetters = DEAD_LETTERS)
     void bill(String order) {
       jdbc.update("insert into invoice (text) values (?)", order);
+      if (order.equals("broken")) {
+        throw new IllegalArgumentException("This order cannot be billed");
+      }
+    }
+  }
+
+  /** The stores of all tenants, in a database that the routing does not lead to. */
+  @Configuration(proxyBeanMethods = false)
+  static class CommonStores {
+    final TenantDatabase common = new TenantDatabase();
+
+    CommonStores() {
+      JdbcSchema.of(common).create();
+    }
+
+    @Bean
+    RetryStore retryStore() {
+      return JdbcRetryStore.in(common);
+    }
+
+    @Bean
+    GapStore gapStore() {
+      return JdbcGapStore.in(common);
+    }
+
+    @Bean
+    AttemptStore attemptStore() {
+      return JdbcAttemptStore.in(common);
     }
   }
 
@@ -196,6 +238,107 @@ final class SeveralDatabasesTest {
           Patience.until(
               "the messages of north are counted",
               () -> Objects.requireNonNull(findSentCounter(context, "north")).count() == 3);
+        });
+  }
+
+  private void useRetryStore() {
+    shop.with(CommonStores.class)
+        .property("bowline.listeners.beans.retry-store.after", "0s")
+        .property("bowline.listener.retry.attempts", "1");
+  }
+
+  /** Stores a broken order of north, south's order with its key and id, and a copy of the first. */
+  private static StoredKeys storeEqualIds(ApplicationContext context) {
+    Message broken = order("north", 17).key("17").text("broken");
+    List.of(broken, order("south", 17).key("17"), broken).forEach(one -> send(context, one));
+    StoredKeys keys = context.getBean(RetryStore.class).keys(Shop.TOPIC, "beans");
+    Patience.until("all are stored", () -> keys.summary().messages() == 3);
+    return keys;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anOperatorChangesNoMessageOfAnotherTenantWithTheSameKeyAndId(boolean corrects) {
+    useRetryStore();
+    shop.property("bowline.listener.park-key", "true");
+    run(
+        (context, tenants) -> {
+          StoredKeys keys = storeEqualIds(context);
+
+          assertTrue(
+              corrects
+                  ? keys.edit("17", "order-17", "north-17".getBytes(UTF_8))
+                  : keys.skip("17", "order-17"));
+
+          Patience.until("the store is empty", () -> keys.summary().messages() == 0);
+          assertEquals(List.of("south-17"), tenants.south.invoices());
+          assertEquals(corrects ? List.of("north-17") : List.of(), tenants.north.invoices());
+          assertThat(shop.broker.stored(DEAD_LETTERS)).hasSize(corrects ? 0 : 2);
+        });
+  }
+
+  @Test
+  void aDeadLetterTakesNoMessageOfAnotherTenantWithIt() {
+    useRetryStore();
+    run(
+        (context, tenants) -> {
+          tenants.north.down = true;
+          StoredKeys keys = storeEqualIds(context);
+
+          tenants.north.down = false;
+
+          Patience.until("the store is empty", () -> keys.summary().messages() == 0);
+          assertEquals(List.of("south-17"), tenants.south.invoices());
+          assertThat(shop.broker.stored(DEAD_LETTERS)).hasSize(2);
+        });
+  }
+
+  @Test
+  void theBeansOfStoresAreUsedAndCountTheAttemptsOfEachTenant() {
+    shop.with(CommonStores.class)
+        .property("bowline.listeners.beans.gap-store", "true")
+        .property("bowline.listeners.beans.attempt-store", "true")
+        .property("bowline.listeners.beans.retry.backoff", "1m")
+        .property("bowline.listeners.beans.retry.max-backoff", "1m");
+    run(
+        (context, tenants) -> {
+          JdbcTemplate common = context.getBean(CommonStores.class).common.jdbc;
+          Supplier<List<?>> counted =
+              () ->
+                  common.queryForList(
+                      "select message_id from bowline_attempt order by 1", String.class);
+          send(context, order("north", 17).text("broken"));
+          send(context, order("south", 17).text("broken"));
+
+          Patience.until(
+              "each has its own count",
+              () -> counted.get().equals(List.of("north order-17", "south order-17")),
+              counted::get);
+          Patience.until(
+              "the gap store is used",
+              () -> !common.queryForList("select 1 from bowline_gap_lane").isEmpty());
+        });
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void removingADatabaseWithScheduledMessagesIsReported(CapturedOutput output) {
+    shop.property("bowline.outbox.scheduling", "true");
+    run(
+        (context, tenants) -> {
+          inTransaction(
+              context,
+              "south",
+              outbox -> outbox.schedule(order("south", 1), Instant.parse("2999-01-01T00:00:00Z")));
+
+          tenants.routing.removeTenant("south");
+
+          Patience.until(
+              "a warning counts them",
+              () ->
+                  output
+                      .getAll()
+                      .contains("south was removed with at least 0 waiting and 1 scheduled"));
         });
   }
 
@@ -352,6 +495,8 @@ final class SeveralDatabasesTest {
   @ParameterizedTest
   @CsvSource({
     "inboxes, unrouted, BowlineDatabases.routeInboxes",
+    "bowline.listener.gap-store, true, JdbcGapStore.in(pool) on a database that belongs to no",
+    "bowline.listeners.beans.retry-store.after, 0s, belongs to no tenant",
     "south.alias, true, have the same address",
     "bowline.listeners.beans.messages-per-transaction, 10, different databases",
     "bowline.listener.circuit-breaker.failures, 10, messages of all databases",

@@ -4,6 +4,7 @@ package io.bowline.spring.engine.databases;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.StoredNameCheck;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;
 import io.bowline.jdbc.engine.tables.MissingTableFinder;
@@ -38,6 +39,8 @@ public final class RoutedDatabase {
   /** How long health shows a postponed message, unless one is processed before that. */
   private static final long POSTPONEMENT_SHOWN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  private static final int MAX_COUNTED_MESSAGES = 10_000;
+
   private final String name;
   private final DataSource pool;
   private final BowlineTableCreator tables;
@@ -46,6 +49,7 @@ public final class RoutedDatabase {
   private final AtomicBoolean checking = new AtomicBoolean();
   private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile long nextCheckNanos = System.nanoTime();
+  private volatile @Nullable Long startOfLastEndedCheckNanos;
   private volatile @Nullable DatabaseAddress address;
   private volatile @Nullable Long lastPostponementNanos;
   private volatile Optional<String> lastCheckFailure = Optional.of(NOT_YET_CHECKED_MESSAGE);
@@ -80,8 +84,10 @@ public final class RoutedDatabase {
     return lastCheckFailure;
   }
 
-  boolean hasBeenChecked() {
-    return !lastCheckFailure.equals(Optional.of(NOT_YET_CHECKED_MESSAGE));
+  /** Whether a check has begun at this time or later, and has ended. */
+  boolean hasBeenCheckedSince(long nanos) {
+    Long start = startOfLastEndedCheckNanos;
+    return start != null && start - nanos >= 0;
   }
 
   /** Whether the last check has found this database at the given address. */
@@ -139,6 +145,7 @@ public final class RoutedDatabase {
     nextCheckNanos =
         System.nanoTime()
             + Machine.REAL.random().nextLong(MIN_CHECK_PAUSE_NANOS, 2 * MIN_CHECK_PAUSE_NANOS);
+    long startNanos = System.nanoTime();
     try {
       DatabaseAddress found = SpringTransactionConnections.identifyDatabase(pool);
       if (address == null) {
@@ -155,6 +162,7 @@ public final class RoutedDatabase {
     } catch (SQLException | RuntimeException thrown) {
       lastCheckFailure = Optional.of(withoutUrlSecrets(String.valueOf(thrown.getMessage())));
     } finally {
+      startOfLastEndedCheckNanos = startNanos;
       checking.set(false);
     }
     lastCheckFailure.or(() -> missingTablesProblem).ifPresent(this::warnAndRequestRecheck);
@@ -187,6 +195,34 @@ public final class RoutedDatabase {
           "Database {} cannot be used, so its messages wait. Logged once a minute: {}",
           name,
           problem);
+    }
+  }
+
+  /** Warns if the outbox of this database, which is no longer served, still has messages. */
+  void warnOfUnsentMessages() {
+    if (outbox.isEmpty()) {
+      return;
+    }
+    JdbcOutbox store = outbox.get().store();
+    try {
+      long waiting = store.pending(MAX_COUNTED_MESSAGES).rows();
+      long scheduled = store.countScheduled(MAX_COUNTED_MESSAGES);
+      if (waiting + scheduled > 0) {
+        log.warn(
+            "Database {} was removed with at least {} waiting and {} scheduled messages in outbox"
+                + " {}. They are sent only while an instance lists it in BowlineDatabases",
+            name,
+            waiting,
+            scheduled,
+            store.name());
+      }
+    } catch (RuntimeException failure) {
+      log.warn(
+          "Database {} was removed, and outbox {} could not be checked for waiting and scheduled"
+              + " messages. They are sent only while an instance lists it in BowlineDatabases: {}",
+          name,
+          store.name(),
+          withoutUrlSecrets(String.valueOf(failure.getMessage())));
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.databases;
 
+import io.bowline.engine.BoundedMap;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.Threads;
@@ -11,6 +12,7 @@ import io.bowline.spring.engine.lifecycle.ShutdownTimeBudget;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,7 +67,10 @@ public final class RoutedDatabaseRegistry
   private final ExecutorService checkExecutor =
       Threads.newPool(
           "bowline-database-check", MAX_DATABASES, LIST_REFRESH_INTERVAL.multipliedBy(2));
-  private Set<String> namesInPreviousListing = Set.of();
+  private final Map<DatabaseAddress, Long> checkRequestNanosByAddress =
+      new BoundedMap<>(MAX_DATABASES);
+  private final Set<String> namesInPreviousListing = new HashSet<>();
+  private long listedAtNanos = System.nanoTime();
   private @Nullable IllegalStateException addressConflict;
   private volatile Optional<String> listingFailure = Optional.empty();
   private volatile boolean running;
@@ -87,13 +92,14 @@ public final class RoutedDatabaseRegistry
    */
   @Override
   public synchronized void afterPropertiesSet() {
-    syncWithListedDatabases(poolsByName.get());
+    long start = System.nanoTime();
+    syncWithListedDatabases(poolsByName.get(), true);
     startDueChecks();
-    awaitChecks(() -> all().stream().allMatch(RoutedDatabase::hasBeenChecked));
+    awaitChecks(() -> areAllCheckedSince(start));
     if (addressConflict != null) {
       throw addressConflict;
     }
-    var unused = Threads.repeat(timer, LIST_REFRESH_INTERVAL, this::refreshDatabases);
+    var unused = Threads.repeat(timer, LIST_REFRESH_INTERVAL, () -> refreshDatabases(true));
   }
 
   /** Has each database checked for these tables. */
@@ -123,15 +129,46 @@ public final class RoutedDatabaseRegistry
   }
 
   /**
-   * Finds the database at an address. Waits briefly if the address is unknown, since it may be that
-   * of a new database, or follow a failover.
+   * Finds the database at an address. An unknown address may be that of a new database, or follow a
+   * failover, so the caller then waits until the list was read and each database was checked.
    */
   Optional<RoutedDatabase> findOrAwaitByAddress(DatabaseAddress address) {
     if (!byAddress.containsKey(address)) {
-      all().forEach(RoutedDatabase::requestCheck);
-      awaitChecks(() -> byAddress.containsKey(address));
+      searchForAddress(address);
     }
     return Optional.ofNullable(byAddress.get(address));
+  }
+
+  private synchronized void searchForAddress(DatabaseAddress address) {
+    if (timer.isShutdown()) {
+      return;
+    }
+    long now = System.nanoTime();
+    long requested = requestChecksOncePerInterval(address, now);
+    // The application's function must not run inside the caller's transaction.
+    timer.execute(() -> refreshDatabases(false));
+    awaitChecks(
+        () ->
+            byAddress.containsKey(address)
+                || (listedAtNanos - now >= 0 && areAllCheckedSince(requested)));
+  }
+
+  /**
+   * Has all databases checked for an unknown address, and returns the time of that request. Many
+   * transactions at one address share a request, so that they put no load on the other databases.
+   */
+  private long requestChecksOncePerInterval(DatabaseAddress address, long nowNanos) {
+    Long earlier = checkRequestNanosByAddress.get(address);
+    if (earlier != null && nowNanos - earlier < LIST_REFRESH_INTERVAL.toNanos()) {
+      return earlier;
+    }
+    checkRequestNanosByAddress.put(address, nowNanos);
+    all().forEach(RoutedDatabase::requestCheck);
+    return nowNanos;
+  }
+
+  private boolean areAllCheckedSince(long nanos) {
+    return all().stream().allMatch(database -> database.hasBeenCheckedSince(nanos));
   }
 
   private synchronized void awaitChecks(BooleanSupplier isDone) {
@@ -145,9 +182,11 @@ public final class RoutedDatabaseRegistry
     }
   }
 
-  private void refreshDatabases() {
+  private void refreshDatabases(boolean isPeriodic) {
+    long start = System.nanoTime();
     try {
-      syncWithListedDatabases(poolsByName.get());
+      syncWithListedDatabases(poolsByName.get(), isPeriodic);
+      recordListing(start);
       listingFailure = Optional.empty();
     } catch (RuntimeException failure) {
       listingFailure = Optional.of("the list of BowlineDatabases cannot be followed: " + failure);
@@ -161,20 +200,29 @@ public final class RoutedDatabaseRegistry
     startDueChecks();
   }
 
-  private synchronized void syncWithListedDatabases(Map<?, ? extends DataSource> listed) {
+  private synchronized void recordListing(long startNanos) {
+    listedAtNanos = startNanos;
+    notifyAll();
+  }
+
+  private synchronized void syncWithListedDatabases(
+      Map<?, ? extends DataSource> listed, boolean isPeriodic) {
     Map<String, DataSource> pools = new HashMap<>();
     listed.forEach((key, pool) -> pools.put(String.valueOf(key), pool));
     for (RoutedDatabase database : all()) {
       DataSource pool = pools.get(database.name());
       // Spring's routing data source empties its map for a moment when its targets change, so a
-      // database is removed only if two listings in a row lack it.
+      // database is removed only if two periodic listings in a row lack it.
       if (pool == null
-          ? !namesInPreviousListing.contains(database.name())
+          ? isPeriodic && !namesInPreviousListing.contains(database.name())
           : !pool.equals(database.pool())) {
-        removeDatabase(database);
+        removeDatabase(database, pool != null);
       }
     }
-    namesInPreviousListing = Set.copyOf(pools.keySet());
+    if (isPeriodic) {
+      namesInPreviousListing.clear();
+    }
+    namesInPreviousListing.addAll(pools.keySet());
     pools.keySet().removeAll(byName.keySet());
     RuntimeException refusal = null;
     for (Map.Entry<String, DataSource> added : pools.entrySet()) {
@@ -202,7 +250,7 @@ public final class RoutedDatabaseRegistry
     byName.put(name, database);
   }
 
-  private void removeDatabase(RoutedDatabase database) {
+  private void removeDatabase(RoutedDatabase database, boolean hasNewPool) {
     log.info(
         "Database {} is no longer listed with its pool, so its relay and inboxes are closed",
         database.name());
@@ -210,7 +258,13 @@ public final class RoutedDatabaseRegistry
     byAddress.values().removeIf(database::equals);
     removalListeners.forEach(listener -> listener.accept(database));
     Threads.runInBackground(
-        "bowline-closing", () -> closeRelay(database, OutboxRelay.CLOSED_WITHIN));
+        "bowline-closing",
+        () -> {
+          closeRelay(database, OutboxRelay.CLOSED_WITHIN);
+          if (!hasNewPool) {
+            database.warnOfUnsentMessages();
+          }
+        });
   }
 
   private void startDueChecks() {
@@ -283,7 +337,7 @@ public final class RoutedDatabaseRegistry
    * once they are idle.
    */
   @Override
-  public void close() {
+  public synchronized void close() {
     timer.shutdown();
   }
 }

@@ -4,21 +4,11 @@ package io.bowline.spring.engine.listener;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.jdbc.JdbcAttemptStore;
 import io.bowline.jdbc.JdbcGapStore;
-import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import javax.sql.DataSource;
 
 /** Gives consumers their gap store and attempt store, in a SQL database. */
-public record JdbcListenerStoreProvider(DataSource database, DatabaseProperties databaseProperties)
-    implements ListenerStoreProvider {
-  @Override
-  public void requireAvailable(String storesDescription, boolean needsAttemptStore) {
-    databaseProperties.requireSingleDatabase(
-        database,
-        storesDescription,
-        "its threads choose no target. Set a store for one of them in a ConsumerCustomizer");
-  }
-
+public record JdbcListenerStoreProvider(DataSource database) implements ListenerStoreProvider {
   @Override
   public void applyTo(ConsumerBuilder builder, boolean needsGapStore, boolean needsAttemptStore) {
     if (needsGapStore) {

@@ -102,7 +102,7 @@ public record ListenerConsumerStarter(
                 + " needs spring-jdbc and one DataSource. Set another store in a"
                 + " ConsumerCustomizer");
       }
-      available.requireAvailable(what, listener.storesAttempts());
+      available.requireAvailable(what, listener.storesGaps(), listener.storesAttempts());
     }
   }
 
@@ -174,16 +174,16 @@ public record ListenerConsumerStarter(
    * The tables that a listener needs for its inbox, gap store and attempt store. The retry store
    * checks its tables itself.
    */
-  private static List<String> requiredTablesOf(
+  private List<String> requiredTablesOf(
       ListenerSettings listener, @Nullable ListenerInboxFactory inboxFactory) {
     List<String> needed = new ArrayList<>();
     if (inboxFactory != null) {
       needed.addAll(inboxFactory.requiredTables());
     }
-    if (listener.storesGaps()) {
+    if (listener.storesGaps() && gapAndAttemptStores.getObject().usesServiceDatabase()) {
       needed.add("bowline_gap_lane");
     }
-    if (listener.storesAttempts()) {
+    if (listener.storesAttempts() && gapAndAttemptStores.getObject().usesServiceDatabase()) {
       needed.add("bowline_attempt");
     }
     return needed;

@@ -63,7 +63,8 @@ public record MongoListenerStoreProvider(
   }
 
   @Override
-  public void requireAvailable(String storesDescription, boolean needsAttemptStore) {
+  public void requireAvailable(
+      String storesDescription, boolean needsGapStore, boolean needsAttemptStore) {
     if (needsAttemptStore) {
       throw new IllegalStateException(
           storesDescription

@@ -50,11 +50,16 @@ public record DatabaseProperties(
    * @param advice why, and what to write
    */
   public void requireSingleDatabase(DataSource database, String featureName, String advice) {
-    if (!routesToReplicas && isRoutingDataSource(database)) {
+    if (mayLeadToSeveralDatabases(database)) {
       throw new IllegalStateException(
           "%s cannot use a routing data source: %s. If it only chooses between one primary and its replicas, set bowline.database.routes-to-replicas=true"
               .formatted(featureName, advice));
     }
+  }
+
+  /** Whether a data source routes, and not only between a primary and its replicas. */
+  public boolean mayLeadToSeveralDatabases(DataSource database) {
+    return !routesToReplicas && isRoutingDataSource(database);
   }
 
   /** Whether a data source chooses its target by the calling thread, also behind proxies. */
