@@ -93,11 +93,13 @@ public final class PaymentReminders {
     outbox.inTransaction(
         connection -> {
           for (String trade : List.of("paid", "extended", "unpaid")) {
-            Message reminder = Message.to(topic).key("user-7").id("reminder-" + trade).text(trade);
+            Message reminder =
+                Message.to(topic).key("user-7").id("trades/reminder-" + trade).text(trade);
             outbox.schedule(connection, reminder, due);
           }
-          outbox.cancel(connection, "reminder-paid");
-          return outbox.reschedule(connection, "reminder-extended", due.plus(Duration.ofDays(7)));
+          outbox.cancel(connection, "trades/reminder-paid");
+          return outbox.reschedule(
+              connection, "trades/reminder-extended", due.plus(Duration.ofDays(7)));
         });
   }
 }

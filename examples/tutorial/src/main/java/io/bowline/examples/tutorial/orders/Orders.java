@@ -25,7 +25,8 @@ class Orders {
   String place(@RequestParam String customer, @RequestParam int amount) {
     long order = jdbc.sql("select nextval('order_number')").query(Long.class).single();
     jdbc.sql("insert into purchase values (?, ?, ?)").params(order, customer, amount).update();
-    outbox.append(outbox.message(new OrderPlaced(order, customer, amount)).id("order-" + order));
+    String id = "shop-" + order + "-placed";
+    outbox.append(outbox.message(new OrderPlaced(order, customer, amount)).id(id));
     return "Placed order " + order + "\n";
   }
 }

@@ -25,7 +25,7 @@ final class BillingTest {
 
   @Test
   void anOrderThatArrivesTwiceIsChargedOnce() {
-    Message message = sender.message(new OrderPlaced(1, "anna", 30)).id("order-1");
+    Message message = sender.message(new OrderPlaced(1, "anna", 30)).id("shop-1-placed");
     sender.send(message).join();
     sender.send(message).join();
 
