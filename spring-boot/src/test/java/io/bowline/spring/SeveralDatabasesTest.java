@@ -313,7 +313,7 @@ final class SeveralDatabasesTest {
           Patience.until(
               "each has its own count",
               () -> counted.get().equals(List.of("north order-17", "south order-17")),
-              counted::get);
+              counted);
           Patience.until(
               "the gap store is used",
               () -> !common.queryForList("select 1 from bowline_gap_lane").isEmpty());
