@@ -16,6 +16,7 @@ import io.bowline.spring.AppendingService.ParcelStored;
 import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.spring.JpaServiceIT.Stock;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.Servers;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.LockModeType;
@@ -266,8 +267,48 @@ final class AppendTransactionsIT {
   }
 
   @Test
+  void aRowThatItsCommitCannotReachFailsItAndTheRepetitionLocksAtOnce() {
+    assumeTrue(postgres, "only it finds rows by their address");
+    run(
+        service -> {
+          Runnable changingTheRow =
+              () -> {
+                service.jdbc.execute("savepoint kept");
+                service.append(KEY, 1);
+                service.jdbc.update("update bowline_outbox set key_name = key_name");
+              };
+          assertThatThrownBy(() -> commit(service.jdbcBean, changingTheRow))
+              .hasMessageContaining(IMMEDIATE);
+          commit(service.jdbcBean, changingTheRow);
+          commit(service.jdbcBean, () -> service.append(KEY, 2));
+          assertEquals(List.of(1L, 2L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void aRefusedFirstMessageDoesNotMakeLaterOnesLockAtOnce() {
+    assumeTrue(postgres, "only it tries the move with a message");
+    run(
+        service -> {
+          service.jdbc.execute("alter table bowline_outbox add check (key_name <> 'bad')");
+          assertThatThrownBy(() -> commit(service.jdbcBean, () -> service.append("bad", 0)))
+              .hasMessageContaining("check constraint");
+          commit(
+              service.jdbcBean,
+              () -> {
+                service.append(KEY, 2);
+                appendMeanwhile(service, 1);
+              });
+          assertEquals(List.of(1L, 2L), service.awaitSent());
+        });
+  }
+
+  @Test
   void anAppendStartsNoSnapshot() {
     assumeFalse(postgres, "each of its statements does");
+    assumeFalse(
+        Servers.mariaDb().address().startsWith("jdbc:mysql"),
+        "there, the first check of the tables does");
     useSnapshotIsolation();
     run(
         service ->

@@ -663,10 +663,9 @@ final class SharedTransactionsIT {
         });
   }
 
-  /** Such a commit would record the message without its append, and a retry would be skipped. */
   @ParameterizedTest
   @ValueSource(strings = {"1", "16"})
-  void aCommitByTheListenerAfterAnAppendIsRefused(String messagesPerTransaction) {
+  void aCommitByTheListenerStoresItsAppendOnce(String messagesPerTransaction) {
     shop.property("bowline.listeners.beans.messages-per-transaction", messagesPerTransaction);
     run(
         service -> {
@@ -678,9 +677,9 @@ final class SharedTransactionsIT {
                 }
               };
           service.handle(orders());
-          assertThat(service.answers()).hasSize(ORDERS - 1).doesNotContain(Integer.toString(BAD));
-          assertEquals(List.of("{\"number\":" + BAD + "}"), texts("dead"));
-          assertEquals(List.of(ORDERS - 1), service.numbers("count(*) from bowline_inbox"));
+          assertThat(service.answers()).hasSize(ORDERS).doesNotHaveDuplicates();
+          assertEquals(List.of(), texts("dead"));
+          assertEquals(List.of(ORDERS), service.numbers("count(*) from bowline_inbox"));
         });
   }
 

@@ -63,6 +63,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   /** What {@link #prepareCommit} has thrown, which Hibernate wraps in types of its own. */
   private @Nullable RuntimeException commitFailure;
 
+  private boolean isPreparationDue;
   private boolean suspended;
   private boolean ended;
 
@@ -249,13 +250,9 @@ public final class TrackedTransaction implements TransactionSynchronization {
     return local != null;
   }
 
-  /** Called by the manager's listener, when JTA has already released its connections. */
-  void prepareCommitAfterLastWrite() {
-    if (local == null) {
-      refuseIfForbidden();
-    } else if (local.jpa() == null) {
-      prepareCommit();
-    } else {
+  /** Called by the manager's listener, after all callbacks. */
+  void finishBeforeCommit() {
+    if (local != null && local.jpa() != null) {
       boolean needsFlush =
           inboxCheck != null || (deferredAppends != null && !deferredAppends.isEmpty());
       local
@@ -263,13 +260,28 @@ public final class TrackedTransaction implements TransactionSynchronization {
           .runAfterLastWrite(
               (DefaultTransactionStatus) Objects.requireNonNull(execution),
               needsFlush,
-              this::prepareCommitOfJpa);
+              this::finishInCommitOfJpa);
+      return;
+    }
+    refuseIfForbidden();
+    if (isPreparationDue) {
+      throw new IllegalStateException(
+          "The commit is refused, since the numbering of its messages ended with an error, which"
+              + " Spring has logged");
+    }
+    runInboxCheck();
+  }
+
+  private void runInboxCheck() {
+    if (inboxCheck != null) {
+      inboxCheck.run();
     }
   }
 
-  private void prepareCommitOfJpa() {
+  private void finishInCommitOfJpa() {
     try {
       prepareCommit();
+      runInboxCheck();
     } catch (RuntimeException failure) {
       commitFailure = failure;
       throw failure;
@@ -291,9 +303,6 @@ public final class TrackedTransaction implements TransactionSynchronization {
     } catch (SQLException failure) {
       throw SpringTransactionConnections.translateException(
           "Committing messages of an outbox", failure);
-    }
-    if (inboxCheck != null) {
-      inboxCheck.run();
     }
   }
 
@@ -334,12 +343,30 @@ public final class TrackedTransaction implements TransactionSynchronization {
     state = stateAtSavepoints.getOrDefault(savepoint, UndoableState.INITIAL);
   }
 
+  /** JTA releases its connections after this callback, and other managers have no listener. */
   @Override
   public void beforeCommit(boolean readOnly) {
     if (local == null) {
       prepareCommit();
     } else {
       refuseIfForbidden();
+      isPreparationDue = local.jpa() == null;
+    }
+  }
+
+  /**
+   * Prepares the commit of a JDBC manager, after all callbacks that may append, and before those
+   * that reset the session. Spring would only log an exception here, so the listener throws it.
+   */
+  @Override
+  public void beforeCompletion() {
+    if (isPreparationDue) {
+      try {
+        prepareCommit();
+        isPreparationDue = false;
+      } catch (RuntimeException failure) {
+        forbidCommit(failure);
+      }
     }
   }
 

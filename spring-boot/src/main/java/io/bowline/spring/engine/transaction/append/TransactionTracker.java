@@ -73,7 +73,7 @@ public final class TransactionTracker implements BeanPostProcessor {
 
     @Override
     public void beforeCommit(TransactionExecution transaction) {
-      TrackedTransaction.of(transaction).ifPresent(TrackedTransaction::prepareCommitAfterLastWrite);
+      TrackedTransaction.of(transaction).ifPresent(TrackedTransaction::finishBeforeCommit);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.bowline.spring.engine.transaction.connection;
 
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.PersistenceException;
 import jakarta.persistence.RollbackException;
 import java.lang.reflect.Method;
 import java.util.Objects;
@@ -76,9 +77,15 @@ public record JpaCommitHook(ResourceTransactionManager manager) {
       }
       // Spring does not roll back after an exception of this type.
       entities.getTransaction().rollback();
+      Throwable ofProvider = failure;
+      while ((ofProvider instanceof JpaSystemException
+              || ofProvider.getClass() == PersistenceException.class)
+          && ofProvider.getCause() != null) {
+        ofProvider = ofProvider.getCause();
+      }
       throw new TransactionSystemException(
           "Could not commit JPA transaction",
-          new RollbackException("Error while committing the transaction", failure));
+          new RollbackException("Error while committing the transaction", ofProvider));
     }
   }
 

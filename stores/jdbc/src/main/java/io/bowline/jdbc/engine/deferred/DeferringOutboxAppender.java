@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.deferred;
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
@@ -95,12 +96,7 @@ public final class DeferringOutboxAppender {
     List<Message> keyed = byHasKey.getOrDefault(true, List.of());
     List<UnnumberedRows.Row> rows = rowsIn(transaction).insert(keyed);
     if (rows.size() < keyed.size()) {
-      canMoveRows = false;
-      logEarlyLocking(UnnumberedRows.REDIRECTED);
-      throw new SQLTransactionRollbackException(
-          "An append to outbox %s failed, since %s. Repeat the transaction"
-              .formatted(outboxName, UnnumberedRows.REDIRECTED),
-          "40000");
+      throw stopDeferring(UnnumberedRows.REDIRECTED, null);
     }
     appends.add(this, rows);
     new OutboxRowInserter(transaction, outboxName)
@@ -119,9 +115,33 @@ public final class DeferringOutboxAppender {
           TransactionIntegrityCheck.withRowEvidence(
                   connection, transaction.dialect(), NoRollbackEvidence.NONE)
               .verifyNotAborted();
-          rowsIn(transaction).number(rows);
+          try {
+            rowsIn(transaction).number(rows);
+          } catch (SQLException failure) {
+            boolean isOutOfReach =
+                SqlFailureKind.isMissingTable(failure)
+                    || SqlFailureKind.isAccessDenied(failure)
+                    || UnnumberedRows.UNREACHABLE_ROW_STATE.equals(failure.getSQLState());
+            throw isOutOfReach
+                ? stopDeferring(
+                    "the transaction has changed the row, its schema or its rights after the"
+                        + " append, or lacks a right",
+                    failure)
+                : failure;
+          }
           return true;
         });
+  }
+
+  /** Has later appends lock at once, and returns the error for the transaction that showed why. */
+  private SQLException stopDeferring(String obstacle, @Nullable SQLException cause) {
+    canMoveRows = false;
+    logEarlyLocking(obstacle);
+    return new SQLTransactionRollbackException(
+        "A message of outbox %s cannot be numbered at the commit, since %s. Repeat the transaction, and set bowline.outbox.immediate-appends=true"
+            .formatted(outboxName, obstacle),
+        "40000",
+        cause);
   }
 
   private UnnumberedRows rowsIn(Transaction transaction) {

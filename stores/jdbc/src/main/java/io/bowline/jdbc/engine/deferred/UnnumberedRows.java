@@ -19,6 +19,7 @@ import java.sql.SQLTransactionRollbackException;
 import java.sql.Savepoint;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,6 +58,8 @@ record UnnumberedRows(Transaction transaction, String outboxName, String source)
   /** The SQL states of a firewall, a missing right, a rule, a trigger and a missing partition. */
   private static final String LASTING_REFUSALS = "null|(42|0A|P0|23)...|55000";
 
+  static final String UNREACHABLE_ROW_STATE = "55000";
+
   private static final int MAX_ROWS_PER_STEP = 500;
 
   /** How many bytes of bodies a step may read: 4 MiB, or one message. */
@@ -75,12 +78,18 @@ record UnnumberedRows(Transaction transaction, String outboxName, String source)
     /** On PostgreSQL, the transaction that has inserted the row; 0 elsewhere. */
     private final long transactionId;
 
+    /**
+     * How far the id of the inserting subtransaction, which a savepoint begins, lies above that.
+     */
+    private final int subtransactionOffset;
+
     private boolean numbered;
 
     private Row(Message message, ResultSet inserted, boolean ofPostgresql) throws SQLException {
       id = inserted.getLong(1);
       address = ofPostgresql ? inserted.getString(2) : "";
       transactionId = ofPostgresql ? inserted.getLong(3) : 0;
+      subtransactionOffset = ofPostgresql ? (int) (inserted.getLong(4) - transactionId) : 0;
       key = new SequenceKey(message.topic(), message.key().orElseThrow());
       messageIdHash = message.id().orElseThrow().hashCode();
       bodyBytes = message.body().length;
@@ -110,7 +119,7 @@ record UnnumberedRows(Transaction transaction, String outboxName, String source)
     new OutboxRowInserter(transaction, outboxName)
         .insertUnnumbered(
             messages,
-            isPostgresql() ? " returning id, ctid, txid_current()" : "",
+            isPostgresql() ? " returning id, ctid, txid_current(), xmin" : "",
             inserted -> rows.add(new Row(messages.get(rows.size()), inserted, isPostgresql())));
     return rows;
   }
@@ -141,6 +150,11 @@ record UnnumberedRows(Transaction transaction, String outboxName, String source)
     }
     if (before != null) {
       connection.rollback(before);
+      if (obstacle.isPresent()) {
+        // This fails too if the message itself was refused, which says nothing about later ones.
+        new OutboxRowInserter(transaction, outboxName).append(List.of(sample), null);
+        connection.rollback(before);
+      }
       connection.releaseSavepoint(before);
     }
     return obstacle;
@@ -164,7 +178,14 @@ record UnnumberedRows(Transaction transaction, String outboxName, String source)
       (isPostgresql() ? numberByUpdate(step) : numberByCopy(step))
           .forEach(row -> row.numbered = true);
     }
-    requireNoFullRollback(rows);
+    if (isPostgresql()) {
+      Set<Long> checked = new HashSet<>();
+      for (Row row : rows) {
+        if (!row.numbered && checked.add(row.transactionId + row.subtransactionOffset)) {
+          requireUndoneOrCommitted(row);
+        }
+      }
+    }
   }
 
   private List<Row> numberByUpdate(List<Row> rows) throws SQLException {
@@ -237,22 +258,26 @@ record UnnumberedRows(Transaction transaction, String outboxName, String source)
   }
 
   /**
-   * Fails if a row is missing because the whole transaction was rolled back, and not because of a
-   * savepoint or a relay. JPA would write its changes again without their messages.
+   * Fails unless a row is missing because of a savepoint, or because a relay has adopted it. After
+   * a full rollback, JPA would write its changes again without their messages.
    */
-  private void requireNoFullRollback(List<Row> rows) throws SQLException {
-    for (long id :
-        rows.stream()
-            .filter(row -> !row.numbered)
-            .map(row -> row.transactionId)
-            .distinct()
-            .toList()) {
-      if (id != 0 && transaction.queryLong("select 1 where txid_status(?) = 'aborted'", id) > 0) {
-        throw new SQLTransactionRollbackException(
-            "The transaction was rolled back on its connection after an append, so changes could be"
-                + " stored without their messages. Leave the end of the transaction to its manager",
-            "40000");
-      }
-    }
+  private void requireUndoneOrCommitted(Row row) throws SQLException {
+    transaction.forEachRow(
+        "select txid_status(?), txid_status(?)",
+        status -> {
+          if ("aborted".equals(status.getString(1))) {
+            throw new SQLTransactionRollbackException(
+                "The transaction was rolled back on its connection after an append, so changes"
+                    + " could be stored without their messages. Leave the end of the transaction to"
+                    + " its manager",
+                "40000");
+          }
+          if ("in progress".equals(status.getString(2))) {
+            throw new SQLException(
+                "The row for " + row + " is hidden or was changed", UNREACHABLE_ROW_STATE);
+          }
+        },
+        row.transactionId,
+        row.transactionId + row.subtransactionOffset);
   }
 }

@@ -261,7 +261,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
                + " s. If that is frequent, key the messages by the contested row, or lock it first."
-               + " If the message is outdated, throw Unprocessable: %s")
+               + " Atomic updates need only READ COMMITTED. If the message is outdated, throw"
+               + " Unprocessable: %s")
               .formatted(
                   descriptionInErrors,
                   TransactionConflictTracker.MAX_POSTPONEMENT.toSeconds(),

@@ -121,7 +121,12 @@ public final class OutboxRowInserter {
       transaction.forEachRow(insert, consumer, values.toArray());
       return;
     }
-    for (List<Message> some : SqlInClause.partition(messages, MAX_ROWS_PER_BATCH)) {
+    // MySQL's driver may calculate the ids of a batch, from an increment that is outdated.
+    int rowsPerBatch =
+        transaction.metaData().getDriverName().matches("(PostgreSQL|MariaDB|H2).*")
+            ? MAX_ROWS_PER_BATCH
+            : 1;
+    for (List<Message> some : SqlInClause.partition(messages, rowsPerBatch)) {
       try (PreparedStatement row = transaction.prepareReturningGeneratedKeys(insert)) {
         for (Message message : some) {
           bindColumns(row, columnValues(message, OutboxTables.DEFERRED_APPENDS_LANE), 0);

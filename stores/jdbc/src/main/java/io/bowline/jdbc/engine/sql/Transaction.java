@@ -93,7 +93,7 @@ public final class Transaction {
     return dialect;
   }
 
-  DatabaseMetaData metaData() throws SQLException {
+  public DatabaseMetaData metaData() throws SQLException {
     return connection.getMetaData();
   }
 
