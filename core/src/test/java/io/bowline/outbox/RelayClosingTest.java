@@ -120,6 +120,37 @@ class RelayClosingTest {
     }
   }
 
+  @Test
+  void anInterruptedThreadWaitsUntilTheLeasesAreReleased() throws InterruptedException {
+    LastingWork leaving = new LastingWork();
+    OutboxRelay relay =
+        relay(
+                new EmptyOutbox() {
+                  @Override
+                  public void leave(String relay) {
+                    leaving.run();
+                    calls.add("leave");
+                  }
+                })
+            .start();
+    Thread closing =
+        new Thread(
+            () -> {
+              Thread.currentThread().interrupt();
+              relay.close(Await.limit());
+              calls.add("interrupted: " + Thread.interrupted());
+            });
+    closing.start();
+    leaving.awaitBegun();
+    Await.until(
+        "closing waits",
+        () -> !closing.isAlive() || closing.getState() == Thread.State.TIMED_WAITING);
+    leaving.endUninterrupted();
+    closing.join();
+
+    assertEquals(List.of("leave", "interrupted: true"), calls.subList(0, 2));
+  }
+
   /** Its database may be closed after the relay. */
   @Test
   void closingWaitsForARunningCount() {

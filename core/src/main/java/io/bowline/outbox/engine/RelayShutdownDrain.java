@@ -177,12 +177,13 @@ final class RelayShutdownDrain {
 
   /** Releases the relay's leases. If the store is slow, that goes on in the background. */
   void deregister(Duration timeLeft) {
+    boolean interrupted = Thread.interrupted(); // it still waits, since the process may end next
     try {
       machine.get(
           CompletableFuture.runAsync(() -> store.deregister(relayId), storeExecutor),
           Collections.max(List.of(timeLeft, MIN_DEREGISTER_TIMEOUT)));
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
+    } catch (InterruptedException again) {
+      interrupted = true;
     } catch (ExecutionException | TimeoutException failure) {
       log.warn(
           "The lanes of relay {} of outbox {} could not be released, and wait for their leases to"
@@ -190,6 +191,9 @@ final class RelayShutdownDrain {
           relayId,
           store.name(),
           failure);
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
     }
   }
 
