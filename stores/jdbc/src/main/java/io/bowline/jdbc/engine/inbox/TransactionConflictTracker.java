@@ -8,6 +8,7 @@ import io.bowline.engine.BoundedMap;
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
 import java.sql.SQLTransactionRollbackException;
@@ -176,7 +177,9 @@ final class TransactionConflictTracker {
     }
   }
 
+  /** A replayed dead letter keeps its id, but gets a new minute. */
   private static ByteBuffer messageDigest(Received message) {
-    return ByteBuffer.wrap(RowKey.of(message.topic(), message.id()));
+    String replays = message.headers().getOrDefault(DeadLetterHeaders.REPLAYS, "0");
+    return ByteBuffer.wrap(RowKey.of(message.topic(), message.id(), replays));
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Unprocessable;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import jakarta.transaction.RollbackException;
@@ -66,6 +67,20 @@ final class TransactionConflictTrackerTest {
     assertTrue(conflicts.tryPostpone(message("b"), end));
     conflicts.recordSuccess(message("a"), 0, end);
     assertTrue(conflicts.tryPostpone(message("a"), end));
+  }
+
+  @Test
+  void aReplayedDeadLetterIsRepeatedAndPostponedLikeANewMessage() {
+    TransactionConflictTracker conflicts = new TransactionConflictTracker();
+    long end = TransactionConflictTracker.MAX_POSTPONEMENT.toNanos();
+    assertTrue(conflicts.tryPostpone(message("a"), 0));
+    Map<String, String> headers = Map.of(DeadLetterHeaders.REPLAYS, "1");
+    List<Received> replayed =
+        List.of(Received.of(new Origin("orders", 0, "1", "a"), "anna", headers, new byte[0]));
+
+    assertEquals(10, conflicts.maxTransactionAttempts(replayed, end));
+    assertTrue(conflicts.tryPostpone(replayed, end));
+    assertFalse(conflicts.tryPostpone(replayed, 2 * end));
   }
 
   @Test
