@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.serializer.ParseStringDeserializer;
+import org.springframework.util.ClassUtils;
 
 /** With a Kafka deserializer, a message without a type goes to the method for its class. */
 public final class DecodedClassRoutingTest {
@@ -110,5 +111,43 @@ public final class DecodedClassRoutingTest {
             assertEquals(
                 List.of(new Placed(), new Cancelled(), "rated", "garbage"),
                 billing.handle(UNTYPED)));
+  }
+
+  static class WithoutDeadLetters extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP)
+    void on(Placed event) {
+      seen().add(event);
+    }
+
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP)
+    void on(Cancelled event) {
+      seen().add(event);
+    }
+  }
+
+  @Test
+  void anUnreadableBodyIsSkippedWhereItWouldBlockItsKey() {
+    Billing billing = service(WithoutDeadLetters.class).with("bowline.listener.unknown-types=skip");
+    billing.run(
+        context -> {
+          assertEquals(
+              List.of(new Placed()),
+              billing.handle(Billing.order("garbage"), Billing.order("placed")));
+          assertEquals(List.of(), billing.deadLetters());
+        });
+  }
+
+  @Test
+  void aMessageIsOfUnknownTypeIfTheDeserializerNeedsATypeHeader() {
+    String ofBoot4 = "org.springframework.kafka.support.serializer.JacksonJsonDeserializer";
+    String json = ClassUtils.isPresent(ofBoot4, null) ? ofBoot4 : ofBoot4.replace("Jackson", "");
+    Billing billing =
+        new Billing(Each.class)
+            .with("bowline.values.deserializer=" + json, "bowline.listener.unknown-types=skip");
+    billing.run(
+        context -> {
+          assertEquals(List.of(), billing.handle(Billing.order("{}")));
+          assertEquals(List.of(), billing.deadLetters());
+        });
   }
 }

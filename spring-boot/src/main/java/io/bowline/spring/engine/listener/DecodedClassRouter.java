@@ -6,6 +6,7 @@ import io.bowline.consumer.TypeRoutes;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
+import io.bowline.message.Undecodable;
 import io.bowline.spring.engine.listener.Listener.MethodInvoker;
 import java.sql.Connection;
 import java.util.List;
@@ -21,14 +22,19 @@ import org.jspecify.annotations.Nullable;
  * @param methodsByType the routes of all other messages
  * @param otherTypesMethod the method with {@code types = "*"}
  * @param skipLog present if the group skips unknown types
+ * @param hasDeadLetters whether the group has a topic for messages that cannot be read
  */
 record DecodedClassRouter(
     Codec<?> deserializer,
     Map<Class<?>, MethodInvoker> methodsByClass,
     TypeRoutes<MethodInvoker> methodsByType,
     Optional<MethodInvoker> otherTypesMethod,
-    Optional<SkippedTypeLog> skipLog)
+    Optional<SkippedTypeLog> skipLog,
+    boolean hasDeadLetters)
     implements MethodInvoker {
+
+  /** How Spring's JSON deserializers begin their error for a message that names no class. */
+  private static final String NO_TYPE_ERROR = "No type information in headers";
 
   @Override
   public CompletionStage<?> invoke(List<Received> messages, @Nullable Connection connection)
@@ -46,7 +52,10 @@ record DecodedClassRouter(
     } catch (Postponed outage) {
       throw outage;
     } catch (RuntimeException unreadable) {
-      return otherTypesMethod.orElseThrow(() -> unreadable);
+      if (countsAsUnknownType(unreadable)) {
+        return methodsByType.of(message);
+      }
+      throw unreadable;
     }
     return methodsByClass.entrySet().stream()
         .filter(one -> one.getKey().isAssignableFrom(decoded))
@@ -54,6 +63,13 @@ record DecodedClassRouter(
         .map(Map.Entry::getValue)
         .or(() -> otherTypesMethod)
         .orElseGet(() -> skipOrReject(message, decoded));
+  }
+
+  /** A bad body is skipped only where it would block its key, and never if a retry may read it. */
+  private boolean countsAsUnknownType(RuntimeException unreadable) {
+    return otherTypesMethod.isPresent()
+        || String.valueOf(unreadable.getMessage()).startsWith(NO_TYPE_ERROR)
+        || (unreadable instanceof Undecodable && skipLog.isPresent() && !hasDeadLetters);
   }
 
   private MethodInvoker skipOrReject(Received message, Class<?> decoded) {

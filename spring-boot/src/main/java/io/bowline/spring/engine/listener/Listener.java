@@ -290,7 +290,8 @@ public final class Listener {
                 byClass,
                 routes,
                 Optional.ofNullable(taken.get(ALL_OTHER_TYPES)),
-                first.settings.skipsUnknownTypes() ? Optional.of(skipLog) : Optional.empty()));
+                first.settings.skipsUnknownTypes() ? Optional.of(skipLog) : Optional.empty(),
+                first.settings.deadLetters().isPresent()));
   }
 
   /** The methods that select their messages by a class, and not by names in {@code types}. */
