@@ -12,6 +12,7 @@ import io.bowline.versions.EventVersions.Accepted;
 import io.bowline.versions.EventVersions.Cancelled;
 import io.bowline.versions.EventVersions.Placed;
 import io.bowline.versions.EventVersions.PlacedWithChannel;
+import io.bowline.versions.EventVersions.PlacedWithConstant;
 import io.bowline.versions.EventVersions.PlacedWithPrimitive;
 import io.bowline.versions.EventVersions.PlacedWithUnit;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -120,7 +122,10 @@ final class EventSamplesTest {
   void eachSampleHasOneFileEvenIfItsIdIsNewInEachRun() throws IOException {
     verify(Rich.create(), Rich.create());
     verify(Rich.create(), Rich.create());
-    assertEquals(List.of("undeclared/Rich/1.json", "undeclared/Rich/2.json"), files());
+    assertEquals(
+        List.of(
+            "undeclared/EventSamplesTest.Rich/1.json", "undeclared/EventSamplesTest.Rich/2.json"),
+        files());
   }
 
   @Test
@@ -145,5 +150,48 @@ final class EventSamplesTest {
   void aCallWithoutEventsIsRefused() {
     assertThrows(IllegalArgumentException.class, this::verify);
     assertThrows(IllegalArgumentException.class, () -> verify(List.of(PLACED)));
+  }
+
+  @Test
+  void aRenamedFieldIsFoundEvenIfANewPropertyHasItsValue() {
+    verify(PLACED);
+    assertFinds(new PlacedWithConstant("anna", "EUR"), "loses [currency=EUR]");
+  }
+
+  @Test
+  void aNewSampleDoesNotTakeTheFileOfOneWhoseIdHasChanged() throws IOException {
+    verify(new Placed("id-1", "EUR"));
+    verify(new Placed("id-2", "USD"), new Placed("id-3", "EUR"));
+    assertThat(Files.readString(folder.resolve("orders/placed/2.json"))).contains("USD");
+  }
+
+  static class Entity {
+    String id = "";
+  }
+
+  static final class Hiding extends Entity {
+    @SuppressWarnings("HidingField") // the mistake under test
+    public String id = "own";
+  }
+
+  static final class Amounts extends ArrayList<Integer> {
+    private static final long serialVersionUID = 1;
+    public String currency = "";
+  }
+
+  record Invoice(Amounts amounts) {}
+
+  @Test
+  void aHiddenFieldIsCompared() {
+    Entity hiding = new Hiding();
+    hiding.id = "inherited";
+    assertFinds(hiding, "Hiding.Entity.id is sent as 'inherited'");
+  }
+
+  @Test
+  void aFieldOfAListIsCompared() {
+    Amounts amounts = new Amounts();
+    amounts.currency = "EUR";
+    assertFinds(new Invoice(amounts), "Invoice.amounts.currency is sent as 'EUR'");
   }
 }

@@ -27,4 +27,12 @@ public final class EventVersions {
 
   @BowlineEvent(topic = "orders", key = "customerId", type = "cancelled")
   public record Cancelled(String customerId) {}
+
+  /** Has renamed the currency, and happens to write the same value under another name. */
+  @BowlineEvent(topic = "orders", key = "customerId", type = "placed")
+  public record PlacedWithConstant(String customerId, String unit) {
+    public String getHomeCurrency() {
+      return "EUR";
+    }
+  }
 }

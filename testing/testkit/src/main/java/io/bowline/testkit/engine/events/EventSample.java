@@ -39,11 +39,16 @@ public final class EventSample {
     this.fields = FieldValues.of(event);
     this.codec = (Codec<Object>) codecs.apply(type);
     this.topic = declared.map(one -> one.topic(EventSample::toFileName)).orElse(NO_TOPIC);
-    this.typeName = declared.map(DeclaredEvent::typeName).orElse(type.getSimpleName());
+    this.typeName = declared.map(DeclaredEvent::typeName).orElse(nameInPackage(type));
     this.acceptedTypeNames =
         declared.isEmpty()
             ? Set.of(typeName)
             : Set.copyOf(declared.get().classesByTypeName().keySet());
+  }
+
+  /** Tells {@code Order.Created} from {@code Payment.Created}. */
+  private static String nameInPackage(Class<?> type) {
+    return type.getName().substring(type.getName().lastIndexOf('.') + 1).replace('$', '.');
   }
 
   private static String toFileName(String name) {
@@ -85,6 +90,15 @@ public final class EventSample {
 
   boolean hasSameFields(Object other) {
     return fields.equals(FieldValues.of(other));
+  }
+
+  /** Whether the codec takes notice of a value in a body, which shows when that value changes. */
+  boolean readsValue(byte[] body, JsonValues.Value value) {
+    try {
+      return !FieldValues.of(read(body)).equals(FieldValues.of(read(value.changeIn(body))));
+    } catch (RuntimeException noticed) {
+      return true;
+    }
   }
 
   byte[] body() {

@@ -12,6 +12,8 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Date;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -74,8 +76,17 @@ final class FieldValues {
       texts.put(path, "a " + value.getClass().getName());
       addFields(path, value, texts);
     }
+    if (extendsCollectionOfJdk(value)) {
+      addFields(path, value, texts); // a mapper writes only the elements
+    }
     parents.remove(value);
     return texts;
+  }
+
+  private static boolean extendsCollectionOfJdk(Object value) {
+    return value instanceof ArrayList<?>
+        || value instanceof HashSet<?>
+        || value instanceof HashMap<?, ?>;
   }
 
   private static boolean isOfJdk(Class<?> type) {
@@ -103,8 +114,9 @@ final class FieldValues {
             field.setAccessible(true);
             // A set in a field of a wider type arrives as a list.
             boolean isUnordered = field.getType().isAssignableFrom(Collection.class);
-            describe(path + "." + field.getName(), field.get(owner), isUnordered)
-                .forEach(texts::putIfAbsent);
+            boolean isHidden = texts.containsKey(path + "." + field.getName());
+            String name = (isHidden ? type.getSimpleName() + "." : "") + field.getName();
+            texts.putAll(describe(path + "." + name, field.get(owner), isUnordered));
           }
         }
       }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -22,8 +23,24 @@ record JsonValues(List<Value> values) {
   private static final Pattern TOKEN =
       Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"(\\s*:)?|[{}\\[\\]]|[^\\s,{}\\[\\]\"]+");
 
-  /** A value and its path, which has no indexes, since the order of a set may change. */
-  record Value(String path, String text) {
+  /**
+   * A value, its path and its range of characters in the body. The path has no indexes, since the
+   * order of a set may change.
+   */
+  record Value(String path, String text, int start, int end) {
+    /** Returns a copy of the body that has another value in this place. */
+    byte[] changeIn(byte[] body) {
+      String other =
+          switch (text) {
+            case "true" -> "false";
+            case "false" -> "true";
+            case "1" -> "0";
+            default -> "1";
+          };
+      String json = new String(body, UTF_8);
+      return (json.substring(0, start) + other + json.substring(end)).getBytes(UTF_8);
+    }
+
     @Override
     public String toString() {
       return path + "=" + text;
@@ -44,7 +61,7 @@ record JsonValues(List<Value> values) {
       if (token.group(2) != null) {
         path = (parents.element().isEmpty() ? "" : parents.element() + ".") + token.group(1);
       } else if (token.group(1) != null) {
-        values.add(new Value(path, token.group(1)));
+        values.add(new Value(path, token.group(1), token.start(1), token.end(1)));
       } else if (text.equals("{") || text.equals("[")) {
         parents.push(path);
       } else if (text.equals("}") || text.equals("]")) {
@@ -55,7 +72,9 @@ record JsonValues(List<Value> values) {
                 path,
                 text.matches("-?\\d.*")
                     ? new BigDecimal(text).stripTrailingZeros().toPlainString()
-                    : text));
+                    : text,
+                token.start(),
+                token.end()));
       }
     }
     return new JsonValues(values);
@@ -65,17 +84,22 @@ record JsonValues(List<Value> values) {
     return values.stream().map(Value::path).collect(Collectors.toSet());
   }
 
-  /** The values that another body has neither at their path nor, after a renaming, at a new one. */
-  List<Value> missingIn(JsonValues other) {
+  /**
+   * The values that another body has neither at their path nor, after a renaming, at a new one.
+   *
+   * @param mayBeRenamed false for a value that can be at a new path only by coincidence
+   */
+  List<Value> missingIn(JsonValues other, Predicate<Value> mayBeRenamed) {
     Set<String> paths = paths();
-    List<Value> unmatched = new ArrayList<>(other.values);
+    List<String> unmatched = new ArrayList<>(other.values.stream().map(Value::toString).toList());
     List<String> renamed = new ArrayList<>();
     other.values.stream()
         .filter(one -> !paths.contains(one.path))
         .forEach(one -> renamed.add(one.text));
     List<Value> missing = new ArrayList<>();
     for (Value value : values) {
-      if (!unmatched.remove(value) && !renamed.remove(value.text)) {
+      if (!unmatched.remove(value.toString())
+          && !(mayBeRenamed.test(value) && renamed.remove(value.text))) {
         missing.add(value);
       }
     }

@@ -6,12 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,7 +66,7 @@ public final class SampleFolder {
       // If the event equals a sample, another value at the same path is only another format.
       boolean isSample = readers.stream().anyMatch(one -> one.hasSameFields(event));
       lost =
-          JsonValues.of(body).missingIn(rewritten).stream()
+          JsonValues.of(body).missingIn(rewritten, one -> reader.readsValue(body, one)).stream()
               .filter(one -> !isSample || !rewritten.paths().contains(one.path()))
               .toList();
     } catch (RuntimeException failure) {
@@ -81,21 +83,16 @@ public final class SampleFolder {
 
   /**
    * Gives each sample a file. One with the same fields will do, since a sample may have a new id or
-   * time in each run.
+   * time in each run. A file counts for the sample that is most like it.
    */
   public void addNewBodies(List<EventSample> samples) throws IOException {
-    Map<Path, byte[]> unclaimed = new TreeMap<>(bodies);
+    Set<Path> claimed = new HashSet<>();
     List<EventSample> unkept = new ArrayList<>(samples);
-    unkept.removeIf(sample -> claimFile(unclaimed, sample, Arrays::equals));
-    unkept.removeIf(
-        sample ->
-            claimFile(
-                unclaimed,
-                sample,
-                (one, other) ->
-                    JsonValues.isJson(one)
-                        ? JsonValues.of(one).paths().equals(JsonValues.of(other).paths())
-                        : one.length == other.length));
+    for (Match match : matchesOf(samples)) {
+      if (!claimed.contains(match.file()) && unkept.remove(match.sample())) {
+        claimed.add(match.file());
+      }
+    }
     for (EventSample sample : unkept) {
       byte[] body = sample.body();
       Path folder = Files.createDirectories(root.resolve(sample.folder()));
@@ -109,18 +106,33 @@ public final class SampleFolder {
     }
   }
 
-  private boolean claimFile(
-      Map<Path, byte[]> unclaimed, EventSample sample, BiPredicate<byte[], byte[]> matches) {
-    byte[] body = sample.body();
-    Optional<Path> file =
-        unclaimed.entrySet().stream()
-            .filter(
-                one ->
-                    folderOf(one.getKey()).equals(sample.folder())
-                        && matches.test(one.getValue(), body))
-            .map(Map.Entry::getKey)
-            .findFirst();
-    file.ifPresent(unclaimed::remove);
-    return file.isPresent();
+  private record Match(EventSample sample, Path file, int differences) {}
+
+  /** Each sample with each file of its type that has the same fields, the most similar first. */
+  private List<Match> matchesOf(List<EventSample> samples) {
+    List<Match> matches = new ArrayList<>();
+    for (EventSample sample : samples) {
+      byte[] body = sample.body();
+      bodies.forEach(
+          (file, kept) -> {
+            if (folderOf(file).equals(sample.folder()) && haveSameFields(kept, body)) {
+              matches.add(new Match(sample, file, countDifferences(kept, body)));
+            }
+          });
+    }
+    matches.sort(Comparator.comparingInt(Match::differences));
+    return matches;
+  }
+
+  private static boolean haveSameFields(byte[] one, byte[] other) {
+    return JsonValues.isJson(one)
+        ? JsonValues.of(one).paths().equals(JsonValues.of(other).paths())
+        : one.length == other.length;
+  }
+
+  private static int countDifferences(byte[] one, byte[] other) {
+    return Arrays.equals(one, other)
+        ? 0
+        : 1 + JsonValues.of(one).missingIn(JsonValues.of(other), value -> false).size();
   }
 }
