@@ -23,6 +23,7 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -448,5 +449,59 @@ final class EventBodiesTest {
             .with("spring.jackson.deserialization.fail-on-null-for-primitives=false");
     billing.run(
         context -> assertEquals(List.of(0), billing.handle(Billing.order("{}").type("counted"))));
+  }
+
+  static final class Prefixed {
+    @JsonProperty("city")
+    String town = "Oslo";
+
+    String mName = "anna";
+    public Exception failure = new IllegalStateException();
+
+    public String getCity() {
+      return town;
+    }
+
+    public String getName() {
+      return mName;
+    }
+
+    public void setName(String name) {
+      mName = name;
+    }
+  }
+
+  @Test
+  void aFieldThatArrivesUnderAnotherNameOrBelongsToTheJdkGetsNoWarning() {
+    try (ConnectionLog log = new ConnectionLog()) {
+      new Billing()
+          .run(
+              context ->
+                  assertThat(body(context, new Nesting(new Prefixed()))).contains("Oslo", "anna"));
+      assertThat(log.warnings())
+          .noneMatch(line -> line.contains("$Prefixed") || line.contains("] of java."));
+    }
+  }
+
+  record Attributes(String specversion, String data) {}
+
+  static final class Envelope {
+    @JsonUnwrapped public Attributes attributes = new Attributes("", "");
+  }
+
+  @Test
+  void theEnvelopeOfACloudEventMayBeUnwrapped() {
+    Received message =
+        Received.of(
+            new Received.Origin(Billing.TOPIC, 0, "0", "1"),
+            null,
+            Map.of(Codec.CONTENT_TYPE, "application/cloudevents+json"),
+            "{\"specversion\":\"1.0\",\"data\":\"tea\"}".getBytes(StandardCharsets.UTF_8));
+    new Billing()
+        .run(
+            context -> {
+              Object read = message.body(context.getBean(ValueCodecs.class).of(Envelope.class));
+              assertEquals(new Attributes("1.0", "tea"), ((Envelope) read).attributes);
+            });
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.message.engine;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -32,6 +33,9 @@ public record EventFieldMapping(
     Optional<Set<String>> readProperties) {
   private static final Logger log = LoggerFactory.getLogger(EventFieldMapping.class);
 
+  /** Stands for properties whose names the class does not list, such as unwrapped ones. */
+  public static final String ANY_PROPERTY = "*";
+
   private static final String UNWRITTEN_FIELDS_ADVICE =
       "Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore";
 
@@ -56,6 +60,12 @@ public record EventFieldMapping(
     }
   }
 
+  /** Whether a codec checks a class that it writes: a declared event, or any class inside one. */
+  public static boolean isChecked(Class<?> type, Class<?> codecClass) {
+    return Stream.of(type, codecClass).anyMatch(one -> DeclaredEvent.ifValid(one).isPresent())
+        || DeclaredEvent.allInHierarchy(codecClass).findAny().isPresent();
+  }
+
   /**
    * Returns the error for a class with data that would be written as {@code {}}. For any other
    * class, warns once of the fields that are not written, or not read back.
@@ -63,26 +73,33 @@ public record EventFieldMapping(
   public Optional<String> checkForWriting() {
     List<Field> fields = fieldsOf(type).filter(one -> !isExcluded(one.getName())).toList();
     if (writtenProperties.isEmpty() && !fields.stream().allMatch(this::isConstant)) {
+      List<String> names = fields.stream().map(Field::getName).toList();
       return Optional.of(
           "An event is not sent, since the mapper does not write the fields %s of %s. %s"
-              .formatted(
-                  fields.stream().map(Field::getName).toList(),
-                  type.getName(),
-                  UNWRITTEN_FIELDS_ADVICE));
+              .formatted(names, type.getName(), UNWRITTEN_FIELDS_ADVICE));
     }
-    warnOf(
-        fields,
-        List::isEmpty,
-        "Events are sent without the fields {} of {}. " + UNWRITTEN_FIELDS_ADVICE);
-    readProperties.ifPresent(
-        read ->
-            warnOf(
-                fields,
-                names -> !names.isEmpty() && Collections.disjoint(names, read),
-                "The mapper writes the fields {} of {}, but cannot set them, so a receiver with"
-                    + " that class gets other values. Give each @JsonProperty, a setter or a"
-                    + " constructor parameter"));
+    List<String> unwritten = new ArrayList<>();
+    List<String> unread = new ArrayList<>();
+    for (Field field : fields.stream().filter(EventFieldMapping::canBeAnnotated).toList()) {
+      List<String> names = jsonNamesOf(field.getName());
+      if (names.isEmpty()) {
+        unwritten.add(field.getName());
+      } else if (readProperties.isPresent() && Collections.disjoint(names, readProperties.get())) {
+        unread.add(field.getName());
+      }
+    }
+    warnOnce("Events are sent without the fields {} of {}. " + UNWRITTEN_FIELDS_ADVICE, unwritten);
+    warnOnce(
+        "The mapper writes the fields {} of {}, but cannot set them, so a receiver with that class"
+            + " gets other values. Give each @JsonProperty, a setter or a constructor parameter",
+        unread);
     return Optional.empty();
+  }
+
+  /** False for a field of the JDK, and for a generated one, as for Kotlin's "by lazy". */
+  private static boolean canBeAnnotated(Field field) {
+    return !field.getName().contains("$")
+        && !field.getDeclaringClass().getName().startsWith("java.");
   }
 
   /** Whether no caller can choose the field's value, or add to it. */
@@ -95,14 +112,7 @@ public record EventFieldMapping(
             .allMatch(one -> one.isSynthetic() || one.getParameterCount() == 0);
   }
 
-  private void warnOf(
-      List<Field> fields, Predicate<List<String>> isLostWithJsonNames, String warning) {
-    List<String> lost =
-        fields.stream()
-            .map(Field::getName)
-            .filter(field -> !field.contains("$")) // generated, as for Kotlin's "by lazy"
-            .filter(field -> isLostWithJsonNames.test(jsonNamesOf(field)))
-            .toList();
+  private void warnOnce(String warning, List<String> lost) {
     if (!lost.isEmpty() && isFirstWarning(warning + lost)) {
       log.warn(warning, lost, type.getName());
     }
@@ -112,25 +122,18 @@ public record EventFieldMapping(
     return WARNINGS.get(type).add(subject);
   }
 
-  /**
-   * The names under which a field is written. The property of {@code isPaid} may be {@code paid}.
-   */
+  /** The names under which a field is written; {@code isPaid} or {@code _paid} may be "paid". */
   private List<String> jsonNamesOf(String field) {
-    return writtenProperties.entrySet().stream()
-        .filter(
-            one ->
-                field.equalsIgnoreCase(one.getValue())
-                    || field.equalsIgnoreCase("is" + one.getValue()))
-        .map(Map.Entry::getKey)
+    String bare = field.replaceFirst("^(_|(is|m)(?=\\p{Lu}))", "");
+    Predicate<String> isField = name -> name.equalsIgnoreCase(field) || name.equalsIgnoreCase(bare);
+    return writtenProperties.keySet().stream()
+        .filter(json -> json.equals(field) || isField.test(writtenProperties.get(json)))
         .toList();
   }
 
   boolean isExcluded(String field) {
-    return excludedMembers.stream()
-        .anyMatch(
-            member ->
-                Stream.of(field, "get" + field, "is" + field, "set" + field)
-                    .anyMatch(member::equalsIgnoreCase));
+    return Stream.of(field, "get" + field, "is" + field, "set" + field)
+        .anyMatch(name -> excludedMembers.stream().anyMatch(name::equalsIgnoreCase));
   }
 
   static Stream<Field> fieldsOf(Class<?> type) {

@@ -57,7 +57,8 @@ public final class JsonBodyCheck {
   }
 
   private static boolean isEnvelopeProperty(String name) {
-    return name.equalsIgnoreCase("data")
+    return name.equals(EventFieldMapping.ANY_PROPERTY)
+        || name.equalsIgnoreCase("data")
         || name.equalsIgnoreCase("data_base64")
         || name.equalsIgnoreCase("specversion");
   }

@@ -3,7 +3,6 @@ package io.bowline.codec.jackson;
 
 import com.fasterxml.jackson.annotation.JsonProperty.Access;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.EventFieldMapping;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,15 +32,11 @@ final class EventDataLossCheck extends ValueSerializerModifier {
   private static final long serialVersionUID = 1;
 
   private final JsonMapper mapper;
-
-  /** Whether the codec's type is a declared event, so that every class in it is checked. */
-  private final boolean isEventCodec;
+  private final Class<?> codecClass;
 
   EventDataLossCheck(JsonMapper mapper, Class<?> codecClass) {
     this.mapper = mapper;
-    this.isEventCodec =
-        DeclaredEvent.ifValid(codecClass).isPresent()
-            || DeclaredEvent.allInHierarchy(codecClass).findAny().isPresent();
+    this.codecClass = codecClass;
   }
 
   @Override
@@ -49,7 +44,7 @@ final class EventDataLossCheck extends ValueSerializerModifier {
       SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
     boolean checked =
         (serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)
-            && (isEventCodec || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent());
+            && EventFieldMapping.isChecked(bean.getBeanClass(), codecClass);
     Optional<String> loss =
         checked ? mappingOf(bean.getBeanClass()).checkForWriting() : Optional.empty();
     return loss.isPresent() ? new FailingSerializer(loss.get()) : serializer;
@@ -66,11 +61,14 @@ final class EventDataLossCheck extends ValueSerializerModifier {
     BeanDescription bean =
         mapper._serializationContext().introspectBeanDescription(mapper.constructType(type));
     Map<String, String> written = new HashMap<>();
-    bean.findProperties().stream()
-        .filter(BeanPropertyDefinition::couldSerialize)
-        .forEach(one -> written.put(one.getName(), one.getInternalName()));
+    for (BeanPropertyDefinition one : bean.findProperties()) {
+      if (one.couldSerialize()) {
+        written.put(
+            one.getName(), one.hasField() ? one.getField().getName() : one.getInternalName());
+      }
+    }
     if (bean.findAnyGetter() != null) {
-      written.put("*", bean.findAnyGetter().getName());
+      written.put(EventFieldMapping.ANY_PROPERTY, bean.findAnyGetter().getName());
     }
     return new EventFieldMapping(type, written, excludedMembers(bean), readProperties(bean));
   }
@@ -131,17 +129,15 @@ final class EventDataLossCheck extends ValueSerializerModifier {
       written.findProperties().stream()
           .filter(
               one -> one.couldSerialize() && one.getAccessor().hasAnnotation(JsonUnwrapped.class))
-          .forEach(one -> names.add(one.getName()));
+          .forEach(one -> names.addAll(List.of(one.getName(), EventFieldMapping.ANY_PROPERTY)));
       bean.findProperties().stream()
           .filter(BeanPropertyDefinition::couldDeserialize)
           .forEach(one -> names.add(one.getName()));
-      reader
-          .properties()
-          .forEachRemaining(
-              one -> {
-                names.add(one.getName());
-                one.findAliases(config).forEach(alias -> names.add(alias.getSimpleName()));
-              });
+      for (var properties = reader.properties(); properties.hasNext(); ) {
+        var property = properties.next();
+        names.add(property.getName());
+        property.findAliases(config).forEach(alias -> names.add(alias.getSimpleName()));
+      }
       return Optional.of(names);
     } catch (RuntimeException unreadable) {
       return Optional.empty(); // a sender need not be able to read its class

@@ -20,7 +20,6 @@ import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
-import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.EventFieldMapping;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,15 +34,11 @@ final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
   private static final long serialVersionUID = 1;
 
   private final ObjectMapper mapper;
-
-  /** Whether the codec's type is a declared event, so that every class in it is checked. */
-  private final boolean isEventCodec;
+  private final Class<?> codecClass;
 
   Jackson2EventDataLossCheck(ObjectMapper mapper, Class<?> codecClass) {
     this.mapper = mapper;
-    this.isEventCodec =
-        DeclaredEvent.ifValid(codecClass).isPresent()
-            || DeclaredEvent.allInHierarchy(codecClass).findAny().isPresent();
+    this.codecClass = codecClass;
   }
 
   @Override
@@ -51,7 +46,7 @@ final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
       SerializationConfig config, BeanDescription bean, JsonSerializer<?> serializer) {
     boolean checked =
         (serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)
-            && (isEventCodec || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent());
+            && EventFieldMapping.isChecked(bean.getBeanClass(), codecClass);
     Optional<String> loss =
         checked ? mappingOf(bean.getBeanClass()).checkForWriting() : Optional.empty();
     return loss.isPresent() ? new FailingSerializer(loss.get()) : serializer;
@@ -67,11 +62,14 @@ final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
   EventFieldMapping mappingOf(Class<?> type) {
     BeanDescription bean = mapper.getSerializationConfig().introspect(mapper.constructType(type));
     Map<String, String> written = new HashMap<>();
-    bean.findProperties().stream()
-        .filter(BeanPropertyDefinition::couldSerialize)
-        .forEach(one -> written.put(one.getName(), one.getInternalName()));
+    for (BeanPropertyDefinition one : bean.findProperties()) {
+      if (one.couldSerialize()) {
+        written.put(
+            one.getName(), one.hasField() ? one.getField().getName() : one.getInternalName());
+      }
+    }
     if (bean.findAnyGetter() != null) {
-      written.put("*", bean.findAnyGetter().getName());
+      written.put(EventFieldMapping.ANY_PROPERTY, bean.findAnyGetter().getName());
     }
     return new EventFieldMapping(type, written, excludedMembers(bean), readProperties(bean));
   }
@@ -133,17 +131,15 @@ final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
       written.findProperties().stream()
           .filter(
               one -> one.couldSerialize() && one.getAccessor().hasAnnotation(JsonUnwrapped.class))
-          .forEach(one -> names.add(one.getName()));
+          .forEach(one -> names.addAll(List.of(one.getName(), EventFieldMapping.ANY_PROPERTY)));
       bean.findProperties().stream()
           .filter(BeanPropertyDefinition::couldDeserialize)
           .forEach(one -> names.add(one.getName()));
-      reader
-          .properties()
-          .forEachRemaining(
-              one -> {
-                names.add(one.getName());
-                one.findAliases(config).forEach(alias -> names.add(alias.getSimpleName()));
-              });
+      for (var properties = reader.properties(); properties.hasNext(); ) {
+        var property = properties.next();
+        names.add(property.getName());
+        property.findAliases(config).forEach(alias -> names.add(alias.getSimpleName()));
+      }
       return Optional.of(names);
     } catch (JsonMappingException | RuntimeException unreadable) {
       return Optional.empty(); // a sender need not be able to read its class
