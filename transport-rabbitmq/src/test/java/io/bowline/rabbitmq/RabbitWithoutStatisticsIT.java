@@ -9,12 +9,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.replay.ReplayBuilder;
+import io.bowline.replay.ReplayReport;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.testkit.servers.LocalRabbitSetup;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -103,6 +109,31 @@ final class RabbitWithoutStatisticsIT {
                     .quiet(Duration.ofSeconds(1))
                     .summary(Duration.ofSeconds(15)));
     assertTrue(refusal.toString().contains("has a delivery limit of 2,"), refusal::toString);
+  }
+
+  @Test
+  void aCorrectionUnderADeliveryLimitComparesItsLettersAndLosesNone() {
+    management.policy("once", "^bills-dead", "{\"delivery-limit\":1}");
+    bowline.admin().ensure(TopicSpec.of("bills").lanes(1).groups("billing"));
+    bowline.admin().ensure(TopicSpec.of("bills-dead").lanes(1).groups("billing.replay"));
+    Message letter =
+        Message.to("bills-dead").id("17").text("wrong").header(DeadLetterHeaders.TOPIC, "bills");
+    try (Bowline withoutManagement = Patience.connect(server.address().replaceFirst("\\?.*", ""));
+        ReliableProducer producer = bowline.producer("shop").open()) {
+      producer.send(letter.key("north")).join();
+      producer.send(letter.key("south")).join();
+
+      ReplayReport ambiguous = correction(bowline).run(Patience.limit());
+
+      assertTrue(String.valueOf(ambiguous.trouble()).contains("differ"), ambiguous::toString);
+      for (String key : List.of("north", "south")) {
+        assertEquals(1, correction(withoutManagement).key(key).run(Patience.limit()).replayed());
+      }
+    }
+  }
+
+  private static ReplayBuilder correction(Bowline connection) {
+    return connection.replay("bills-dead", "billing").ids(Set.of("17")).body(new byte[1]);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.bowline.replay.engine;
 
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Durations;
+import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Received;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DiscardReport;
@@ -105,9 +106,8 @@ public final class DeadLetterOperation {
   /** Replays, or reports what that would do. */
   public ReplayReport replay(String operator, Consumer<Entry> results) {
     ReplayResultCollector tally = new ReplayResultCollector(request, results);
+    DeadLetterPassResult ending = runWithChangeLog(operator, tally);
     List<String> warnings = new ArrayList<>();
-    DeadLetterPassResult ending =
-        refuseAmbiguousCorrection(warnings).orElseGet(() -> runWithChangeLog(operator, tally));
     if (!request.action().onlyToGroup()) {
       warnings.addAll(
           OtherGroups.warnThatReplayReachesOthers(
@@ -115,17 +115,6 @@ public final class DeadLetterOperation {
     }
     Optional.ofNullable(unrecordedPositionWarning).ifPresent(warnings::add);
     return tally.replayReport(limits.dryRun(), ending, warnings);
-  }
-
-  private Optional<DeadLetterPassResult> refuseAmbiguousCorrection(List<String> warnings) {
-    if (request.action().correctedBody() == null) {
-      return Optional.empty();
-    }
-    DeadLetterScanner dryRun =
-        new DeadLetterScanner(
-            broker.transport(), request, limits.asDryRun(), timeBudget, progressListener);
-    return new CorrectionTargetCheck(request, limits.maxLetters())
-        .findRefusal(dryRun, warnings::add);
   }
 
   /** Discards, or reports what that would do. */
@@ -143,7 +132,7 @@ public final class DeadLetterOperation {
     writeChangeLog(operator, "started");
     DeadLetterPassResult ending;
     try {
-      ending = replayOrDiscard(tally, true);
+      ending = refuseAmbiguousCorrection(tally).orElseGet(() -> replayOrDiscard(tally, true));
     } catch (RuntimeException failed) {
       writeChangeLog(operator, "failed");
       throw failed;
@@ -163,12 +152,75 @@ public final class DeadLetterOperation {
   }
 
   private DeadLetterPassResult dryRun(ReplayResultCollector tally) {
-    return failIfGroupUnknown(
+    CorrectionTargetCheck targets = new CorrectionTargetCheck();
+    DeadLetterPassResult read =
         scan.read(
             letter -> {
-              tally.add(letter, request.decideFate(letter));
+              Fate fate = request.decideFate(letter);
+              if (fate == Fate.REPLAYED && request.isCorrection()) {
+                targets.add(letter);
+              }
+              if (targets.foundDifferentMessage()) {
+                tally.forgetLetters();
+                return false;
+              }
+              tally.add(letter, fate);
               return tally.count(Fate.REPLAYED) < limits.maxLetters();
-            }));
+            });
+    return failIfGroupUnknown(targets.failIfLettersDiffer(read));
+  }
+
+  /** The end of a correction whose letters differ, or could not all be compared. */
+  private Optional<DeadLetterPassResult> refuseAmbiguousCorrection(ReplayResultCollector tally) {
+    if (!request.isCorrection() || limits.maxLetters() == 1) {
+      return Optional.empty();
+    }
+    // The user's condition may have a state, so it sees a letter twice only if the letters differ.
+    DeadLetterCriteria criteria = request.criteria();
+    CorrectionTargetCheck targets = new CorrectionTargetCheck();
+    DeadLetterPassResult pass = compareLetters(criteria::matchesBuiltInConditions, targets, tally);
+    if (targets.foundDifferentMessage() && criteria.runsUserCode()) {
+      targets = new CorrectionTargetCheck();
+      pass = compareLetters(criteria, targets, tally);
+    }
+    return Optional.of(targets.failIfLettersDiffer(pass))
+        .filter(result -> result.endReason() != ReplayReport.End.DONE);
+  }
+
+  /**
+   * Passes the group's matching letters to the check, and keeps all letters. Where the broker has
+   * no cursor, they are written back: a dry run may not see all of them there, and returning them
+   * counts against a delivery limit.
+   */
+  private DeadLetterPassResult compareLetters(
+      Predicate<Received> matches, CorrectionTargetCheck targets, ReplayResultCollector tally) {
+    Consumer<Received> compare =
+        letter -> {
+          if (!request.isOfOtherGroup(letter) && matches.test(letter)) {
+            targets.add(letter);
+          }
+        };
+    return scan.browseLetters(
+            letter -> {
+              compare.accept(letter);
+              return true;
+            })
+        .orElseGet(() -> writeBackAll(compare, tally));
+  }
+
+  private DeadLetterPassResult writeBackAll(
+      Consumer<Received> visitor, ReplayResultCollector tally) {
+    WriteBackReplayPass.StartState start =
+        new WriteBackReplayPass.StartState(
+            broker.transport().lanes(request.topic()),
+            scan.awaitRecordCount(),
+            new DeadLetterTombstones(request, broker.transport()),
+            false);
+    DeadLetterPassResult pass =
+        replayAndWriteBackRest(
+            request.selectingNothing(UuidV7Ids.system().next(), visitor), start, tally);
+    tally.forgetLetters();
+    return pass;
   }
 
   private DeadLetterPassResult failIfGroupUnknown(DeadLetterPassResult ending) {
@@ -199,7 +251,9 @@ public final class DeadLetterOperation {
             .map(this::failIfGroupUnknown);
     if (searched.isEmpty()) {
       return replayAndWriteBackRest(
-          new WriteBackReplayPass.StartState(lanes, scan.awaitRecordCount(), marks, false), tally);
+          request,
+          new WriteBackReplayPass.StartState(lanes, scan.awaitRecordCount(), marks, false),
+          tally);
     }
     DeadLetterPassResult found = searched.get();
     if (!found.isComplete()) {
@@ -235,7 +289,9 @@ public final class DeadLetterOperation {
     if (!survey.prefersTombstonesToWriteBack()) {
       boolean lost = !searchResult.losses().isEmpty();
       return replayAndWriteBackRest(
-          new WriteBackReplayPass.StartState(lanes, survey.countdown(), marks, lost), tally);
+          request,
+          new WriteBackReplayPass.StartState(lanes, survey.countdown(), marks, lost),
+          tally);
     }
     try (ReplaySender sender = new ReplaySender(broker, request, tally)) {
       return new TombstoneReplayPass(broker, request, limits, timeBudget, marks, tally, sender)
@@ -244,10 +300,10 @@ public final class DeadLetterOperation {
   }
 
   private DeadLetterPassResult replayAndWriteBackRest(
-      WriteBackReplayPass.StartState start, ReplayResultCollector tally) {
-    try (ReplaySender sender = new ReplaySender(broker, request, tally)) {
+      ReplayRequest selection, WriteBackReplayPass.StartState start, ReplayResultCollector tally) {
+    try (ReplaySender sender = new ReplaySender(broker, selection, tally)) {
       return new WriteBackReplayPass(
-              broker, limits, timeBudget, request, sender, start, tally, progressListener)
+              broker, limits, timeBudget, selection, sender, start, tally, progressListener)
           .run(timeBudget.remainingTime());
     }
   }

@@ -73,10 +73,15 @@ final class DeadLetterScanner {
 
   /** Passes the letters of all groups to a visitor, as long as it returns true. */
   DeadLetterPassResult read(Predicate<Received> visitor) {
+    return browseLetters(visitor)
+        .orElseGet(() -> readAsMember(new DeadLetterTombstones(request, transport), visitor));
+  }
+
+  /** As {@link #read(Predicate)}; empty if the broker cannot do that without a member. */
+  Optional<DeadLetterPassResult> browseLetters(Predicate<Received> visitor) {
     DeadLetterTombstones marks = new DeadLetterTombstones(request, transport);
     return browseAllRecords(marks::recordIfTombstone)
-        .map(searched -> readIfSearchCompleted(searched, marks, visitor))
-        .orElseGet(() -> readAsMember(marks, visitor));
+        .map(searched -> readIfSearchCompleted(searched, marks, visitor));
   }
 
   /**

@@ -29,16 +29,4 @@ public record ReplayLimits(
   Duration takeoverTimeout() {
     return arrivalTimeout.multipliedBy(2);
   }
-
-  ReplayLimits asDryRun() {
-    return new ReplayLimits(
-        maxLetters,
-        true,
-        timeout,
-        quietTime,
-        arrivalTimeout,
-        maxUnacknowledged,
-        requiresBrokerCount,
-        requiresKnownGroup);
-  }
 }

@@ -12,6 +12,7 @@ import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.TopicSpec;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,23 @@ public record ReplayRequest(
    */
   public record ReplayAction(
       boolean discards, boolean onlyToGroup, byte @Nullable [] correctedBody) {}
+
+  boolean isCorrection() {
+    return action.correctedBody != null;
+  }
+
+  /** Another run, which shows each letter of the group to a visitor and keeps all of them. */
+  ReplayRequest selectingNothing(String otherRunId, Consumer<Received> visitor) {
+    DeadLetterCriteria none = new DeadLetterCriteria();
+    none.selectWhere(
+        letter -> {
+          visitor.accept(letter);
+          return false;
+        });
+    // Unlike a replay, a discard does not report letters that have no original topic.
+    return new ReplayRequest(
+        otherRunId, topic, group, none, maxReplays, new ReplayAction(true, false, null));
+  }
 
   /** The consumer group under which replays read the dead-letter topic. */
   String readingGroup() {

@@ -59,6 +59,13 @@ final class ReplayResultCollector {
     resultListener.accept(entry);
   }
 
+  /** Forgets the letters that were added, but not the losses and other incidents. */
+  void forgetLetters() {
+    countsByFate.clear();
+    entries.clear();
+    replayTargetTopics.clear();
+  }
+
   /** Notes why a topic refused a letter, if it is the first such one. */
   void recordRefusal(@Nullable Throwable failure) {
     if (firstRefusal == null && failure != null) {

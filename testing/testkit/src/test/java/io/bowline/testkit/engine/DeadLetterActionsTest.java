@@ -15,6 +15,9 @@ import ch.qos.logback.core.read.ListAppender;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.message.StampCodec;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DeadLetterSummary.Cause;
 import io.bowline.replay.DiscardReport;
@@ -238,24 +241,49 @@ class DeadLetterActionsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"key", "body", "sender"})
+  @ValueSource(strings = {"key", "body", "sender", "sender before a replay"})
   void aCorrectionReachesCopiesButNoOtherMessageWithTheSameId(String difference) {
     Message north = dead("a", "k").header("tenant", "north");
     Message south =
         switch (difference) {
           case "key" -> dead("a", "other");
           case "body" -> dead("a", "k").text("other");
-          default -> dead("a", "k").header(DeadLetterHeaders.SOURCE, "shop-south");
+          case "sender" -> dead("a", "k").header(DeadLetterHeaders.SOURCE, "shop-south");
+          default -> failedAgain("shop-south");
         };
     fixture.send(north, south, north);
     ReplayBuilder correction = fixture.replay().ids(Set.of("a")).body("right".getBytes(UTF_8));
 
+    ReplayReport dry = fixture.replay().ids(Set.of("a")).body(new byte[1]).dryRun().run(LONG);
+    assertEquals(ReplayReport.End.TROUBLE, dry.end());
+    assertEquals(0, dry.replayed());
     assertEquals(ReplayReport.End.TROUBLE, correction.run(LONG).end());
     assertEquals(List.of(), fixture.ids("orders"));
 
     assertEquals(
         2, correction.where(letter -> letter.headers().containsKey("tenant")).run(LONG).replayed());
     assertEquals(List.of("a"), ids(fixture.replay().all()));
+  }
+
+  private static Message failedAgain(String originalSender) {
+    return dead("a", "k")
+        .header(DeadLetterHeaders.SOURCE, "billing.replay")
+        .header(DeadLetterHeaders.REPLAYS, "1")
+        .header(
+            DeadLetterHeaders.REPLAYED_STAMP,
+            StampCodec.write(new Stamp("a", originalSender, 1, null)));
+  }
+
+  @Test
+  void theConditionOfACorrectionSeesEachCopyOnce() {
+    fixture.send(dead("a", "k").header(DeadLetterHeaders.SOURCE, "shop"), failedAgain("shop"));
+    List<Received> seen = new ArrayList<>();
+
+    ReplayReport report =
+        fixture.replay().ids(Set.of("a")).where(seen::add).body(new byte[1]).run(LONG);
+
+    assertEquals(2, report.replayed());
+    assertEquals(2, seen.size());
   }
 
   @Test
