@@ -130,7 +130,7 @@ public final class RoutedDatabaseRegistry
 
   /**
    * Finds the database at an address. An unknown address may be that of a new database, or follow a
-   * failover, so the caller then waits until the list was read and each database was checked.
+   * failover, so the caller then waits until the list was read and each database has answered.
    */
   Optional<RoutedDatabase> findOrAwaitByAddress(DatabaseAddress address) {
     if (!byAddress.containsKey(address)) {
@@ -150,7 +150,7 @@ public final class RoutedDatabaseRegistry
     awaitChecks(
         () ->
             byAddress.containsKey(address)
-                || (listedAtNanos - now >= 0 && areAllCheckedSince(requested)));
+                || (listedAtNanos - now >= 0 && haveAllAnsweredSince(requested)));
   }
 
   /**
@@ -169,6 +169,12 @@ public final class RoutedDatabaseRegistry
 
   private boolean areAllCheckedSince(long nanos) {
     return all().stream().allMatch(database -> database.hasBeenCheckedSince(nanos));
+  }
+
+  /** A failed check is no answer: that database may be at the address, and is checked again. */
+  private boolean haveAllAnsweredSince(long nanos) {
+    return areAllCheckedSince(nanos)
+        && all().stream().allMatch(database -> database.lastCheckFailure().isEmpty());
   }
 
   private synchronized void awaitChecks(BooleanSupplier isDone) {
