@@ -68,11 +68,11 @@ final class PublicApiTest {
     options.setClassPathMode(ClassPathMode.TWO_SEPARATE_CLASSPATHS);
     // All else, and all of today's, is on the class path of this test.
     options.setOldClassPath(released.all());
-    // The starter gets Spring and Kotlin from the application, so they are the same on both sides.
+    // The starter gets these libraries from the application, so they are the same on both sides.
     options
         .getIgnoreMissingClasses()
         .setIgnoreMissingClassRegularExpression(
-            List.of(Pattern.compile("(org\\.springframework|kotlin)\\..*")));
+            List.of(Pattern.compile("(org\\.springframework|org\\.hibernate|kotlin)\\..*")));
     List<JApiClass> classes =
         new JarArchiveComparator(options)
             .compare(

@@ -19,7 +19,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param parallelKeys Accepts that the outbox keeps only the order of each key. A service that
  *     keeps the order of lanes, such as a ported one, must set it.
  * @param immediateAppends Whether an append locks its key at once, and not at the commit. That
- *     saves a round trip, but can cause deadlocks; flush JPA before each append.
+ *     saves a round trip, but can cause deadlocks; flush JPA before each append. Default: false.
  * @param relay The relay, which sends the messages.
  */
 @ConfigurationProperties("bowline.outbox")
@@ -28,7 +28,7 @@ public record OutboxProperties(
     @Nullable Long maxPending,
     @DefaultValue("false") boolean warnWhenFull,
     @DefaultValue("false") boolean parallelKeys,
-    @DefaultValue("false") boolean immediateAppends,
+    @Nullable Boolean immediateAppends,
     @DefaultValue Relay relay) {
   /**
    * The relay.
