@@ -151,7 +151,8 @@ final class InboxBatchesIT {
             return batch.size();
           });
     }
-    ExecutorService threads = Executors.newFixedThreadPool(4);
+    // H2 repeats a blocked insert without a pause, so several waiters starve the row's holder.
+    ExecutorService threads = Executors.newFixedThreadPool(kind == TestDatabases.H2 ? 2 : 4);
     try {
       for (Future<Integer> call : threads.invokeAll(calls)) {
         assertEquals(50, call.get());

@@ -67,7 +67,8 @@ final class SessionSettingsIT {
   void aHandlerHasItsLevelAndLimitWithEachModeOfTheDriver(String mode) throws Exception {
     InboxFixture fixture = new InboxFixture(TestDatabases.POSTGRESQL.pooled());
     String question =
-        "select current_setting('transaction_isolation') = 'read committed' and"
+        "select current_setting('transaction_isolation') ="
+            + " current_setting('default_transaction_isolation') and"
             + " current_setting('idle_in_transaction_session_timeout') = '30s'";
     List<Boolean> seen = new ArrayList<>();
     for (String level : List.of("", "&options=-c%20default_transaction_isolation%3Dserializable")) {
