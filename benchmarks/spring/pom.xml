@@ -42,6 +42,17 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- gruelbox would bring versions of these two that are too old for Hibernate. -->
+      <dependency>
+        <groupId>org.jboss.logging</groupId>
+        <artifactId>jboss-logging</artifactId>
+        <version>3.6.1.Final</version>
+      </dependency>
+      <dependency>
+        <groupId>net.bytebuddy</groupId>
+        <artifactId>byte-buddy</artifactId>
+        <version>1.18.14</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

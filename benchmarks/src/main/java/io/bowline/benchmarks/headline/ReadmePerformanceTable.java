@@ -28,8 +28,12 @@ record ReadmePerformanceTable(String resultsMarkdown) {
     return formatRow(
         "What does an order cost, with outbox and inbox?",
         format(
-            "%.2f of the hand-written rate, and %.1f ms of processor time",
-            orders.ratio(starter, byHand), orders.cpuMicros(starter) / 1_000),
+            "%.2f of the hand-written rate, and %.1f ms of processor time; %.2f with JPA, and %.2f"
+                + " with `immediate-appends`",
+            orders.ratio(starter, byHand),
+            orders.cpuMicros(starter) / 1_000,
+            orders.ratio(starter + ", JPA", byHand),
+            orders.ratio(starter + ", immediate appends", byHand)),
         format(
             "by hand: %,.0f a second and %.1f ms; gruelbox %.2f; Spring Modulith %.2f",
             orders.rate(byHand),
