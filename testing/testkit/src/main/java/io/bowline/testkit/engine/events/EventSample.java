@@ -46,7 +46,7 @@ public final class EventSample {
             : Set.copyOf(declared.get().classesByTypeName().keySet());
   }
 
-  /** Tells {@code Order.Created} from {@code Payment.Created}. */
+  /** Distinguishes {@code Order.Created} from {@code Payment.Created}. */
   private static String nameInPackage(Class<?> type) {
     return type.getName().substring(type.getName().lastIndexOf('.') + 1).replace('$', '.');
   }
