@@ -16,6 +16,7 @@ import java.util.ServiceLoader;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A data source for a JDBC address. It opens a new connection each time, since a command needs few.
@@ -28,7 +29,11 @@ public final class UrlDatabase implements DataSource {
   private static final Pattern LOGIN_BEFORE_HOST =
       Pattern.compile("(?:jdbc:)?(?:postgres(?:ql)?|mariadb|mysql)://[^/?]*@");
 
+  /** How MariaDB's driver reports a server without TLS. It has no error code for that. */
+  private static final String SERVER_WITHOUT_TLS = "ssl not enabled in the server";
+
   private final String url;
+  private final @Nullable String urlWithoutTls;
   private final Driver driver;
   private final Properties connectionProperties = new Properties();
 
@@ -47,9 +52,12 @@ public final class UrlDatabase implements DataSource {
               + " jdbc:postgresql://host/database or jdbc:mysql://host/database, with --store-user"
               + " and --store-password-file");
     }
-    // The program has MariaDB's driver, which also works with MySQL.
-    this.url =
-        findDriver(typed).isPresent() ? typed : typed.replaceFirst("^jdbc:mysql:", "jdbc:mariadb:");
+    MySqlAddress mySql =
+        typed.startsWith("jdbc:mysql:") && findDriver(typed).isEmpty()
+            ? MySqlAddress.translate(typed, System.getProperty("javax.net.ssl.trustStore") != null)
+            : null;
+    this.url = mySql == null ? typed : mySql.url();
+    this.urlWithoutTls = mySql == null ? null : mySql.urlWithoutTls();
     this.driver =
         findDriver(url)
             .orElseThrow(
@@ -97,7 +105,7 @@ public final class UrlDatabase implements DataSource {
 
   @Override
   public Connection getConnection() throws SQLException {
-    return driver.connect(url, connectionProperties);
+    return connect(connectionProperties);
   }
 
   @Override
@@ -105,7 +113,19 @@ public final class UrlDatabase implements DataSource {
     Properties other = new Properties();
     other.putAll(connectionProperties);
     other.putAll(Map.of("user", username, "password", password));
-    return driver.connect(url, other);
+    return connect(other);
+  }
+
+  private Connection connect(Properties properties) throws SQLException {
+    try {
+      return driver.connect(url, properties);
+    } catch (SQLException failure) {
+      if (urlWithoutTls == null
+          || !String.valueOf(failure.getMessage()).contains(SERVER_WITHOUT_TLS)) {
+        throw failure;
+      }
+      return driver.connect(urlWithoutTls, properties);
+    }
   }
 
   @Override

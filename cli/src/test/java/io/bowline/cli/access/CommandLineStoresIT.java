@@ -19,6 +19,8 @@ import io.bowline.redis.RedisGapStore;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.LocalRedisCluster;
 import io.bowline.testkit.servers.Servers;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +55,30 @@ final class CommandLineStoresIT {
     String forMySql = address.replace("jdbc:mariadb:", "jdbc:mysql:");
     gapIsFound(
         Shell.run("gaps", forMySql + "&sslMode=DISABLED&serverTimezone=UTC", name, "service"));
+  }
+
+  /** MySQL has a certificate that it has generated itself, and an older MariaDB has no TLS. */
+  @Test
+  void anAddressOfMySqlNeedsNoOptionsForTls() throws Exception {
+    String address = Servers.mariaDb().address();
+    DataSource database = database(address);
+    Stores.miss(JdbcGapStore.in(database), name, "service", true);
+    String user = name.substring(0, 12);
+    try (Connection connection = database.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("create user '%s'@'127.0.0.1' identified by 's3cret'".formatted(user));
+      statement.execute("grant all on bowline.* to '%s'@'127.0.0.1'".formatted(user));
+    }
+    String plain =
+        address.replaceFirst("^jdbc:mariadb:", "jdbc:mysql:").replaceFirst("\\?.*", "")
+            + "?password=s3cret&user="
+            + user;
+    gapIsFound(Jar.run("gaps", plain, name, "service"));
+    if (address.startsWith("jdbc:mysql:")) {
+      gapIsFound(Jar.run("gaps", plain + "&requireSSL=true", name, "service"));
+      Result verified = Jar.run("gaps", plain + "&sslMode=VERIFY_IDENTITY", name, "service");
+      assertTrue(verified.err().contains("certificate"), verified::toString);
+    }
   }
 
   @Test
