@@ -43,6 +43,11 @@ record MongoOutboxes(MongoClient client, String database) implements Outboxes {
   }
 
   @Override
+  public List<String> keySequenceSources() {
+    return MongoOutbox.sources(client, database);
+  }
+
+  @Override
   public OutboxLedger sentLedger(String outboxName, @Nullable String source) {
     throw new IllegalArgumentException(
         "An outbox on MongoDB keeps no sent messages, so it cannot send them again");

@@ -6,7 +6,6 @@ import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.gap.GapStore;
-import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.retrystore.RetryStore;
 import java.nio.file.Path;
@@ -83,12 +82,6 @@ public final class StoreConnectionOptions implements CloseableStoreOptions {
   /** Opens the outboxes, without using them yet. */
   public Outboxes outboxes() {
     return connector().outboxes();
-  }
-
-  /** Opens an outbox with its scheduled messages, without using it yet. */
-  public JdbcOutbox openSchedulingOutbox(String name) {
-    return wrapIllegalArgument(
-        () -> JdbcOutbox.in(database("scheduled messages"), name).scheduling());
   }
 
   /** Opens a retry store, without using it yet. */

@@ -45,8 +45,7 @@ import picocli.CommandLine.Option;
       GapCommand.JSON_HELP,
       "",
       "  bowline gap resend jdbc:postgresql://db/beans beans.deduct bean-service --all \\",
-      "      --outbox trades --key-sequences trade-service --outbox-store"
-          + " jdbc:postgresql://db/trades"
+      "      --outbox trades --outbox-store jdbc:postgresql://db/trades"
     })
 public final class GapResendCommand extends GapCommand {
   /**
@@ -59,7 +58,7 @@ public final class GapResendCommand extends GapCommand {
       names = "--outbox",
       required = true,
       paramLabel = "NAME",
-      description = "The name of the outbox.")
+      description = "The name of the outbox; for a tenant also as in shop/north.")
   private String outboxName = "";
 
   @Option(
@@ -116,8 +115,10 @@ public final class GapResendCommand extends GapCommand {
             : store.connectorForOtherStore(outboxAddress, outboxPasswordFile);
     sender.database("kept sent messages");
     Outboxes outboxes = sender.outboxes();
-    var unused = WrongUsage.wrapIllegalArgument(() -> outboxes.open(outboxName, keySequenceSource));
-    OutboxRepair repair = new OutboxRepair(outboxes, outboxName);
+    OutboxRepair repair =
+        WrongUsage.wrapIllegalArgument(() -> OutboxRepair.find(outboxes, outboxName));
+    var unused =
+        WrongUsage.wrapIllegalArgument(() -> outboxes.open(repair.name(), keySequenceSource));
     repair.store();
     return applyToSelectedGaps((gaps, gap) -> resendUnlessAlreadyResent(repair, gaps, gap));
   }
@@ -146,8 +147,7 @@ public final class GapResendCommand extends GapCommand {
           ? resendByKeyNumbers(repair, gap)
           : resendTimeRange(repair, gap, since);
     } catch (IllegalArgumentException refused) {
-      boolean byTime = since == null && !ReportedGaps.namesAll(gap);
-      return new Outcome(false, refused.getMessage() + (byTime ? ". See --since" : ""));
+      return new Outcome(false, String.valueOf(refused.getMessage()));
     }
   }
 

@@ -41,7 +41,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
   @Option(
       names = "--key-sequences",
       paramLabel = "SOURCE",
-      description = "The source of the key numbers, if the outbox has them.")
+      description = "The source of the key numbers; by default the one that counts the key.")
   @Nullable String keySequenceSource;
 
   @Mixin final ChangeOptions changeOptions = new ChangeOptions();

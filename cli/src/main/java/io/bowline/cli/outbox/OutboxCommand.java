@@ -5,8 +5,11 @@ import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.outbox.OutboxStore;
 import java.util.Locale;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Parameters;
 
 /** A command of {@code bowline outbox}. */
@@ -14,20 +17,40 @@ abstract class OutboxCommand extends Subcommand.StoreCommand {
   /** The most parked keys that one command reads. */
   static final int MAX_PARKED_KEYS_READ = 10_000;
 
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
+  @Parameters(
+      index = "1",
+      paramLabel = "NAME",
+      description = "The name of the outbox; for a tenant also as in shop/north.")
   String outboxName = "";
+
+  private @Nullable OutboxRepair repair;
 
   OutboxCommand(Terminal terminal) {
     super(terminal);
   }
 
   OutboxRepair openRepair() {
-    return WrongUsage.wrapIllegalArgument(() -> new OutboxRepair(store.outboxes(), outboxName));
+    if (repair == null) {
+      repair =
+          WrongUsage.wrapIllegalArgument(() -> OutboxRepair.find(store.outboxes(), outboxName));
+    }
+    return repair;
+  }
+
+  /** The name under which the database has the outbox, which lacks a tenant. */
+  String storedName() {
+    return openRepair().name();
+  }
+
+  /** Opens the outbox with its scheduled messages, which may not exist. */
+  JdbcOutbox openSchedulingOutbox() {
+    DataSource database = store.database("scheduled messages");
+    return JdbcOutbox.in(database, storedName()).scheduling();
   }
 
   /** Opens the outbox, which may not exist. */
   OutboxStore openOutbox() {
-    return WrongUsage.wrapIllegalArgument(() -> store.outboxes().open(outboxName, null));
+    return WrongUsage.wrapIllegalArgument(() -> store.outboxes().open(storedName(), null));
   }
 
   /**

@@ -52,7 +52,7 @@ public final class OutboxListCommand extends OutboxCommand {
     OutboxStore outbox = openOutbox();
     Pending pending = outbox.pending();
     List<Parked> parked = outbox.parked(limit);
-    boolean known = store.outboxes().has(outboxName);
+    boolean known = store.outboxes().has(storedName());
     if (output.isJson()) {
       output.printJsonDocument(toJson(known, pending, parked));
     } else if (known) {

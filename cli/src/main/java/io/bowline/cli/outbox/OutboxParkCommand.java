@@ -56,11 +56,11 @@ public final class OutboxParkCommand extends OutboxCommand {
     }
     OutboxStore outbox = openRepair().store();
     Outboxes outboxes = store.outboxes();
-    String token = outboxes.parkedKeyToken(outboxName, topic, key);
+    String token = outboxes.parkedKeyToken(storedName(), topic, key);
     boolean parked =
         changeOptions.isDryRun()
             ? outbox.findParked(token).isEmpty()
-            : outboxes.park(outboxName, topic, key, reason);
+            : outboxes.park(storedName(), topic, key, reason);
     if (parked) {
       changeOptions
           .operator()

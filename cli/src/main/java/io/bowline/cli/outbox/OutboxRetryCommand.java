@@ -23,7 +23,6 @@ import picocli.CommandLine.Option;
     description = "Sends parked messages of an outbox again, in their order.",
     footer = {
       "",
-      "If the outbox numbers its keys, pass the source of its relays as --key-sequences.",
       "Exit status 1 if nothing is parked under one of the tokens, or --all meets more than"
           + " 10,000.",
       "JSON: outbox, complete, tokens with true if released; dryRun.",
@@ -38,7 +37,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
   @Option(
       names = "--key-sequences",
       paramLabel = "SOURCE",
-      description = "The source of the key numbers, if the outbox has them.")
+      description = "The source of the key numbers; by default the one that counts the key.")
   private @Nullable String keySequenceSource;
 
   @Mixin private final ChangeOptions changeOptions = new ChangeOptions();

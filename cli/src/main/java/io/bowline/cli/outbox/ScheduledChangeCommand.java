@@ -36,10 +36,10 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
 
   /** Gives the message this due time, or cancels it for null, and returns the exit status. */
   final int rescheduleOrCancel(@Nullable Instant due) throws Exception {
-    JdbcOutbox outbox = store.openSchedulingOutbox(outboxName);
+    JdbcOutbox outbox = openSchedulingOutbox();
     boolean changed =
         outbox.inTransaction(connection -> changeInTransaction(outbox, connection, due));
-    if (!changed && outbox.countScheduled(1) == 0 && !store.outboxes().has(outboxName)) {
+    if (!changed && outbox.countScheduled(1) == 0 && !store.outboxes().has(storedName())) {
       output.printToStderr(OutboxRepair.unknown(outboxName));
     }
     String effect = due == null ? "cancelled" : "due at " + due;

@@ -50,11 +50,11 @@ public final class ScheduledListCommand extends OutboxCommand {
 
   @Override
   public Integer call() {
-    JdbcOutbox outbox = store.openSchedulingOutbox(outboxName);
+    JdbcOutbox outbox = openSchedulingOutbox();
     List<Scheduled> first = wrapIllegalArgument(() -> outbox.scheduled(limit));
     long count = outbox.countScheduled(MAX_MESSAGES_COUNTED);
     Duration overdue = outbox.overdue();
-    boolean known = count > 0 || store.outboxes().has(outboxName);
+    boolean known = count > 0 || store.outboxes().has(storedName());
     boolean fine = known && overdue.compareTo(MAX_TOLERATED_OVERDUE) <= 0;
     output.printResult(
         CommandOutput.fields(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
 import io.bowline.jdbc.JdbcOutbox;
@@ -11,6 +12,7 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -39,12 +41,22 @@ public final class OutboxRepair {
   private final OutboxStore outbox;
   private final String name;
 
+  /** How the source of a tenant's outbox ends, such as {@code -north}; empty for no tenant. */
+  private final String sourceSuffix;
+
+  private volatile @Nullable List<String> cachedSources;
+
   /**
    * Opens an outbox, without using it yet.
    *
    * @throws IllegalArgumentException if the name is invalid
    */
   public OutboxRepair(Outboxes outboxes, String name) {
+    this(outboxes, name, "");
+  }
+
+  private OutboxRepair(Outboxes outboxes, String name, String sourceSuffix) {
+    this.sourceSuffix = sourceSuffix;
     this.outboxes = outboxes;
     this.outbox = outboxes.open(name, null);
     this.name = name;
@@ -53,6 +65,53 @@ public final class OutboxRepair {
   /** Opens an outbox of a SQL database; see {@link #OutboxRepair(Outboxes, String)}. */
   public OutboxRepair(DataSource database, String name) {
     this(new SqlOutboxes(database), name);
+  }
+
+  /**
+   * Opens an outbox by its own name, or by the name that metrics and alerts show for a tenant's
+   * outbox: {@code shop/north} is outbox {@code shop} in the database of {@code north}. An outbox
+   * that has the whole name comes first. Fails if the key numbers are those of another tenant.
+   *
+   * @throws IllegalArgumentException if the name is invalid
+   */
+  public static OutboxRepair find(Outboxes outboxes, String shownName) {
+    String name =
+        !shownName.contains("/")
+            ? shownName
+            : outboxes.names(MAX_SEARCHED_ROWS).stream()
+                .filter(known -> (shownName + "/").startsWith(known + "/"))
+                .max(Comparator.comparingInt(String::length))
+                .orElse(shownName);
+    if (name.equals(shownName)) {
+      return new OutboxRepair(outboxes, name);
+    }
+    String tenant = shownName.substring(name.length() + 1);
+    OutboxRepair repair = new OutboxRepair(outboxes, name, "-" + tenant);
+    List<String> sources = repair.sources();
+    if (!sources.isEmpty() && sources.stream().noneMatch(repair::mayBeOwnSource)) {
+      throw new IllegalStateException(
+          "This does not look like the database of %s: its key numbers are those of %s. Check the address and the name. To use its outbox all the same, write %s"
+              .formatted(tenant, LogSafeText.formatList(sources), name));
+    }
+    return repair;
+  }
+
+  /** The name under which the database has the outbox. */
+  public String name() {
+    return name;
+  }
+
+  private List<String> sources() {
+    List<String> sources = cachedSources;
+    if (sources == null) {
+      sources = outboxes.keySequenceSources().stream().sorted().toList();
+      cachedSources = sources;
+    }
+    return sources;
+  }
+
+  private boolean mayBeOwnSource(String source) {
+    return source.endsWith(sourceSuffix);
   }
 
   /** The error text for an outbox that the database does not have, as after a misspelled name. */
@@ -135,20 +194,37 @@ public final class OutboxRepair {
   }
 
   /**
-   * The outbox with the source of its key numbers. Fails if a key has numbers and the source is
-   * missing or misspelled, since its messages would be numbered from 1 again.
+   * The outbox with the source of its key numbers. Fails if a key has numbers and the source has no
+   * counter for it, since its messages would be numbered from 1 again.
    *
+   * @param source null for the only source that has a counter for the key; fails if there are
+   *     several
    * @throws IllegalArgumentException if the source is invalid
    */
   public OutboxStore numberedStore(Parked key, @Nullable String source) {
-    if (!outboxes.canContinueKeyNumbers(name, key.token(), source)) {
+    if (outboxes.canContinueKeyNumbers(name, key.token(), source)) {
+      return outboxes.open(name, source);
+    }
+    if (source != null) {
       throw new IllegalStateException(
-          "The messages of key %s have sequence numbers%s: pass the source of the outbox's relays as --key-sequences"
+          "The messages of key %s have sequence numbers, but source %s has no counter for it: leave out --key-sequences, or pass the source of the outbox's relays"
+              .formatted(key.key(), source));
+    }
+    List<String> found =
+        sources().stream()
+            .filter(this::mayBeOwnSource)
+            .filter(one -> outboxes.canContinueKeyNumbers(name, key.token(), one))
+            .toList();
+    if (found.size() != 1) {
+      throw new IllegalStateException(
+          "The messages of key %s have sequence numbers, and %s: pass the source of the outbox's relays as --key-sequences"
               .formatted(
                   key.key(),
-                  source == null ? "" : ", but source " + source + " has no counter for it"));
+                  found.isEmpty()
+                      ? "no counter was found for it"
+                      : "the sources " + LogSafeText.formatList(found) + " have counters for it"));
     }
-    return outboxes.open(name, source);
+    return outboxes.open(name, found.get(0));
   }
 
   /**
@@ -170,8 +246,12 @@ public final class OutboxRepair {
    * @throws IllegalArgumentException if the outbox cannot find its messages
    */
   public Resent<Gap.KeyNumbers> resend(Gap gap, String source, Operator operator) {
+    requireGapOfOwnTenant(gap);
     OutboxLedger ledger = outboxes.sentLedger(name, source);
     Resent<Gap.KeyNumbers> result = (operator.dryRun() ? ledger.dryRun() : ledger).resend(gap);
+    if (result.resent().isEmpty() && result.waiting().isEmpty()) {
+      ledger.requireKeptMessages(gap);
+    }
     if (!result.resent().isEmpty()) {
       operator.log(
           "resent %s of %s from outbox %s"
@@ -184,7 +264,8 @@ public final class OutboxRepair {
    * Resends all messages that may be those of a gap, and logs that.
    *
    * @param findProcessedIds those of some ids that the group is known to have processed
-   * @throws IllegalArgumentException if they are too many, or the gap is of another source
+   * @throws IllegalArgumentException if they are too many, the gap is of another source, or the
+   *     outbox has kept nothing
    */
   public Resent<String> resendCandidates(
       Gap gap,
@@ -197,7 +278,9 @@ public final class OutboxRepair {
       throw new IllegalArgumentException(
           "Its source is %s, not %s".formatted(gap.source(), source));
     }
+    requireGapOfOwnTenant(gap);
     OutboxLedger kept = outboxes.sentLedger(name, null);
+    kept.requireKeptMessages(gap);
     OutboxLedger ledger = operator.dryRun() ? kept.dryRun() : kept;
     List<String> sent = ledger.ids(gap.topic(), from, until, MAX_RESEND_CANDIDATES + 1);
     Set<String> ids = new LinkedHashSet<>(sent);
@@ -220,6 +303,13 @@ public final class OutboxRepair {
               .formatted(Plural.of(result.resent().size(), "message"), from, until, gap, name));
     }
     return result;
+  }
+
+  private void requireGapOfOwnTenant(Gap gap) {
+    if (gap.cause() == Gap.Cause.UNKNOWN && !mayBeOwnSource(gap.source())) {
+      throw new IllegalArgumentException(
+          "Its source is %s, which does not end with %s".formatted(gap.source(), sourceSuffix));
+    }
   }
 
   /**

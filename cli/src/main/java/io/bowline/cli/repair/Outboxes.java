@@ -36,6 +36,9 @@ public interface Outboxes {
    */
   boolean canContinueKeyNumbers(String outboxName, String keyToken, @Nullable String source);
 
+  /** The sources that have counters of key numbers. Reads all counters, so it may be slow. */
+  List<String> keySequenceSources();
+
   /** The sent messages that an outbox keeps; an IllegalArgumentException if it cannot keep any. */
   OutboxLedger sentLedger(String outboxName, @Nullable String source);
 }

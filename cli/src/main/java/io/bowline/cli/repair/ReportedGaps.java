@@ -18,8 +18,9 @@ public final class ReportedGaps {
    */
   public static final String UNNAMED =
       "a lost key is known only if one member received an earlier and a later message of it,"
-          + " without a restart. An outbox with keepSent finds the messages by their numbers;"
-          + " otherwise bowline gap resend --since TIME sends again all that may be lost";
+          + " without a restart. An outbox with keepSent finds the messages by their numbers,"
+          + " or by time with bowline gap resend --since. Without keepSent, the sender must append"
+          + " them again from its own data";
 
   private ReportedGaps() {}
 

@@ -43,6 +43,11 @@ public record SqlOutboxes(DataSource database) implements Outboxes {
   }
 
   @Override
+  public List<String> keySequenceSources() {
+    return OutboxKeys.sources(database);
+  }
+
+  @Override
   public OutboxLedger sentLedger(String outboxName, @Nullable String source) {
     return open(outboxName, source).sent();
   }

@@ -2,6 +2,7 @@
 package io.bowline.cli.tables;
 
 import io.bowline.cli.command.Subcommand;
+import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.jdbc.JdbcOutbox;
@@ -29,7 +30,10 @@ import picocli.CommandLine.Parameters;
       "  bowline tables remove-sent jdbc:postgresql://db/trades --store-user me trades --dry-run"
     })
 public final class RemoveSentCommand extends Subcommand.StoreCommand {
-  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
+  @Parameters(
+      index = "1",
+      paramLabel = "NAME",
+      description = "The name of the outbox; for a tenant also as in shop/north.")
   private String outboxName = "";
 
   @Mixin private final UnusedRowRemover rowRemover = new UnusedRowRemover();
@@ -41,12 +45,15 @@ public final class RemoveSentCommand extends Subcommand.StoreCommand {
   @Override
   public Integer call() {
     DataSource database = store.database("kept sent messages");
-    JdbcOutbox outbox = WrongUsage.wrapIllegalArgument(() -> JdbcOutbox.in(database, outboxName));
+    String name =
+        WrongUsage.wrapIllegalArgument(() -> OutboxRepair.find(store.outboxes(), outboxName))
+            .name();
+    JdbcOutbox outbox = JdbcOutbox.in(database, name);
     StoreTableAdmin tables = new StoreTableAdmin(database);
-    List<RowSummary> kept = tables.summarizeSent(outboxName);
+    List<RowSummary> kept = tables.summarizeSent(name);
     if (!kept.isEmpty()
         && !rowRemover.hasOperatorConfirmedUnused()
-        && tables.hasRunningRelay(outboxName)) {
+        && tables.hasRunningRelay(name)) {
       throw new IllegalStateException(
           "Nothing is removed: outbox %s has a running relay. If that has no keepSent, add --unused"
               .formatted(outboxName));

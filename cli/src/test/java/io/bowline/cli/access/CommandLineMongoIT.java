@@ -73,14 +73,15 @@ final class CommandLineMongoIT {
     says(ExitStatus.PROBLEMS_FOUND, token, "outbox", "list", address, "trades");
     says(ExitStatus.OK, "body of second", "outbox", "show", address, "trades", token);
     says(
-        ExitStatus.PROBLEMS_FOUND,
-        "pass the source",
+        ExitStatus.OK,
+        "would be dropped",
         "outbox",
         "drop",
         address,
         "trades",
         token,
-        "first");
+        "first",
+        "--dry-run");
     says(
         ExitStatus.PROBLEMS_FOUND,
         "has no counter",
@@ -116,15 +117,7 @@ final class CommandLineMongoIT {
     JsonNode left =
         says(ExitStatus.OK, "second", "outbox", "show", address, "trades", token, "--json").json();
     assertEquals(1, left.at("/messages/0/number").asInt());
-    says(
-        ExitStatus.OK,
-        "1 of 1",
-        "outbox",
-        "retry",
-        address,
-        "trades",
-        "--token=" + token,
-        "--key-sequences=trade-service");
+    says(ExitStatus.OK, "1 of 1", "outbox", "retry", address, "trades", "--token=" + token);
     assertEquals(List.of(), outbox.parked(1));
   }
 

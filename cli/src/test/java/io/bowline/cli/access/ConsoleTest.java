@@ -303,8 +303,7 @@ final class ConsoleTest {
       Answer key =
           console.open(
               console.open("/outbox").says("trades", "user-7", "too large").target("/outbox/key"));
-      Answer question =
-          console.submit(key.target("/outbox/" + action), "source=trade-service&body=7");
+      Answer question = console.submit(key.target("/outbox/" + action), "source=&body=7");
       assertEquals(1, outbox.parked(9).size());
 
       console.confirm(question.says(verb + " 1 message?")).says("Done");
@@ -339,6 +338,19 @@ final class ConsoleTest {
       console.confirm(
           console.submit(page.target("/gaps/dismiss"), "reason=resent").says("gap of 3 messages?"));
       assertEquals(List.of(), gaps.gaps("beans", "service"));
+    }
+  }
+
+  @Test
+  void aResendFromAnOutboxThatHasKeptNothingSaysSo() throws Exception {
+    send(letter("a", "why"));
+    JdbcSchema.of(database).create();
+    Stores.parkOne(outbox);
+    Stores.missWithoutKeys(JdbcGapStore.in(database), "beans", "service");
+    try (ConsoleVisit console = changing(broker.address())) {
+      console
+          .submit(console.open("/gaps").target("/gaps/resend"), "outbox=0:trades")
+          .says("has kept no sent messages", "from its own data");
     }
   }
 

@@ -38,6 +38,8 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The commands that change parked messages and gaps, on an H2 in memory. */
 final class RepairCommandsTest {
@@ -213,6 +215,101 @@ final class RepairCommandsTest {
     assertEquals(
         List.of("a", "b", "c"), relay().stream().map(sent -> sent.id().orElseThrow()).toList());
     assertEquals(1, log.all().size());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, ''", "0, --since=1h", "5, ''", "6, ''"})
+  void aResendFromAnOutboxThatHasKeptNothingSaysSo(long lastKeyNumber, String option)
+      throws Exception {
+    park();
+    if (lastKeyNumber == 0) {
+      Stores.missWithoutKeys(gaps, "beans", "service");
+    } else {
+      Stores.miss(gaps, "beans", "service", true, lastKeyNumber);
+    }
+    Result refused = run("gap resend", "beans service --all --outbox trades " + option);
+    assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status());
+    assertTrue(refused.out().contains("has kept no sent messages"), refused::toString);
+    assertFalse(refused.out().contains("--since"), refused::toString);
+  }
+
+  /** Parks a key of outbox saas, as the database of the tenant north has it. */
+  private JdbcOutbox parkForNorth() throws Exception {
+    JdbcOutbox north = JdbcOutbox.in(database, "saas").keySequences("saas-north").scheduling();
+    Stores.parkOne(north);
+    return north;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "outbox list, saas/north, 2 messages wait in outbox saas/north",
+    "outbox show, saas/north TOKEN, too large",
+    "outbox retry, saas/north --all, 1 of 1",
+    "outbox retry, saas --all, 1 of 1",
+    "outbox retry, saas --all --key-sequences saas-north, 1 of 1",
+    "outbox drop, saas/north TOKEN ID, is dropped",
+    "outbox correct, saas/north TOKEN ID --header a=b, is corrected",
+    "outbox park, saas/north beans user-7 --reason r, was parked before",
+    "outbox scheduled, saas/north, 1 message is scheduled",
+    "outbox reschedule, saas/north later now, is due at",
+    "outbox cancel, saas/north later, is cancelled"
+  })
+  void aCommandTakesTheNameThatAnAlertShows(String command, String arguments, String answer)
+      throws Exception {
+    JdbcOutbox north = parkForNorth();
+    Instant due = Instant.now().plus(Duration.ofDays(1));
+    north.inTransaction(
+        connection -> north.schedule(connection, Message.to("beans").id("later"), due));
+    Parked key = north.parked(1).get(0);
+    String typed = arguments.replace("TOKEN", key.token()).replace("ID", key.messageId());
+    Result result = Shell.run((command + " " + address + " " + typed).split(" "));
+    assertTrue(result.out().contains(answer), result::toString);
+  }
+
+  @Test
+  void theTenantChoosesAmongTheSourcesThatCountAKey() throws Exception {
+    Stores.parkOne(JdbcOutbox.in(database, "earlier").keySequences("saas"));
+    JdbcOutbox north = parkForNorth();
+    Parked key = north.parked(1).get(0);
+    Result drop = run("outbox drop", "saas/north " + key.token() + " " + key.messageId());
+    assertEquals(ExitStatus.OK, drop.status(), drop::toString);
+
+    north.inTransaction(connection -> north.append(connection, Message.to("beans").key("user-7")));
+    run("outbox park", "saas/north beans user-7 --reason r");
+    assertEquals(1, north.parkedRows(key.token(), 1, 1_000).get(0).number());
+  }
+
+  @Test
+  void theDatabaseOfAnotherTenantIsNotChanged() throws Exception {
+    JdbcOutbox north = parkForNorth();
+    Result refused = run("outbox retry", "saas/south --all");
+    assertTrue(refused.err().contains("not look like the database of south"), refused::toString);
+    assertEquals(1, north.pending().parked());
+  }
+
+  @Test
+  void anOutboxWithASlashInItsOwnNameComesFirst() throws Exception {
+    JdbcOutbox north = parkForNorth();
+    JdbcOutbox whole = JdbcOutbox.in(database, "saas/north");
+    Stores.parkOne(whole);
+    assertEquals(ExitStatus.OK, run("outbox retry", "saas/north --all").status());
+    assertEquals(0, whole.pending().parked());
+    assertEquals(1, north.pending().parked());
+  }
+
+  @Test
+  void theSentMessagesOfATenantAreResentOnlyForItsOwnGaps() throws Exception {
+    Message message = Message.to("beans").key("user-7").text("1");
+    outbox.inTransaction(connection -> outbox.append(connection, Collections.nCopies(7, message)));
+    assertEquals(7, relay().size());
+    parkForNorth();
+    Stores.miss(gaps, "beans", "service", true, 6);
+    Result other = run("gap resend", "beans service --all --outbox trades/north");
+    assertTrue(other.out().contains("Its source is trade-service"), other::toString);
+    // The source trade-service is that of a tenant named service.
+    assertEquals(
+        ExitStatus.OK, run("gap resend", "beans service --all --outbox trades/service").status());
+    assertEquals(3, relay().size());
   }
 
   @SuppressWarnings("try") // the consumer only has to run

@@ -178,12 +178,13 @@ final class StoreCommandsTest {
   }
 
   @Test
-  void aMissingOrMisspelledSourceOfNumbersIsRefused() throws Exception {
+  void anAmbiguousOrMisspelledSourceOfNumbersIsRefused() throws Exception {
     JdbcSchema.of(database).create();
     JdbcOutbox outbox = JdbcOutbox.in(database, "trades").keySequences("shop");
     Stores.parkOne(outbox);
-    Result missing = Shell.run("outbox", "retry", address, "trades", "--all");
-    assertTrue(missing.err().contains("--key-sequences"), missing.err());
+    Stores.parkOne(JdbcOutbox.in(database, "other").keySequences("web"));
+    String error = Shell.run("outbox", "retry", address, "trades", "--all").err();
+    assertTrue(error.contains("shop, web") && error.contains("--key-sequences"), error);
     String[] retry = {"outbox", "retry", address, "trades", "--all", "--key-sequences", "shpo"};
     assertEquals(ExitStatus.PROBLEMS_FOUND, Shell.run(retry).status());
     assertEquals(1, outbox.pending().parked());

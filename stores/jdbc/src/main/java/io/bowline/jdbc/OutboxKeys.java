@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.engine.StoredNameCheck;
 import io.bowline.jdbc.engine.outbox.OutboxLeaseRows;
@@ -9,6 +10,7 @@ import io.bowline.jdbc.engine.outbox.OutboxSearch;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
 import io.bowline.jdbc.engine.outbox.ParkedMessageRows;
+import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import java.util.HexFormat;
@@ -105,5 +107,20 @@ public final class OutboxKeys {
     return transactions.run(
         "Reading the numbers of a parked key of outbox " + outboxName,
         t -> new ParkedMessageRows(t, outboxName, keyDigest).isUnnumberedOrNumberedBy(source));
+  }
+
+  /**
+   * The sources that have counters of key numbers in a database. Reads all counters.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  public static List<String> sources(DataSource database) {
+    return new JdbcTransactionRunner(database, KeySequenceRows.TABLE)
+        .run(
+            "Listing the sources of key numbers",
+            t ->
+                t.queryList(
+                    "select distinct source from bowline_key_sequence", row -> row.getString(1)));
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
@@ -46,6 +47,9 @@ public final class OutboxLedger {
   /** Limits the size of a gap to resend, since the ids of its messages are held in memory. */
   private static final int MAX_GAP_MESSAGES = 100_000;
 
+  private static final String RESEND_BY_TIME =
+      "Resend what was sent at that time, with ids(…) or bowline gap resend --since";
+
   private final JdbcTransactionRunner transactions;
   private final String outboxName;
   private final @Nullable String keySequenceSource;
@@ -84,8 +88,8 @@ public final class OutboxLedger {
    *
    * @return the result; missing ones as ranges, where those of lane numbers have an empty key
    * @throws IllegalArgumentException if the messages can be found in neither way, as for a loss
-   *     that the broker revealed or a gap of another sender, or if they are more than 100,000.
-   *     Nothing is resent then
+   *     that the broker revealed, a gap of another sender or an outbox that has kept nothing, or if
+   *     they are more than 100,000. Nothing is resent then
    * @throws JdbcStoreException as {@link #resend(String, KeyNumbers)}
    */
   public Resent<KeyNumbers> resend(Gap gap) {
@@ -96,8 +100,7 @@ public final class OutboxLedger {
     if (recorded.size() > MAX_GAP_MESSAGES) {
       throw cannotResendError(
           gap,
-          "it has more than %d messages. Resend them by time, in parts"
-              .formatted(MAX_GAP_MESSAGES));
+          "it has more than %d messages. %s, in parts".formatted(MAX_GAP_MESSAGES, RESEND_BY_TIME));
     }
     return recorded.isEmpty() ? resendByKeyNumbers(gap) : resendByLaneNumbers(gap, recorded);
   }
@@ -128,11 +131,13 @@ public final class OutboxLedger {
 
   private Resent<KeyNumbers> resendByKeyNumbers(Gap gap) {
     if (gap.keys().isEmpty()) {
+      requireKeptMessages(gap);
       throw cannotResendError(
           gap,
           "it names no keys, and its numbers are not recorded there, as for a loss that the broker"
-              + " revealed, another sender, or a database without the table bowline_outbox_number."
-              + " Resend what was sent at that time");
+              + " revealed, another sender, messages that are no longer kept, or a database without"
+              + " the table bowline_outbox_number. "
+              + RESEND_BY_TIME);
     }
     if (keySequenceSource != null && !keySequenceSource.equals(gap.source())) {
       throw cannotResendError(
@@ -140,13 +145,29 @@ public final class OutboxLedger {
     }
     long named = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
     if (named < gap.to() - gap.from() + 1) {
+      requireKeptMessages(gap);
       throw cannotResendError(
-          gap,
-          "it names the keys of only "
-              + named
-              + " of its messages. Resend those by resend(topic, numbers), and the others by id");
+          gap, "it names the keys of only " + named + " of its messages. " + RESEND_BY_TIME);
     }
     return mergeResults(gap.keys().stream().map(numbers -> resend(gap.topic(), numbers)).toList());
+  }
+
+  /**
+   * Fails if the outbox has no sent message at all, so that no other way to resend a gap can help.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  public void requireKeptMessages(Gap gap) {
+    if (transactions.run(
+        "Looking for sent messages of outbox " + outboxName,
+        t -> new SentMessageRows(t, outboxName).isEmpty())) {
+      throw cannotResendError(
+          gap,
+          "the outbox has kept no sent messages. Relays keep them only with keepSent"
+              + " (bowline.outbox.keep-sent), and only for that time. Let the sender append the"
+              + " lost messages again from its own data, and then dismiss the gap");
+    }
   }
 
   private IllegalArgumentException cannotResendError(Gap gap, String reason) {

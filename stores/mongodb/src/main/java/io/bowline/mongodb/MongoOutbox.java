@@ -4,6 +4,7 @@ package io.bowline.mongodb;
 import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
+import com.mongodb.client.model.Filters;
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
@@ -602,6 +603,20 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
             MongoStoreCollection.LANES,
             MongoStoreCollection.OUTBOX,
             MongoStoreCollection.PARKED));
+  }
+
+  /**
+   * The sources that have counters of key numbers in a database. Reads all counters.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  public static List<String> sources(MongoClient client, String database) {
+    MongoStoreCollection counters = MongoStoreCollection.KEY_SEQUENCES;
+    MongoStoreDatabase mongo = new MongoStoreDatabase(client, database, counters);
+    return mongo.runOperation(
+        "Listing the sources of key numbers",
+        () -> List.copyOf(mongo.findDistinctTexts(counters, "source", Filters.empty())));
   }
 
   /**

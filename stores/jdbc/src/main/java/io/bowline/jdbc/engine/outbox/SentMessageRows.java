@@ -52,6 +52,8 @@ public final class SentMessageRows {
           + " key_name, message_id, message, %s from bowline_outbox_sent where id = ?";
   private static final String DELETE_SENT = "delete from bowline_outbox_sent where id in (%s)";
 
+  private static final String SELECT_ANY_SENT =
+      "select id from bowline_outbox_sent where outbox = ?";
   private static final String SELECT_SENT_BETWEEN =
       "select message_id from bowline_outbox_sent where outbox = ? and sent_at >= ? and sent_at < ?"
           + " and topic = ? order by sent_at, id";
@@ -141,6 +143,10 @@ public final class SentMessageRows {
     found.addAll(messageIdsOf(waiting));
     left.removeIf(id -> found.contains(RowKey.truncateName(id)));
     return new Resent<>(messageIdsOf(resent), messageIdsOf(waiting), List.copyOf(left));
+  }
+
+  public boolean isEmpty() throws SQLException {
+    return transaction.countWithLimit(SELECT_ANY_SENT, outboxName, 1) == 0;
   }
 
   public List<String> findIdsSentBetween(String topic, Instant from, Instant until, int maxIds)
