@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -54,7 +53,6 @@ public final class CallAdmissionGate {
   private final SharedConcurrency.@Nullable ConsumerPermits sharedConcurrency;
   private final LongSupplier nanoClock;
   private final DelayScheduler timer;
-  private final ReentrantLock lock = new ReentrantLock();
   private final AdmissionWaitQueue waitQueue = new AdmissionWaitQueue();
   private final OutageFailureClassifier recentFailures = new OutageFailureClassifier();
   private @Nullable HandlerInvocation runningProbe;
@@ -151,38 +149,33 @@ public final class CallAdmissionGate {
     return true;
   }
 
-  private boolean tryAdmitInOrder(HandlerInvocation call, Consumer<KeyQueue> wake) {
-    lock.lock();
-    try {
-      WaitingCall asking =
-          waitQueue.add(call, wake, recentFailures.hasNeverFailed(call.firstMessage));
-      if (!asking.equals(nextWaiting())) {
-        return false;
-      }
-      long now = nanoClock.getAsLong();
-      long wait = nanosUntilStart(asking, now);
-      if (wait > 0) {
-        scheduleWakeUp(wait);
-        return false;
-      }
-      if (sharedConcurrency != null && !sharedConcurrency.tryAcquire()) {
-        scheduleWakeUp(SharedConcurrency.PERMIT_OFFER_TIMEOUT.toNanos());
-        return false;
-      }
-      call.hasSharedConcurrencyPermit = sharedConcurrency != null;
-      waitQueue.remove(asking);
-      if (rateLimit != null) {
-        rateLimit.takeToken(now);
-      }
-      if (circuit != null && circuit.beginProbeIfOpen(asking.isUntried())) {
-        runningProbe = call;
-        untriedProbeWaitPosition =
-            asking.isUntried() && call.firstMessage.delivery.attempt() == 1 ? asking.position() : 0;
-      }
-      return true;
-    } finally {
-      lock.unlock();
+  private synchronized boolean tryAdmitInOrder(HandlerInvocation call, Consumer<KeyQueue> wake) {
+    WaitingCall asking =
+        waitQueue.add(call, wake, recentFailures.hasNeverFailed(call.firstMessage));
+    if (!asking.equals(nextWaiting())) {
+      return false;
     }
+    long now = nanoClock.getAsLong();
+    long wait = nanosUntilStart(asking, now);
+    if (wait > 0) {
+      scheduleWakeUp(wait);
+      return false;
+    }
+    if (sharedConcurrency != null && !sharedConcurrency.tryAcquire()) {
+      scheduleWakeUp(SharedConcurrency.PERMIT_OFFER_TIMEOUT.toNanos());
+      return false;
+    }
+    call.hasSharedConcurrencyPermit = sharedConcurrency != null;
+    waitQueue.remove(asking);
+    if (rateLimit != null) {
+      rateLimit.takeToken(now);
+    }
+    if (circuit != null && circuit.beginProbeIfOpen(asking.isUntried())) {
+      runningProbe = call;
+      untriedProbeWaitPosition =
+          asking.isUntried() && call.firstMessage.delivery.attempt() == 1 ? asking.position() : 0;
+    }
+    return true;
   }
 
   private @Nullable WaitingCall nextWaiting() {
@@ -197,19 +190,15 @@ public final class CallAdmissionGate {
    *
    * @return null if there is none
    */
-  public @Nullable KeyQueue takeWaitingQueueForBatch(Predicate<InFlightMessage> fitsInBatch) {
-    lock.lock();
-    try {
-      WaitingCall found = waitQueue.findUntriedCall(fitsInBatch);
-      if (found == null) {
-        return null;
-      }
-      waitQueue.remove(found);
-      found.call().queue.admissionWaitPosition = 0;
-      return found.call().queue;
-    } finally {
-      lock.unlock();
+  public synchronized @Nullable KeyQueue takeWaitingQueueForBatch(
+      Predicate<InFlightMessage> fitsInBatch) {
+    WaitingCall found = waitQueue.findUntriedCall(fitsInBatch);
+    if (found == null) {
+      return null;
     }
+    waitQueue.remove(found);
+    found.call().queue.admissionWaitPosition = 0;
+    return found.call().queue;
   }
 
   /** The time until the waiting call may start; 0 if it may start now. */
@@ -232,8 +221,7 @@ public final class CallAdmissionGate {
 
   private void wakeWaiting(boolean newestFirst) {
     List<WaitingCall> woken = new ArrayList<>();
-    lock.lock();
-    try {
+    synchronized (this) {
       long now = nanoClock.getAsLong();
       boolean broken = isCircuitOpen();
       int permits =
@@ -262,8 +250,6 @@ public final class CallAdmissionGate {
         woken.add(next);
         waitQueue.remove(next);
       }
-    } finally {
-      lock.unlock();
     }
     if (newestFirst) {
       Collections.reverse(woken);
@@ -289,60 +275,43 @@ public final class CallAdmissionGate {
   }
 
   private void onTimerExpired(long dueNanos) {
-    lock.lock();
-    try {
+    synchronized (this) {
       if (dueNanos != wakeUpDueNanos) {
         return; // an earlier timer has replaced this one
       }
       isWakeUpScheduled = false;
-    } finally {
-      lock.unlock();
     }
     wakeWaiting();
   }
 
-  public void pause(String why) {
-    lock.lock();
-    try {
-
-      BlockReason before = state.pause();
-      long since = before == null ? nanoClock.getAsLong() : before.sinceNanos();
-      state =
-          new State(new BlockReason(why, since), state.openCircuit(), state.admittingSinceNanos());
-      admitsWithoutLock = false;
-    } finally {
-      lock.unlock();
-    }
+  public synchronized void pause(String why) {
+    BlockReason before = state.pause();
+    long since = before == null ? nanoClock.getAsLong() : before.sinceNanos();
+    state =
+        new State(new BlockReason(why, since), state.openCircuit(), state.admittingSinceNanos());
+    admitsWithoutLock = false;
   }
 
   /** Ends a pause, and returns whether there was one. */
   public boolean resume() {
     boolean was;
-    lock.lock();
-    try {
+    synchronized (this) {
       was = isPaused();
       if (was) {
         restartOutageTimer();
         state = new State(null, state.openCircuit(), nanoClock.getAsLong());
         updateAdmitsWithoutLock();
       }
-    } finally {
-      lock.unlock();
     }
     wakeWaiting();
     return was;
   }
 
   /** Starts the circuit breaker's wait again, after a time in which it could not probe. */
-  public void restartOutageTimer() {
-    lock.lock();
-    try {
-      if (circuit != null) {
-        circuit.restartOutageTimer(nanoClock.getAsLong());
-        updateOutageLimitState(circuit);
-      }
-    } finally {
-      lock.unlock();
+  public synchronized void restartOutageTimer() {
+    if (circuit != null) {
+      circuit.restartOutageTimer(nanoClock.getAsLong());
+      updateOutageLimitState(circuit);
     }
   }
 
@@ -371,8 +340,7 @@ public final class CallAdmissionGate {
     boolean counts = true;
     boolean changed;
     boolean newestFirst;
-    lock.lock();
-    try {
+    synchronized (this) {
       boolean closed = circuit.isClosed();
       // Older messages may be bad, and would open the circuit again before the good ones had run.
       newestFirst = failure == null && runningProbe == call && circuit.isRunningProbeNewest();
@@ -391,8 +359,6 @@ public final class CallAdmissionGate {
         updateAdmitsWithoutLock();
       }
       updateOutageLimitState(circuit);
-    } finally {
-      lock.unlock();
     }
     if (changed) {
       wakeWaiting(newestFirst);
@@ -406,24 +372,14 @@ public final class CallAdmissionGate {
    */
   public void cancelCall(HandlerInvocation call) {
     releaseSharedConcurrencyPermit(call);
-    boolean probed;
-    lock.lock();
-    try {
-      probed = endProbe(call);
-    } finally {
-      lock.unlock();
-    }
-    if (probed) {
+    if (endProbe(call)) {
       wakeWaiting();
     }
   }
 
   private void returnRateLimitToken(TokenBucket bucket) {
-    lock.lock();
-    try {
+    synchronized (this) {
       bucket.returnToken(nanoClock.getAsLong());
-    } finally {
-      lock.unlock();
     }
     wakeWaiting();
   }
@@ -449,7 +405,7 @@ public final class CallAdmissionGate {
    * Ends the probe if this call was it, and returns whether it was. After an inconclusive probe the
    * next one may follow at once.
    */
-  private boolean endProbe(HandlerInvocation call) {
+  private synchronized boolean endProbe(HandlerInvocation call) {
     if (circuit == null || runningProbe != call) {
       return false;
     }

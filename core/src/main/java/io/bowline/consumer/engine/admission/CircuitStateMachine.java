@@ -9,6 +9,7 @@ import io.bowline.consumer.engine.handling.Deferral;
 import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.engine.Backoff;
+import io.bowline.engine.CauseChain;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import java.time.DateTimeException;
@@ -41,9 +42,6 @@ public final class CircuitStateMachine {
   static final long UNKNOWN_WAIT = Long.MAX_VALUE;
 
   private static final long NEVER = Long.MIN_VALUE;
-
-  /** How deep the causes of a failure are followed, since they may form a cycle. */
-  private static final int MAX_CAUSE_DEPTH = 16;
 
   private static final Duration DEFAULT_OUTAGE_LIMIT = Duration.ofMinutes(30);
 
@@ -149,17 +147,8 @@ public final class CircuitStateMachine {
         || failureClasses.isFatal(failure)) {
       return false;
     }
-    boolean counts = breakerSettings.on().isEmpty();
-    Throwable cause = failure;
-    for (int depth = 0; !counts && cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
-      counts = isConfiguredFailureClass(cause);
-      cause = cause.getCause();
-    }
-    return counts;
-  }
-
-  private boolean isConfiguredFailureClass(Throwable cause) {
-    return breakerSettings.on().stream().anyMatch(type -> type.isInstance(cause));
+    return breakerSettings.on().isEmpty()
+        || CauseChain.containsAnyOf(failure, breakerSettings.on().toArray(Class<?>[]::new));
   }
 
   /**
@@ -167,16 +156,13 @@ public final class CircuitStateMachine {
    * false if the user has named the classes that show an outage.
    */
   private boolean looksLikeBug(Throwable failure) {
-    boolean bug = breakerSettings.on().isEmpty();
-    Throwable cause = failure;
-    for (int depth = 0; bug && cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
-      Class<?> type = cause.getClass();
-      bug =
-          type.getName().startsWith("java.")
-              && PROGRAMMING_ERROR_CLASSES.stream().anyMatch(known -> known.isAssignableFrom(type));
-      cause = cause.getCause();
-    }
-    return bug;
+    return breakerSettings.on().isEmpty()
+        && CauseChain.of(failure).stream().allMatch(CircuitStateMachine::isProgrammingError);
+  }
+
+  private static boolean isProgrammingError(Throwable cause) {
+    return cause.getClass().getName().startsWith("java.")
+        && PROGRAMMING_ERROR_CLASSES.stream().anyMatch(known -> known.isInstance(cause));
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.durable;
 
+import io.bowline.engine.CauseChain;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.sql.Dialect;
@@ -30,9 +31,6 @@ public final class FileDamageDetector {
   private static final int CORRUPT_FILE_CODE = 90_030;
 
   private static final int UNEXPECTED_ERROR_CODE = 50_000;
-
-  /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int MAX_CAUSE_DEPTH = 16;
 
   private static final String COUNT_TABLES =
       "select count(*) from information_schema.tables where table_schema <> 'INFORMATION_SCHEMA'";
@@ -193,10 +191,7 @@ public final class FileDamageDetector {
    */
   static boolean isCausedByDamage(Throwable failure) {
     boolean unreadable = false;
-    Throwable cause = failure;
-    for (int depth = 0;
-        cause != null && depth < MAX_CAUSE_DEPTH;
-        depth++, cause = cause.getCause()) {
+    for (Throwable cause : CauseChain.of(failure)) {
       if (cause instanceof SQLException sql) {
         if (sql.getErrorCode() == CORRUPT_FILE_CODE) {
           return true;

@@ -5,6 +5,7 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.BoundedMap;
+import io.bowline.engine.CauseChain;
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.RowKey;
@@ -48,9 +49,6 @@ final class TransactionConflictTracker {
   /** The most postponed messages that are tracked. This is more than a consumer holds. */
   private static final int MAX_TRACKED_MESSAGES = 100_000;
 
-  /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int MAX_CAUSE_DEPTH = 16;
-
   /**
    * The exceptions of frameworks for a version conflict or a lock that was not granted, mostly
    * without an SQLException as their cause. MyBatis and Jdbi always pass on the driver's exception.
@@ -78,7 +76,9 @@ final class TransactionConflictTracker {
 
   /** Whether a framework reports a conflict by this failure or one of its causes. */
   static boolean isFrameworkConflict(Throwable failure) {
-    return causeChain(failure).anyMatch(TransactionConflictTracker::isConflict);
+    return CauseChain.of(failure).stream()
+        .flatMap(TransactionConflictTracker::withXaBranchFailures)
+        .anyMatch(TransactionConflictTracker::isConflict);
   }
 
   /**
@@ -86,12 +86,7 @@ final class TransactionConflictTracker {
    * Postponed or OutOfTurn.
    */
   static boolean isOutcomeChosenByHandler(Throwable failure) {
-    return causeChain(failure)
-        .anyMatch(
-            one ->
-                one instanceof Unprocessable
-                    || one instanceof Postponed
-                    || one instanceof OutOfTurn);
+    return CauseChain.containsAnyOf(failure, Unprocessable.class, Postponed.class, OutOfTurn.class);
   }
 
   /**
@@ -105,12 +100,6 @@ final class TransactionConflictTracker {
         && (!abortedByDatabase
             || isConflictType(named)
             || SQLTransactionRollbackException.class.isAssignableFrom(named));
-  }
-
-  private static Stream<Throwable> causeChain(Throwable failure) {
-    return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
-        .limit(MAX_CAUSE_DEPTH)
-        .flatMap(TransactionConflictTracker::withXaBranchFailures);
   }
 
   /** A failure with those of its XA branches, which a Jakarta manager adds as suppressed ones. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.engine.CauseChain;
 import io.bowline.engine.InboxFailureAction;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
@@ -30,9 +31,6 @@ public enum SqlFailureKind {
    */
   private static final Set<String> UNCERTAIN_COMMIT_STATE_CLASSES =
       Set.of("HY", "S1", "57", "58", "70", "XX");
-
-  /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int MAX_CAUSE_DEPTH = 16;
 
   /**
    * The most failures that are read by {@code getNextException}, since their chain may be circular.
@@ -106,14 +104,7 @@ public enum SqlFailureKind {
 
   /** Finds the first SQLException among a failure and its causes. */
   public static Optional<SQLException> findSqlException(Throwable failure) {
-    Throwable cause = failure;
-    for (int depth = 0; cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
-      if (cause instanceof SQLException found) {
-        return Optional.of(found);
-      }
-      cause = cause.getCause();
-    }
-    return Optional.empty();
+    return CauseChain.find(failure, SQLException.class);
   }
 
   /**

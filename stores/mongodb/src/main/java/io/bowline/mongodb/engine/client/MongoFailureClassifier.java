@@ -6,11 +6,10 @@ import com.mongodb.MongoNodeIsRecoveringException;
 import com.mongodb.MongoNotPrimaryException;
 import com.mongodb.MongoSocketException;
 import com.mongodb.MongoTimeoutException;
+import io.bowline.engine.CauseChain;
 import io.bowline.engine.InboxFailureAction.DatabaseFailureKind;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** What the failures of the driver mean. Pure. */
 public final class MongoFailureClassifier {
@@ -25,18 +24,11 @@ public final class MongoFailureClassifier {
   /** The error codes for a full disk and for blocked writes. */
   private static final Set<Integer> UNABLE_TO_WRITE_CODES = Set.of(14_031, 371);
 
-  /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int MAX_CAUSE_DEPTH = 16;
-
   private MongoFailureClassifier() {}
 
   /** Finds the first exception of the driver among a failure and its causes. */
   public static Optional<MongoException> findMongoException(Throwable failure) {
-    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-        .limit(MAX_CAUSE_DEPTH)
-        .filter(MongoException.class::isInstance)
-        .map(MongoException.class::cast)
-        .findFirst();
+    return CauseChain.find(failure, MongoException.class);
   }
 
   public static DatabaseFailureKind classify(Throwable failure) {
