@@ -39,19 +39,10 @@ public record EventFieldMapping(
   private static final String UNWRITTEN_FIELDS_ADVICE =
       "Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore";
 
-  /** The warnings given for a class, which many codecs may write and read. */
-  private static final ClassValue<Set<String>> WARNINGS =
-      new ClassValue<>() {
-        @Override
-        protected Set<String> computeValue(Class<?> type) {
-          return ConcurrentHashMap.newKeySet();
-        }
-      };
+  /** The warnings given so far, each with the name of a class, which many codecs may map. */
+  private static final Set<String> WARNINGS = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Thrown through the mapper for an event that would lose fields. Its message contains nothing of
-   * the event's value.
-   */
+  /** Thrown through the mapper for a class that would lose its data. It quotes no value. */
   public static final class Unwritable extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
@@ -119,7 +110,7 @@ public record EventFieldMapping(
   }
 
   boolean isFirstWarning(String subject) {
-    return WARNINGS.get(type).add(subject);
+    return WARNINGS.add(type.getName() + " " + subject);
   }
 
   /** The names under which a field is written; {@code isPaid} or {@code _paid} may be "paid". */

@@ -22,10 +22,10 @@ import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.bean.BeanSerializerBase;
 import tools.jackson.databind.ser.impl.UnknownSerializer;
+import tools.jackson.databind.ser.std.StdScalarSerializer;
 
 /** Asks Jackson which fields it writes and reads, and applies the rules for events. Thread-safe. */
 final class EventDataLossCheck extends ValueSerializerModifier {
@@ -47,7 +47,15 @@ final class EventDataLossCheck extends ValueSerializerModifier {
             && EventFieldMapping.isChecked(bean.getBeanClass(), codecClass);
     Optional<String> loss =
         checked ? mappingOf(bean.getBeanClass()).checkForWriting() : Optional.empty();
-    return loss.isPresent() ? new FailingSerializer(loss.get()) : serializer;
+    if (loss.isEmpty()) {
+      return serializer;
+    }
+    return new StdScalarSerializer<>(Object.class) {
+      @Override
+      public void serialize(Object value, JsonGenerator json, SerializationContext context) {
+        throw new EventFieldMapping.Unwritable(loss.get());
+      }
+    };
   }
 
   /** Whether a body chooses the subclass into which it is read. */
@@ -141,25 +149,6 @@ final class EventDataLossCheck extends ValueSerializerModifier {
       return Optional.of(names);
     } catch (RuntimeException unreadable) {
       return Optional.empty(); // a sender need not be able to read its class
-    }
-  }
-
-  private static final class FailingSerializer extends ValueSerializer<Object> {
-    private final String errorMessage;
-
-    FailingSerializer(String errorMessage) {
-      this.errorMessage = errorMessage;
-    }
-
-    @Override
-    public void serialize(Object value, JsonGenerator json, SerializationContext context) {
-      throw new EventFieldMapping.Unwritable(errorMessage);
-    }
-
-    @Override
-    public void serializeWithType(
-        Object value, JsonGenerator json, SerializationContext context, TypeSerializer types) {
-      serialize(value, json, context);
     }
   }
 }

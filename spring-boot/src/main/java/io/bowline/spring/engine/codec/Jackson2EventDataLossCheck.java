@@ -16,10 +16,10 @@ import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
-import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
+import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
 import io.bowline.message.engine.EventFieldMapping;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +49,15 @@ final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
             && EventFieldMapping.isChecked(bean.getBeanClass(), codecClass);
     Optional<String> loss =
         checked ? mappingOf(bean.getBeanClass()).checkForWriting() : Optional.empty();
-    return loss.isPresent() ? new FailingSerializer(loss.get()) : serializer;
+    if (loss.isEmpty()) {
+      return serializer;
+    }
+    return new StdScalarSerializer<>(Object.class) {
+      @Override
+      public void serialize(Object value, JsonGenerator json, SerializerProvider context) {
+        throw new EventFieldMapping.Unwritable(loss.get());
+      }
+    };
   }
 
   /** Whether a body chooses the subclass into which it is read. */
@@ -143,25 +151,6 @@ final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
       return Optional.of(names);
     } catch (JsonMappingException | RuntimeException unreadable) {
       return Optional.empty(); // a sender need not be able to read its class
-    }
-  }
-
-  private static final class FailingSerializer extends JsonSerializer<Object> {
-    private final String errorMessage;
-
-    FailingSerializer(String errorMessage) {
-      this.errorMessage = errorMessage;
-    }
-
-    @Override
-    public void serialize(Object value, JsonGenerator json, SerializerProvider context) {
-      throw new EventFieldMapping.Unwritable(errorMessage);
-    }
-
-    @Override
-    public void serializeWithType(
-        Object value, JsonGenerator json, SerializerProvider context, TypeSerializer types) {
-      serialize(value, json, context);
     }
   }
 }
