@@ -46,10 +46,8 @@ record UnnumberedRows(Transaction transaction, String outboxName, String source)
   private static final String COUNT_AND_MOVE =
       "with counted as (%s) %slast_number from counted%s"
           .formatted(
-              Dialects.POSTGRESQL
-                  .incrementCounterIfSql(
-                      "exists (select 1 from bowline_outbox" + WHERE_ROW + " for update)")
-                  .orElseThrow(),
+              Dialects.POSTGRESQL.incrementCounterIfSql(
+                  "exists (select 1 from bowline_outbox" + WHERE_ROW + " for update)"),
               MOVE,
               WHERE_ROW);
   private static final String LOCK =
@@ -163,7 +161,7 @@ record UnnumberedRows(Transaction transaction, String outboxName, String source)
   /** Numbers those of the rows that still exist. The rows of each key keep their order. */
   void number(List<Row> rows) throws SQLException {
     // A plan that a session has made for an empty table would scan a backlog.
-    transaction.forceIndexesWithNextStatement();
+    transaction.forceIndexes();
     int largestBody = rows.stream().mapToInt(row -> row.bodyBytes).max().orElse(0);
     int rowsPerStep =
         isPostgresql()

@@ -12,12 +12,11 @@ import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.sequence.SequenceKey;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Writes messages into an outbox, in the caller's transaction. */
@@ -35,7 +34,7 @@ public final class OutboxRowInserter {
   private static final String INCREMENT_COUNTER_AND_INSERT =
       "with counted as (%s) %s select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted"
           .formatted(
-              Dialects.POSTGRESQL.incrementCounterIfSql("true").orElseThrow(),
+              Dialects.POSTGRESQL.incrementCounterIfSql("true"),
               INSERT_PREFIX,
               Dialects.POSTGRESQL.nowMillisSql());
 
@@ -70,7 +69,8 @@ public final class OutboxRowInserter {
       Message message = messages.get(0);
       SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
       List<Object> values = new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(source, key));
-      values.addAll(columnValues(message, OutboxMessages.lane(message)));
+      List<Object> columns = columnValues(message, OutboxMessages.lane(message), 0);
+      values.addAll(columns.subList(0, columns.size() - 1)); // the counter gives the last one
       transaction.update(INCREMENT_COUNTER_AND_INSERT, values.toArray());
     } else if (!messages.isEmpty()) {
       numberAndInsert(messages, source);
@@ -81,27 +81,19 @@ public final class OutboxRowInserter {
       throws SQLException {
     Iterator<Long> numbers = assignKeyNumbers(messages, source).iterator();
     String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
+    Function<Message, List<?>> values =
+        one -> {
+          boolean numbered = source != null && one.key().isPresent();
+          return columnValues(one, OutboxMessages.lane(one), numbered ? numbers.next() : 0);
+        };
     // Unlike a batch, a single insert shares its round trip with the statements that wait to be
     // sent.
     if (messages.size() == 1) {
-      List<Object> values =
-          new ArrayList<>(columnValues(messages.get(0), OutboxMessages.lane(messages.get(0))));
-      values.add(numbers.hasNext() ? numbers.next() : 0L);
-      transaction.update(insert, values.toArray());
+      transaction.update(insert, values.apply(messages.get(0)).toArray());
       return;
     }
-    try (PreparedStatement row = transaction.prepare(insert)) {
-      for (List<Message> some : SqlInClause.partition(messages, MAX_ROWS_PER_BATCH)) {
-        for (Message message : some) {
-          boolean numbered = source != null && message.key().isPresent();
-          bindColumns(
-              row,
-              columnValues(message, OutboxMessages.lane(message)),
-              numbered ? numbers.next() : 0);
-          row.addBatch();
-        }
-        row.executeBatch();
-      }
+    for (List<Message> some : SqlInClause.partition(messages, MAX_ROWS_PER_BATCH)) {
+      transaction.executeBatch(insert, some, values);
     }
   }
 
@@ -114,11 +106,10 @@ public final class OutboxRowInserter {
       List<Message> messages, String returning, Transaction.RowConsumer consumer)
       throws SQLException {
     String insert = INSERT.formatted(transaction.dialect().nowMillisSql()) + returning;
+    Function<Message, List<?>> values =
+        one -> columnValues(one, OutboxTables.DEFERRED_APPENDS_LANE, 0);
     if (messages.size() == 1 && !returning.isEmpty()) {
-      List<Object> values =
-          new ArrayList<>(columnValues(messages.get(0), OutboxTables.DEFERRED_APPENDS_LANE));
-      values.add(0L);
-      transaction.forEachRow(insert, consumer, values.toArray());
+      transaction.forEachRow(insert, consumer, values.apply(messages.get(0)).toArray());
       return;
     }
     // MySQL's driver may calculate the ids of a batch, from an increment that is outdated.
@@ -127,18 +118,7 @@ public final class OutboxRowInserter {
             ? MAX_ROWS_PER_BATCH
             : 1;
     for (List<Message> some : SqlInClause.partition(messages, rowsPerBatch)) {
-      try (PreparedStatement row = transaction.prepareReturningGeneratedKeys(insert)) {
-        for (Message message : some) {
-          bindColumns(row, columnValues(message, OutboxTables.DEFERRED_APPENDS_LANE), 0);
-          row.addBatch();
-        }
-        row.executeBatch();
-        try (ResultSet keys = row.getGeneratedKeys()) {
-          while (keys.next()) {
-            consumer.accept(keys);
-          }
-        }
-      }
+      transaction.insertBatch(insert, some, values, consumer);
     }
   }
 
@@ -193,17 +173,8 @@ public final class OutboxRowInserter {
     }
   }
 
-  private void bindColumns(PreparedStatement insert, List<Object> columns, long keyNumber)
-      throws SQLException {
-    int at = 0;
-    for (Object column : columns) {
-      insert.setObject(++at, transaction.dialect().toDriverValue(column));
-    }
-    insert.setLong(++at, keyNumber);
-  }
-
-  /** The values of a row's columns, except {@code key_number} and {@code appended_at}. */
-  private List<Object> columnValues(Message message, int lane) {
+  /** The values of a row's columns, except {@code appended_at}. */
+  private List<Object> columnValues(Message message, int lane, long keyNumber) {
     return List.of(
         outboxName,
         lane,
@@ -211,6 +182,7 @@ public final class OutboxRowInserter {
         RowKey.truncateName(message.topic()),
         RowKey.truncateName(message.key().orElse("")),
         RowKey.truncateName(message.id().orElseThrow()),
-        OutboxCodec.encode(message));
+        OutboxCodec.encode(message),
+        keyNumber);
   }
 }

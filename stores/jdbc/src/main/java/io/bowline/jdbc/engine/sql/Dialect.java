@@ -221,15 +221,6 @@ public abstract class Dialect {
   }
 
   /**
-   * As {@link #incrementKeyCountersSql} for one row, but only if a condition holds, whose
-   * parameters come last. Empty unless it can stand in a {@code with} clause, and returns its
-   * counter there.
-   */
-  public Optional<String> incrementCounterIfSql(String condition) {
-    return Optional.empty();
-  }
-
-  /**
    * Whether the driver takes Java arrays as parameters, and the database has {@code unnest},
    * lateral joins and deletions in a {@code with} clause.
    */

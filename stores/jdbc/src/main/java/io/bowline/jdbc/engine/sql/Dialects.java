@@ -8,7 +8,7 @@ import java.util.Locale;
 
 /** The databases that Bowline supports. */
 public final class Dialects {
-  public static final Dialect POSTGRESQL = new PostgresqlDialect();
+  public static final PostgresqlDialect POSTGRESQL = new PostgresqlDialect();
 
   /** The dialect of both MariaDB and MySQL. */
   public static final Dialect MYSQL = new MysqlDialect(false);

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The SQL dialect of PostgreSQL. */
-final class PostgresqlDialect extends Dialect {
+public final class PostgresqlDialect extends Dialect {
   /**
    * Asks whether this session's transaction holds locks, apart from those of this query. A pool
    * that tests a connection before it hands it out opens a transaction that holds none.
@@ -357,10 +357,13 @@ final class PostgresqlDialect extends Dialect {
     return upsertKeyCountersSql("values " + values);
   }
 
-  @Override
-  public Optional<String> incrementCounterIfSql(String condition) {
-    return Optional.of(
-        upsertKeyCountersSql("select ?, ?, ?, ?, ?, " + nowTimestampSql() + " where " + condition));
+  /**
+   * As {@link #incrementKeyCountersSql} for one row, but only if a condition holds, whose
+   * parameters come last. It can stand in a {@code with} clause, and returns its counter there.
+   */
+  public String incrementCounterIfSql(String condition) {
+    return upsertKeyCountersSql(
+        "select ?, ?, ?, ?, ?, " + nowTimestampSql() + " where " + condition);
   }
 
   private static String upsertKeyCountersSql(String rowSourceSql) {

@@ -162,7 +162,7 @@ public final class Transaction {
       statement.execute();
       for (String setting : settings) {
         if (queryToSendWithNext != null && queryToSendWithNext.sql.equals(setting)) {
-          consumeRows(statement, queryToSendWithNext.consumer);
+          consumeRows(statement.getResultSet(), queryToSendWithNext.consumer);
           queryToSendWithNext = null;
         }
         statement.getMoreResults();
@@ -198,12 +198,27 @@ public final class Transaction {
       return new int[0];
     }
     try (PreparedStatement statement = prepare(sql)) {
-      for (T item : items) {
-        bindParameters(statement, values.apply(item).toArray());
-        statement.addBatch();
-      }
-      return statement.executeBatch();
+      return runBatch(statement, items, values);
     }
+  }
+
+  /** Runs an insert as {@link #executeBatch} does, and passes on the generated keys of each row. */
+  public <T> void insertBatch(
+      String sql, List<T> items, Function<T, List<?>> values, RowConsumer keys)
+      throws SQLException {
+    try (PreparedStatement statement = prepareReturningGeneratedKeys(sql)) {
+      runBatch(statement, items, values);
+      consumeRows(statement.getGeneratedKeys(), keys);
+    }
+  }
+
+  private <T> int[] runBatch(
+      PreparedStatement statement, List<T> items, Function<T, List<?>> values) throws SQLException {
+    for (T item : items) {
+      bindParameters(statement, values.apply(item).toArray());
+      statement.addBatch();
+    }
+    return statement.executeBatch();
   }
 
   /** All rows of a query, in a list that the caller may change. */
@@ -221,7 +236,7 @@ public final class Transaction {
 
   /** Passes each row of a query to a consumer. */
   public void forEachRow(String query, RowConsumer consumer, Object... values) throws SQLException {
-    runStatement(query, values, executed -> consumeRows(executed, consumer));
+    runStatement(query, values, executed -> consumeRows(executed.getResultSet(), consumer));
   }
 
   /**
@@ -235,11 +250,11 @@ public final class Transaction {
         canCommitEarlyAndRestart
             && !statementsToSendWithNext.isEmpty()
             && dialect.canSendCommitWithQuery(connection);
-    runStatement(query, values, commit, executed -> consumeRows(executed, consumer));
+    runStatement(query, values, commit, executed -> consumeRows(executed.getResultSet(), consumer));
   }
 
-  private static boolean consumeRows(Statement executed, RowConsumer consumer) throws SQLException {
-    try (ResultSet row = executed.getResultSet()) {
+  private static boolean consumeRows(ResultSet row, RowConsumer consumer) throws SQLException {
+    try (row) {
       while (row.next()) {
         consumer.accept(row);
       }
@@ -343,14 +358,6 @@ public final class Transaction {
    * almost empty for long, and then fill within moments.
    */
   public void forceIndexes() throws SQLException {
-    Optional<String> set = dialect.forceIndexesSql();
-    if (set.isPresent()) {
-      applyOrDeferSetting(set.get());
-    }
-  }
-
-  /** As {@link #forceIndexes}, for the last statements of a caller's transaction. */
-  public void forceIndexesWithNextStatement() throws SQLException {
     Optional<String> set = dialect.forceIndexesSql();
     if (set.isPresent()) {
       sendWithNextStatement(set.get());
