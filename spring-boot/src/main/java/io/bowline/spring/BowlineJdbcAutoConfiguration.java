@@ -7,6 +7,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.tables.MissingTableFinder;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
@@ -120,10 +121,7 @@ public final class BowlineJdbcAutoConfiguration {
         settings.createTables() == BowlineProperties.CreateTables.NEVER
             || ClassUtils.isPresent(ACTUATOR_CLASS, context.getClassLoader())
             || ClassUtils.isPresent(SPRING_TEST_CLASS, context.getClassLoader());
-    return new RequiredTablesCheck(
-        new MissingTableFinder(SpringTransactionConnections.unwrapProxy(database)),
-        context,
-        mayWait);
+    return new RequiredTablesCheck(new MissingTableFinder(database), context, mayWait);
   }
 
   @Bean
@@ -183,7 +181,7 @@ public final class BowlineJdbcAutoConfiguration {
         "The retry store",
         "its own thread chooses no target. Declare a bean JdbcRetryStore.in(pool) on a database"
             + " that belongs to no tenant, since it holds the messages of all");
-    return JdbcRetryStore.in(SpringTransactionConnections.unwrapProxy(database));
+    return JdbcRetryStore.in(CallerTransactionGuard.unwrapSpringProxy(database));
   }
 
   /**
@@ -201,7 +199,7 @@ public final class BowlineJdbcAutoConfiguration {
         "The sent log",
         "its own thread chooses no target. Declare a bean JdbcSentLog.in(pool) on a database that"
             + " belongs to no tenant");
-    return JdbcSentLog.in(SpringTransactionConnections.unwrapProxy(database));
+    return JdbcSentLog.in(CallerTransactionGuard.unwrapSpringProxy(database));
   }
 
   /**
@@ -320,7 +318,7 @@ public final class BowlineJdbcAutoConfiguration {
         ObjectProvider<ValueMessageConverter> values) {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
-          new JdbcOutboxWriter(outbox, database, managers.getIfUnique()),
+          new JdbcOutboxWriter(outbox.name(), any -> outbox, database, managers.getIfUnique()),
           values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
     }
 

@@ -4,16 +4,12 @@ package io.bowline.spring;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.databases.DatabaseOutbox;
-import io.bowline.spring.engine.databases.DatabaseRoutingOutboxWriter;
 import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
 import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.append.JdbcOutboxWriter;
-import io.bowline.spring.engine.transaction.connection.JtaDataSourceSupport;
-import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.util.Optional;
-import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -67,7 +63,6 @@ final class DatabasesConfiguration {
       JdbcOutbox store = stores.createOutbox(pool, source, transactions);
       return new DatabaseOutbox(
           store,
-          new JdbcOutboxWriter(store, stores.database(), transactions),
           relays.createRelay(store, store.name() + "/" + database, source, requireTables),
           store.watchTables());
     };
@@ -81,14 +76,10 @@ final class DatabasesConfiguration {
       JdbcOutboxFactory stores,
       PlatformTransactionManager transactions,
       ObjectProvider<ValueMessageConverter> values) {
-    DataSource routing = stores.database();
-    JdbcOutbox unrouted = stores.createOutbox(routing, stores.source(), transactions);
+    String name = stores.outboxName();
     return new TransactionalOutbox(
-        new DatabaseRoutingOutboxWriter(
-            databases,
-            new SpringTransactionConnections(
-                routing, () -> JtaDataSourceSupport.hasActiveJtaTransaction(transactions)),
-            new JdbcOutboxWriter(unrouted, routing)),
+        new JdbcOutboxWriter(
+            name, session -> databases.findOutbox(name, session), stores.database(), transactions),
         values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
   }
 }

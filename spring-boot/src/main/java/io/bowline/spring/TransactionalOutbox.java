@@ -6,7 +6,6 @@ import io.bowline.message.Message;
 import io.bowline.spring.engine.codec.EventClassRegistry;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.event.OutboxAppendingEventListener;
-import io.bowline.spring.engine.event.RefusedEventCommitGuard;
 import io.bowline.spring.engine.transaction.append.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.append.OutboxWriter;
 import io.bowline.spring.engine.transaction.append.TrackedTransaction;
@@ -59,7 +58,9 @@ public class TransactionalOutbox {
    * @param database that of the outbox
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database) {
-    this(new JdbcOutboxWriter(outbox, database), textAndBytesConverter());
+    this(
+        new JdbcOutboxWriter(outbox.name(), any -> outbox, database, null),
+        textAndBytesConverter());
     applicationSuppliedOutbox = outbox;
   }
 
@@ -70,7 +71,9 @@ public class TransactionalOutbox {
    * @param codecs write the values; usually the bean of this type
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueCodecs codecs) {
-    this(new JdbcOutboxWriter(outbox, database), valueMessagesFor(codecs));
+    this(
+        new JdbcOutboxWriter(outbox.name(), any -> outbox, database, null),
+        valueMessagesFor(codecs));
     applicationSuppliedOutbox = outbox;
   }
 
@@ -132,7 +135,7 @@ public class TransactionalOutbox {
       return append(message(event));
     } catch (IllegalStateException refusal) {
       logIfTransactionHasEnded(event);
-      RefusedEventCommitGuard.preventCommit(refusal);
+      TrackedTransaction.forbidCommitWithoutEvent(refusal);
       throw refusal;
     }
   }
@@ -167,19 +170,12 @@ public class TransactionalOutbox {
     try {
       return buildMessage.get();
     } catch (RuntimeException unwritable) {
-      preventCommitIfActive(unwritable);
+      // The caller may catch the exception, and would then commit its change without the message.
+      if (TransactionSynchronizationManager.isActualTransactionActive()
+          && !TrackedTransaction.hasCurrentEnded()) {
+        writer.preventCommit(unwritable);
+      }
       throw unwritable;
-    }
-  }
-
-  /**
-   * Makes the commit of the active transaction fail, so that a change is not committed without its
-   * message if the caller catches the exception.
-   */
-  private void preventCommitIfActive(RuntimeException cause) {
-    if (TransactionSynchronizationManager.isActualTransactionActive()
-        && !TrackedTransaction.hasCurrentEnded()) {
-      writer.preventCommit(cause);
     }
   }
 

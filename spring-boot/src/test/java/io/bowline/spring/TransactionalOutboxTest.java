@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.OutboxFull;
 import io.bowline.jdbc.OutboxWork;
 import io.bowline.message.Message;
 import io.bowline.spring.Shop.Trades;
@@ -14,12 +15,16 @@ import io.bowline.testkit.Patience;
 import io.bowline.transport.Outgoing;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationContext;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -114,6 +119,47 @@ final class TransactionalOutboxTest {
           assertEquals("m", assertDoesNotThrow(() -> outbox.inTransaction(append)));
           awaitSent(context, "m");
         });
+  }
+
+  @Test
+  void aChangeIsNotCommittedAfterAFullOutboxHasRefusedItsMessage() {
+    shop.property("bowline.outbox.max-pending", "1")
+        .property("bowline.outbox.relay.enabled", "false")
+        .run(
+            context -> {
+              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+              List<Message> untilNextCount = Collections.nCopies(1_000, message("waiting"));
+              transaction(context).executeWithoutResult(status -> outbox.append(untilNextCount));
+              assertCaughtFailurePreventsCommit(
+                  context, OutboxFull.class, () -> outbox.append(message("refused")));
+            });
+  }
+
+  @Test
+  void aChangeIsNotCommittedAfterItsMessageCouldNotBeScheduled() {
+    shop.run(
+        context -> {
+          TransactionalOutbox withoutScheduling = context.getBean(TransactionalOutbox.class);
+          assertCaughtFailurePreventsCommit(
+              context,
+              IllegalStateException.class,
+              () -> withoutScheduling.schedule(message("later"), Instant.EPOCH));
+        });
+  }
+
+  private static void assertCaughtFailurePreventsCommit(
+      ApplicationContext context, Class<? extends RuntimeException> failure, Executable write) {
+    Trades trades = context.getBean(Trades.class);
+    assertThrows(
+        DataAccessException.class,
+        () ->
+            transaction(context)
+                .executeWithoutResult(
+                    status -> {
+                      trades.store("without a message");
+                      assertThrows(failure, write);
+                    }));
+    assertEquals(0, trades.count());
   }
 
   @Test

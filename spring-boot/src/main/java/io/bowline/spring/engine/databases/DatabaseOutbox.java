@@ -4,12 +4,11 @@ package io.bowline.spring.engine.databases;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.tables.UnservedTables;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
-import io.bowline.spring.engine.transaction.append.OutboxWriter;
 import javax.sql.DataSource;
 
-/** The outbox of one of several databases, with its writer and its relay. */
+/** The outbox of one of several databases, with its relay. */
 public record DatabaseOutbox(
-    JdbcOutbox store, OutboxWriter writer, RelayLifecycle relay, UnservedTables unservedTables) {
+    JdbcOutbox store, RelayLifecycle relay, UnservedTables unservedTables) {
   /** Creates outboxes with the settings of the service. */
   public interface Factory {
     /**

@@ -5,11 +5,14 @@ import io.bowline.engine.BoundedMap;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.Threads;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.lifecycle.ShutdownTimeBudget;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -137,6 +140,22 @@ public final class RoutedDatabaseRegistry
       searchForAddress(address);
     }
     return Optional.ofNullable(byAddress.get(address));
+  }
+
+  /**
+   * Finds the outbox of the database that a transaction is connected to.
+   *
+   * @throws IllegalStateException if that database is not served
+   */
+  public JdbcOutbox findOutbox(String name, Connection connection) throws SQLException {
+    DatabaseAddress address = DatabaseAddress.of(connection);
+    Optional<DatabaseOutbox> outbox = findOrAwaitByAddress(address).flatMap(RoutedDatabase::outbox);
+    if (outbox.isEmpty()) {
+      throw new IllegalStateException(
+          "Nothing was written to outbox %s, since no relay serves the database of this transaction: %s. Select a database before the transaction begins, and list it in BowlineDatabases. If it is listed, its health says why it cannot be used"
+              .formatted(name, address));
+    }
+    return outbox.get().store();
   }
 
   private synchronized void searchForAddress(DatabaseAddress address) {

@@ -2,11 +2,13 @@
 package io.bowline.spring.engine.event;
 
 import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.spring.engine.transaction.append.TrackedTransaction;
 import java.util.function.Consumer;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.Ordered;
+import org.springframework.util.ClassUtils;
 
 /**
  * Appends each declared event that the application publishes to the outbox, on the publisher's
@@ -31,7 +33,10 @@ public final class OutboxAppendingEventListener
         appendEvent(event);
       }
     } catch (IllegalArgumentException | IllegalStateException refusal) {
-      RefusedEventCommitGuard.preventCommit(refusal);
+      if (ClassUtils.isPresent(
+          "org.springframework.transaction.TransactionManager", getClass().getClassLoader())) {
+        TrackedTransaction.forbidCommitWithoutEvent(refusal);
+      }
       throw refusal;
     }
   }

@@ -4,7 +4,7 @@ package io.bowline.spring.engine.listener;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.jdbc.JdbcAttemptStore;
 import io.bowline.jdbc.JdbcGapStore;
-import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import javax.sql.DataSource;
 
 /** Gives consumers their gap store and attempt store, in a SQL database. */
@@ -12,10 +12,10 @@ public record JdbcListenerStoreProvider(DataSource database) implements Listener
   @Override
   public void applyTo(ConsumerBuilder builder, boolean needsGapStore, boolean needsAttemptStore) {
     if (needsGapStore) {
-      builder.gapStore(JdbcGapStore.in(SpringTransactionConnections.unwrapProxy(database)));
+      builder.gapStore(JdbcGapStore.in(CallerTransactionGuard.unwrapSpringProxy(database)));
     }
     if (needsAttemptStore) {
-      builder.attempts(JdbcAttemptStore.in(SpringTransactionConnections.unwrapProxy(database)));
+      builder.attempts(JdbcAttemptStore.in(database));
     }
   }
 }

@@ -2,9 +2,9 @@
 package io.bowline.spring.engine.transaction.append;
 
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.message.Message;
-import io.bowline.spring.engine.transaction.connection.JtaDataSourceSupport;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLDataException;
@@ -24,35 +24,39 @@ public final class JdbcOutboxWriter implements OutboxWriter {
           + " the cause, such as bowline.outbox.immediate-appends=true, as"
           + " docs/reference/appends.md describes";
 
-  private final JdbcOutbox outbox;
+  private final String name;
+  private final OutboxFinder outboxes;
   private final DataSource database;
   private final SpringTransactionConnections connections;
 
-  private interface OutboxOperation<T> {
-    T apply(Connection connection) throws SQLException;
+  /** Finds the outbox of the database that a transaction is connected to. */
+  public interface OutboxFinder {
+    JdbcOutbox findOutbox(Connection connection) throws SQLException;
   }
 
-  public JdbcOutboxWriter(JdbcOutbox outbox, DataSource database) {
-    this(outbox, database, null);
+  private interface OutboxOperation<T> {
+    T apply(JdbcOutbox outbox, Connection connection) throws SQLException;
   }
 
   /**
-   * Writes to this outbox.
+   * Writes to the outboxes with this name.
    *
    * @param manager the application's; if it is that of JTA, it saves a probe of each connection
    */
   public JdbcOutboxWriter(
-      JdbcOutbox outbox, DataSource database, @Nullable PlatformTransactionManager manager) {
-    this.outbox = outbox;
-    this.database = SpringTransactionConnections.unwrapProxy(database);
-    this.connections =
-        new SpringTransactionConnections(
-            database, () -> JtaDataSourceSupport.hasActiveJtaTransaction(manager));
+      String name,
+      OutboxFinder outboxes,
+      DataSource database,
+      @Nullable PlatformTransactionManager manager) {
+    this.name = name;
+    this.outboxes = outboxes;
+    this.database = CallerTransactionGuard.unwrapSpringProxy(database);
+    this.connections = new SpringTransactionConnections(database, manager);
   }
 
   @Override
   public String name() {
-    return outbox.name();
+    return name;
   }
 
   @Override
@@ -60,7 +64,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     if (TrackedTransaction.isInsideOtherTransaction(database)) {
       String reason =
           "An event for topic %s is not published, since the current transaction is not one of the database of outbox %s. It would be sent or dropped with the enclosing transaction. Publish it there, or append it to the TransactionalOutbox of the database that it belongs to"
-              .formatted(event.topic(), outbox.name());
+              .formatted(event.topic(), name);
       IllegalStateException refusal = new IllegalStateException(reason);
       preventCommit(refusal);
       throw refusal;
@@ -72,10 +76,11 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public List<String> append(List<Message> messages) {
     return changeInTransaction(
         "Appending to",
-        connection -> {
+        (outbox, connection) -> {
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
-            recordWrites(new OutboxWrites(connection, messages.get(0).id(ids.get(0)), Map.of()));
+            recordWrites(
+                outbox, new OutboxWrites(connection, messages.get(0).id(ids.get(0)), Map.of()));
           }
           return ids;
         });
@@ -85,9 +90,9 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public String schedule(Message message, Instant due) {
     return changeInTransaction(
         "Scheduling in",
-        connection -> {
+        (outbox, connection) -> {
           String id = outbox.schedule(connection, message, due);
-          recordWrites(OutboxWrites.ofDueTime(connection, id, due));
+          recordWrites(outbox, OutboxWrites.ofDueTime(connection, id, due));
           return id;
         });
   }
@@ -96,10 +101,10 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public boolean reschedule(String id, Instant due) {
     return changeInTransaction(
         "Rescheduling in",
-        connection -> {
+        (outbox, connection) -> {
           boolean found = outbox.reschedule(connection, id, due);
           if (found) {
-            recordWrites(OutboxWrites.ofDueTime(connection, id, due));
+            recordWrites(outbox, OutboxWrites.ofDueTime(connection, id, due));
           }
           return found;
         });
@@ -109,10 +114,10 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public boolean cancel(String id) {
     return changeInTransaction(
         "Cancelling in",
-        connection -> {
+        (outbox, connection) -> {
           boolean found = outbox.cancel(connection, id);
           if (found) {
-            recordWrites(OutboxWrites.ofDueTime(connection, id, null));
+            recordWrites(outbox, OutboxWrites.ofDueTime(connection, id, null));
           }
           return found;
         });
@@ -125,30 +130,26 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   private <T> T changeInTransaction(String operation, OutboxOperation<T> change) {
+    Connection connection = null;
     try {
       // The outbox does not make this check itself if it is no bean, or has another data source.
       TrackedTransaction.guardWrite(database);
-    } catch (IllegalStateException refusal) {
+      connection = connections.acquireTransactionConnection();
+      return change.apply(outboxes.findOutbox(connection), connection);
+    } catch (RuntimeException refusal) {
       forbidCommit(refusal);
       throw refusal;
-    }
-    Connection connection = connections.acquireTransactionConnection();
-    try {
-      return change.apply(connection);
-    } catch (IllegalArgumentException invalid) {
-      forbidCommit(invalid);
-      throw invalid;
     } catch (SQLException failure) {
       forbidCommit(failure);
       String advice = SqlFailureKind.isDeadlock(failure) ? DEADLOCK_ADVICE : "";
       throw SpringTransactionConnections.translateException(
-          operation + " outbox " + outbox.name() + advice, failure);
+          operation + " outbox " + name + advice, failure);
     } finally {
       connections.release(connection);
     }
   }
 
-  private void recordWrites(OutboxWrites writes) {
+  private static void recordWrites(JdbcOutbox outbox, OutboxWrites writes) {
     TrackedTransaction.current().recordWrites(outbox, writes);
   }
 
@@ -163,6 +164,6 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     TrackedTransaction.current()
         .forbidCommit(
             SpringTransactionConnections.translateException(
-                "Committing messages of outbox " + outbox.name(), caught));
+                "Committing messages of outbox " + name, caught));
   }
 }

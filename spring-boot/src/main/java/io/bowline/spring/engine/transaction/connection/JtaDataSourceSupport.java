@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.jdbc.JakartaTransactions;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import jakarta.transaction.Status;
 import jakarta.transaction.TransactionManager;
 import javax.sql.DataSource;
@@ -19,7 +20,7 @@ public final class JtaDataSourceSupport {
     if (manager instanceof JtaTransactionManager jta) {
       TransactionManager behind = jta.getTransactionManager();
       if (behind != null) {
-        return JakartaTransactions.of(behind, SpringTransactionConnections.unwrapProxy(database))
+        return JakartaTransactions.of(behind, CallerTransactionGuard.unwrapSpringProxy(database))
             .outside();
       }
     }
@@ -27,7 +28,7 @@ public final class JtaDataSourceSupport {
   }
 
   /** Whether this is the manager of JTA, and the thread is known to have its transaction. */
-  public static boolean hasActiveJtaTransaction(@Nullable PlatformTransactionManager manager) {
+  static boolean hasActiveJtaTransaction(@Nullable PlatformTransactionManager manager) {
     if (!(manager instanceof JtaTransactionManager jta)) {
       return false;
     }

@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.jdbc.engine.jta.JtaEnlistmentCheck;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
@@ -13,7 +14,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +23,8 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.SimpleConnectionHandle;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -56,7 +56,7 @@ public final class SpringTransactionConnections {
   }
 
   private final DataSource database;
-  private final BooleanSupplier inJta;
+  private final @Nullable PlatformTransactionManager manager;
   private final JtaEnlistmentCheck jtaEnlistmentCheck = new JtaEnlistmentCheck();
 
   /** The current transaction is not one of the data source. */
@@ -76,21 +76,12 @@ public final class SpringTransactionConnections {
   /**
    * The connections of a database.
    *
-   * @param inJta whether the thread is known to have a JTA transaction
+   * @param manager the application's, which may know that the thread has a JTA transaction
    */
-  public SpringTransactionConnections(DataSource database, BooleanSupplier inJta) {
-    this.inJta = inJta;
-    this.database = unwrapProxy(database);
-  }
-
-  /** The data source that Spring's transactions know: the one behind its proxy. */
-  public static DataSource unwrapProxy(DataSource source) {
-    DataSource found = source;
-    while (found instanceof TransactionAwareDataSourceProxy proxy
-        && proxy.getTargetDataSource() != null) {
-      found = proxy.getTargetDataSource();
-    }
-    return found;
+  public SpringTransactionConnections(
+      DataSource database, @Nullable PlatformTransactionManager manager) {
+    this.manager = manager;
+    this.database = CallerTransactionGuard.unwrapSpringProxy(database);
   }
 
   /**
@@ -109,8 +100,8 @@ public final class SpringTransactionConnections {
       try {
         // The cached result that the pool enlists its connections holds only in a known JTA
         // transaction, so any other transaction is checked anew.
-        if ((inJta.getAsBoolean() ? jtaEnlistmentCheck : new JtaEnlistmentCheck())
-            .isEnlisted(connection)) {
+        boolean inJta = JtaDataSourceSupport.hasActiveJtaTransaction(manager);
+        if ((inJta ? jtaEnlistmentCheck : new JtaEnlistmentCheck()).isEnlisted(connection)) {
           return connection;
         }
       } catch (SQLException failure) {
@@ -122,7 +113,7 @@ public final class SpringTransactionConnections {
     throw new OtherTransaction(database);
   }
 
-  public void release(Connection connection) {
+  public void release(@Nullable Connection connection) {
     DataSourceUtils.releaseConnection(connection, database);
   }
 

@@ -4,9 +4,9 @@ package io.bowline.spring.engine.transaction.inbox;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.spring.engine.transaction.append.TrackedTransaction;
 import io.bowline.spring.engine.transaction.connection.JpaCommitHook;
-import io.bowline.spring.engine.transaction.connection.JtaDataSourceSupport;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -48,10 +48,8 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
       Work connectionCheck) {
     this.connectionCheck = connectionCheck;
     this.manager = manager;
-    this.database = SpringTransactionConnections.unwrapProxy(database);
-    this.connections =
-        new SpringTransactionConnections(
-            database, () -> JtaDataSourceSupport.hasActiveJtaTransaction(manager));
+    this.database = CallerTransactionGuard.unwrapSpringProxy(database);
+    this.connections = new SpringTransactionConnections(database, manager);
     DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
     if (isJta()) {
       how.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
