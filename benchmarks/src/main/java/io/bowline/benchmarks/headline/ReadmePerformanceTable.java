@@ -28,14 +28,15 @@ record ReadmePerformanceTable(String resultsMarkdown) {
     return formatRow(
         "What does an order cost, with outbox and inbox?",
         format(
-            "%.2f of the hand-written rate, and %.1f ms of processor time; %.2f with JPA, and %.2f"
-                + " with `immediate-appends`",
+            "%.2f times the hand-written rate (%.2f times with JPA, %.2f times with"
+                + " `immediate-appends`), and %.1f ms of processor time",
             orders.ratio(starter, byHand),
-            orders.cpuMicros(starter) / 1_000,
             orders.ratio(starter + ", JPA", byHand),
-            orders.ratio(starter + ", immediate appends", byHand)),
+            orders.ratio(starter + ", immediate appends", byHand),
+            orders.cpuMicros(starter) / 1_000),
         format(
-            "by hand: %,.0f a second and %.1f ms; gruelbox %.2f; Spring Modulith %.2f",
+            "by hand: %,.0f orders a second, and %.1f ms of processor time; gruelbox: %.2f times"
+                + " that rate; Spring Modulith: %.2f times",
             orders.rate(byHand),
             orders.cpuMicros(byHand) / 1_000,
             orders.ratio("gruelbox", byHand),
@@ -50,7 +51,7 @@ record ReadmePerformanceTable(String resultsMarkdown) {
             "%,.0f messages a second, or %,.0f if all have one key",
             drains.rate("Bowline as recommended, 10,000 keys"), drains.rate("Bowline, 1 key")),
         format(
-            "a poller with equal batches: %,.0f and %,.0f",
+            "a poller with equal batches: %,.0f and %,.0f messages a second",
             drains.rate("poller, 10,000 keys"), drains.rate("poller, 1 key")));
   }
 
@@ -77,7 +78,7 @@ record ReadmePerformanceTable(String resultsMarkdown) {
             "%.0f round trips to the database a second",
             trickle.requireNumber(ONE_INSTANCE_LABEL, IDLE_ROUND_TRIPS_COLUMN)),
         format(
-            "three instances: %.0f in all",
+            "three instances: %.0f round trips a second in all",
             trickle.requireNumber(THREE_INSTANCES_LABEL, IDLE_ROUND_TRIPS_COLUMN)));
   }
 
@@ -94,8 +95,8 @@ record ReadmePerformanceTable(String resultsMarkdown) {
             sends.cpuMicros(bowline) - sends.cpuMicros(bareProducer),
             reads.cpuMicros(bowline) - reads.cpuMicros(bareConsumer)),
         format(
-            "at full speed it sends at %.2f of the bare rate (%.2f with 100 B), and receives at"
-                + " %.2f",
+            "at full speed it sends at %.2f times the bare client's rate (%.2f times with messages"
+                + " of 100 bytes), and receives at %.2f times its rate",
             sends.ratio(bowline, bareProducer),
             sends.ratio("100 | Bowline", "100 | bare, tuned"),
             reads.ratio(bowline, bareConsumer)));
