@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -12,8 +12,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Shields transports from the user's supplier of credentials, which may be slow or fail. It runs on
@@ -21,14 +19,13 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 final class CredentialsFetcher {
-  private static final Logger log = LoggerFactory.getLogger(CredentialsFetcher.class);
 
   /** How long a call is awaited if there are earlier credentials to use instead. */
   private static final Duration MAX_WAIT_BEFORE_FALLBACK = Duration.ofSeconds(2);
 
   private final Supplier<Credentials> supplier;
   private final String brokerDescription;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(CredentialsFetcher.class);
   private volatile @Nullable Credentials lastCredentials;
   private @Nullable SupplierCall latestSupplierCall;
 
@@ -85,9 +82,8 @@ final class CredentialsFetcher {
           problem + ", so there is no login. Check where it reads them from",
           cause);
     }
-    if (warningLimiter.allows(supplierProblem)) {
-      log.warn("{}. Its last answer is used instead: {}", problem, earlier, cause);
-    }
+    throttledLog.warnFor(
+        supplierProblem, "{}. Its last answer is used instead: {}", problem, earlier, cause);
     return earlier;
   }
 }

@@ -3,7 +3,7 @@ package io.bowline.rocketmq;
 
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.AtRisk;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.rocketmq.engine.admin.RocketTopicAdmin;
 import io.bowline.rocketmq.engine.connect.NamespaceCheck;
 import io.bowline.rocketmq.engine.connect.ProxyTopicRoute;
@@ -70,7 +70,8 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   private final RocketTopicAdmin admin;
   private final RocketMessageConverter messageConverter;
   private final RocketSender sender;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
+  private final ThrottledLog logOfMembers = new ThrottledLog(RocketGroupMember.class);
   private final ConsumingConnection connection;
   private final ConcurrentMap<String, Integer> laneCountsByTopic = new ConcurrentHashMap<>();
   private final TopicRouteCache routes;
@@ -200,7 +201,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
             spec.group(),
             RocketTags.isAppliedByBroker(spec.tags()),
             settings,
-            warningThrottle,
+            logOfMembers,
             new GroupSetupScheduler(topic, group));
     int receives = Math.min(settings.maxOpenReceivesPerMaster(), spec.maxUnsettled());
     int batch = Math.min(RocketSettings.MAX_MESSAGES_PER_RECEIVE, spec.maxUnsettled() / receives);
@@ -267,9 +268,11 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
       try {
         return admin.prepareGroup(topic, group);
       } catch (TransportException e) {
-        if (warningThrottle.allows("prepare " + group)) {
-          log.warn("Whether group {} exists and keeps order cannot be verified", group, e);
-        }
+        throttledLog.warnFor(
+            "prepare " + group,
+            "Whether group {} exists and keeps order cannot be verified",
+            group,
+            e);
         throw e;
       }
     }

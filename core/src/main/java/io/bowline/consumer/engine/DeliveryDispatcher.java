@@ -11,7 +11,7 @@ import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.ProcessingOutcome;
 import io.bowline.consumer.engine.held.RedeliveryTracker;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import io.bowline.report.SentLog;
@@ -47,7 +47,7 @@ final class DeliveryDispatcher {
   private final @Nullable ReceivedWatermarkRecorder watermarkLog;
   private final InFlightMessage.DeliverySource deliverySource;
   private final boolean hasTagFilter;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** The deliveries of the poll that is being dispatched, or whose dispatch has failed. */
   private List<Delivery> undispatchedDeliveries = List.of();
@@ -152,8 +152,8 @@ final class DeliveryDispatcher {
                 listener.onParentLaneFinished(
                     lane, TransportCapabilityLookup.lanePausing(subscription).laneCount()));
       }
-    } else if (warningThrottle.allows("mark")) {
-      log.warn(
+    } else {
+      throttledLog.warn(
           "{} is a watermark that cannot be read, probably of a newer version: it is skipped."
               + " Logged at most once a minute",
           message);

@@ -9,9 +9,9 @@ import io.bowline.engine.AtRisk;
 import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.FailedInBatch;
 import io.bowline.engine.HandlerCallContext;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Purging;
 import io.bowline.engine.RequiredStore;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.move.engine.PlacementStore;
@@ -56,7 +56,7 @@ public final class HandlerCompatibilityCheck {
   /** The stores of this consumer, as far as they are known. */
   private final Set<Object> stores = new CopyOnWriteArraySet<>();
 
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private Consumer<RequiredStore> databaseListener = store -> {};
   private boolean closed;
   private volatile boolean hasVersionGuard;
@@ -236,7 +236,7 @@ public final class HandlerCompatibilityCheck {
     stores.addAll(List.of(nestedHandler, nestedHandler.database()));
     recordIfVersionGuard(nestedHandler);
     findRefusalReason(nestedHandler)
-        .filter(why -> warningThrottle.allows("hidden"))
+        .filter(why -> throttledLog.allows("hidden"))
         .ifPresent(
             why ->
                 log.warn(

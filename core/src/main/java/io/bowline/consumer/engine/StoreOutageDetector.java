@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.RequiredStore;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -52,7 +52,7 @@ final class StoreOutageDetector {
   private final Machine machine;
   private final SteadyClock clock;
   private final List<WatchedStore> watchedStores = new CopyOnWriteArrayList<>();
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * The threads that run the probes. They are never interrupted, because H2 closes its file when a
@@ -99,8 +99,8 @@ final class StoreOutageDetector {
             clock.nanos() + (awaitedStore == this ? PROBE_RETRY_NANOS : PROBE_INTERVAL_NANOS);
       } catch (RuntimeException | Error failure) { // the store may be user code
         nextProbeNanos = clock.nanos() + PROBE_RETRY_NANOS;
-        if (awaitedStore == this && warningThrottle.allows("probe")) {
-          log.warn(
+        if (awaitedStore == this) {
+          throttledLog.warn(
               "{} still cannot reach its {}. Logged at most once a minute",
               consumerName,
               store.name(),

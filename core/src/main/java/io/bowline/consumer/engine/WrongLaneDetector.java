@@ -3,7 +3,7 @@ package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Lanes;
 import io.bowline.message.Received;
 import io.bowline.transport.Delivery;
@@ -12,8 +12,6 @@ import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports messages that a producer sent to their key's old lane after the topic had finished
@@ -21,7 +19,6 @@ import org.slf4j.LoggerFactory;
  * final seal, a control record. Confined to the polling thread.
  */
 final class WrongLaneDetector {
-  private static final Logger log = LoggerFactory.getLogger(WrongLaneDetector.class);
 
   /**
    * The topic's new number of lanes, for each lane in which a final seal record has announced that
@@ -30,7 +27,7 @@ final class WrongLaneDetector {
   private final Map<Integer, Integer> laneCountBySealedLane = new HashMap<>();
 
   private final ConsumerMeters meters;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(WrongLaneDetector.class);
 
   WrongLaneDetector(ConsumerMeters meters) {
     this.meters = meters;
@@ -67,14 +64,12 @@ final class WrongLaneDetector {
       return;
     }
     meters.countMisplacedMessage();
-    if (warningThrottle.allows("misplaced")) {
-      log.warn(
-          "{} was sent to the old lane of its key after the topic had grown to {} lanes: messages"
-              + " of other producers may overtake it. Its producer {} was frozen, cannot move or is"
-              + " of an older version. Logged at most once a minute",
-          message,
-          lanes,
-          LogSafeText.escape(message.stamp().orElseThrow().source()));
-    }
+    throttledLog.warn(
+        "{} was sent to the old lane of its key after the topic had grown to {} lanes: messages"
+            + " of other producers may overtake it. Its producer {} was frozen, cannot move or is"
+            + " of an older version. Logged at most once a minute",
+        message,
+        lanes,
+        LogSafeText.escape(message.stamp().orElseThrow().source()));
   }
 }

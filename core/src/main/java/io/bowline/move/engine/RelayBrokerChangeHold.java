@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.move.engine;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
@@ -37,7 +37,7 @@ public final class RelayBrokerChangeHold {
   private final Machine machine;
   private final SteadyClock clock;
   private final Set<String> encounteredTopics = ConcurrentHashMap.newKeySet();
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile CountDownLatch identityRequestDone = new CountDownLatch(0);
   private volatile long nextCheckNanos;
   private volatile Optional<String> reason = Optional.empty();
@@ -147,13 +147,11 @@ public final class RelayBrokerChangeHold {
     try {
       placementCheck.identifyBroker();
     } catch (RuntimeException failure) {
-      if (warningLimiter.allows("identity")) {
-        log.warn(
-            "The broker of outbox {} cannot be identified; it is retried. Logged at most once a"
-                + " minute",
-            outboxLabel,
-            failure);
-      }
+      throttledLog.warn(
+          "The broker of outbox {} cannot be identified; it is retried. Logged at most once a"
+              + " minute",
+          outboxLabel,
+          failure);
     } finally {
       requestDone.countDown();
     }

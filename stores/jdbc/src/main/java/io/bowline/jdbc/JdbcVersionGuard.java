@@ -9,10 +9,10 @@ import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.Durations;
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.OneGroupPerTopicCheck;
 import io.bowline.engine.Purging;
 import io.bowline.engine.RequiredStore;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
 import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
@@ -89,7 +89,7 @@ public final class JdbcVersionGuard {
   private final LongAdder assumedDuplicateCount = new LongAdder();
   private final LongAdder refusedCount = new LongAdder();
   private final LongAdder appliedPastMissingNumberCount = new LongAdder();
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final AtomicBoolean warnedOfInMemoryNumbering = new AtomicBoolean();
 
   JdbcVersionGuard(JdbcVersionGuardBuilder settings) {
@@ -279,14 +279,12 @@ public final class JdbcVersionGuard {
       case APPLY -> {}
       case APPLY_PAST_HOLE -> {
         appliedPastMissingNumberCount.increment();
-        if (warningLimiter.allows("hole")) {
-          log.warn(
-              "Group {}: {} was processed although numbers after {} are missing, as configured."
-                  + " Logged at most once a minute",
-              group,
-              check.describeMessage(),
-              check.keyStateBeforeMessage().lastNumber());
-        }
+        throttledLog.warn(
+            "Group {}: {} was processed although numbers after {} are missing, as configured."
+                + " Logged at most once a minute",
+            group,
+            check.describeMessage(),
+            check.keyStateBeforeMessage().lastNumber());
       }
       case APPLY_ADMITTED ->
           log.info(
@@ -312,16 +310,14 @@ public final class JdbcVersionGuard {
   private void reportAssumedDuplicate(VersionGuardCheck check, String messageId) {
     duplicateCount.increment();
     assumedDuplicateCount.increment();
-    if (warningLimiter.allows("assumed")) {
-      log.warn(
-          "Group {}: message {}, {}, is acknowledged as a duplicate by its number alone, since an"
-              + " earlier version of Bowline processed that number and kept no id. If the numbers"
-              + " of the sender went back, it may be a new message: check its effect. Logged at"
-              + " most once a minute",
-          group,
-          messageId,
-          check.describeMessage());
-    }
+    throttledLog.warn(
+        "Group {}: message {}, {}, is acknowledged as a duplicate by its number alone, since an"
+            + " earlier version of Bowline processed that number and kept no id. If the numbers"
+            + " of the sender went back, it may be a new message: check its effect. Logged at"
+            + " most once a minute",
+        group,
+        messageId,
+        check.describeMessage());
   }
 
   private Unprocessable reportRefusal(
@@ -332,13 +328,12 @@ public final class JdbcVersionGuard {
             + ". If its effect is missing, call admit(\""
             + messageId
             + "\") of the version guard and replay it: it is then processed once, out of order";
-    if (warningLimiter.allows(check.verdict().name())) {
-      log.warn(
-          "Group {}: message {} is refused: {}. Logged at most once a minute",
-          group,
-          messageId,
-          reason);
-    }
+    throttledLog.warnFor(
+        check.verdict().name(),
+        "Group {}: message {} is refused: {}. Logged at most once a minute",
+        group,
+        messageId,
+        reason);
     return new Unprocessable(reason);
   }
 

@@ -2,7 +2,7 @@
 package io.bowline.kafka.engine;
 
 import io.bowline.engine.CauseChain;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ public final class TlsFiles {
   /** The settings and the contents of the store files from which a TLS context is built. */
   private record TlsContextInputs(Map<String, Object> settings, List<ByteBuffer> contents) {}
 
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(LOG);
 
   /**
    * The TLS settings of the newest client, which may have a newer password from a config provider.
@@ -95,14 +95,12 @@ public final class TlsFiles {
       if (loadedFactory == null) {
         throw e;
       }
-      if (warningThrottle.allows("load")) {
-        // The exception's message is not logged, since it may quote a part of a key.
-        LOG.warn(
-            "Loading the changed certificates in {} failed with {}, so new connections to Kafka use"
-                + " the previous ones. Check the files and their passwords",
-            storePaths(),
-            CauseChain.root(e).getClass().getSimpleName());
-      }
+      // The exception's message is not logged, since it may quote a part of a key.
+      throttledLog.warn(
+          "Loading the changed certificates in {} failed with {}, so new connections to Kafka use"
+              + " the previous ones. Check the files and their passwords",
+          storePaths(),
+          CauseChain.root(e).getClass().getSimpleName());
       return loadedFactory;
     }
   }

@@ -5,7 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.prove.ledger.ProofLedgerEntry.Kind;
 import io.bowline.cli.prove.ledger.ProofLedgerWriter;
 import io.bowline.cli.terminal.CommandStopSignal;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
@@ -18,15 +18,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One of the two processes that send the test messages of {@code bowline prove}. With a database,
  * both run a relay, and the second sends through the outbox.
  */
 public final class ProofSender {
-  private static final Logger log = LoggerFactory.getLogger(ProofSender.class);
   private static final Duration PACING_INTERVAL = Duration.ofMillis(50);
   private static final int MAX_MESSAGES_PER_TRANSACTION = 100;
   private static final int TRANSACTIONS_PER_PLANNED_ROLLBACK = 50;
@@ -35,7 +32,7 @@ public final class ProofSender {
   private final ProofLedgerWriter ledger;
   private final CommandStopSignal stopSignal;
   private final int index;
-  private final OncePerMinute warningRateLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(ProofSender.class);
   private long nextMessageNumber;
   private long transactionCount;
 
@@ -134,9 +131,7 @@ public final class ProofSender {
   }
 
   private void warnOfFailedSend(Throwable failure) {
-    if (warningRateLimiter.allows(failure.getClass().getName())) {
-      log.warn("A send failed: {}", failure.getMessage());
-    }
+    throttledLog.warnFor(failure.getClass().getName(), "A send failed: {}", failure.getMessage());
   }
 
   private long allocateAndLogMessageNumber() {

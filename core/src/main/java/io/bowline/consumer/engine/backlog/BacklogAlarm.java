@@ -9,7 +9,7 @@ import io.bowline.backlog.BacklogRates;
 import io.bowline.backlog.BacklogView;
 import io.bowline.backlog.Team;
 import io.bowline.backlog.engine.BacklogAdvisor;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -32,7 +32,7 @@ public final class BacklogAlarm {
   private final GroupCapacityEstimator capacityEstimator;
   private final BooleanSupplier canTopicGrow;
   private final BacklogRates rates = new BacklogRates();
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private int ownedLaneCount;
 
   /**
@@ -105,7 +105,7 @@ public final class BacklogAlarm {
     BacklogAlert alert = new BacklogAlert(topic, group, high, view, computeAdvice(view));
     isAdvicePending = high && alert.advice().limit() == BacklogAdvice.Limit.UNKNOWN;
     notifier.notify(alert);
-    log.atLevel(high && warningThrottle.allows("high") ? Level.WARN : Level.INFO)
+    log.atLevel(high && throttledLog.allows("high") ? Level.WARN : Level.INFO)
         .log(
             "{}: the backlog is {}: {} messages ({}). {}",
             consumerName,

@@ -6,7 +6,7 @@ import io.bowline.backlog.BacklogView;
 import io.bowline.consumer.MessageShed;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
 import io.bowline.transport.Receipt;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,7 @@ public final class LoadShedder {
   private final Predicate<Received> shedPredicate;
   private final DeadLetterSender parkingSender;
   private final BacklogLevel level;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** The reason for diverting; null while nothing is diverted. */
   private volatile @Nullable String shedReason;
@@ -73,8 +73,8 @@ public final class LoadShedder {
   private void logSheddingChange(boolean isShedding, BacklogView view) {
     if (!isShedding) {
       log.info("{} stopped diverting messages", consumerName);
-    } else if (warningThrottle.allows("on")) {
-      log.warn(
+    } else {
+      throttledLog.warn(
           "{} diverts messages that can wait to {}, since the backlog is {} messages ({}). Replay"
               + " them when it is low again. Logged at most once a minute",
           consumerName,
@@ -101,13 +101,11 @@ public final class LoadShedder {
     try {
       return shedPredicate.test(inFlight.messageForNextAttempt());
     } catch (RuntimeException | Error broken) { // the predicate is user code
-      if (warningThrottle.allows("choice")) {
-        log.warn(
-            "The function that chooses messages to divert failed on {}, which is handled. Logged at"
-                + " most once a minute",
-            inFlight.describeForLog(),
-            broken);
-      }
+      throttledLog.warn(
+          "The function that chooses messages to divert failed on {}, which is handled. Logged at"
+              + " most once a minute",
+          inFlight.describeForLog(),
+          broken);
       return false;
     }
   }
@@ -121,13 +119,11 @@ public final class LoadShedder {
 
   /** Logs a copy that was not confirmed. */
   void logUnconfirmedCopy(InFlightMessage inFlight, Throwable failure) {
-    if (warningThrottle.allows("unconfirmed")) {
-      log.warn(
-          "{} was not diverted but is handled, since its copy was not confirmed by {}. Logged at"
-              + " most once a minute",
-          inFlight.describeForLog(),
-          parkingSender.topic(),
-          failure);
-    }
+    throttledLog.warn(
+        "{} was not diverted but is handled, since its copy was not confirmed by {}. Logged at"
+            + " most once a minute",
+        inFlight.describeForLog(),
+        parkingSender.topic(),
+        failure);
   }
 }

@@ -8,15 +8,13 @@ import io.bowline.consumer.engine.handling.AttemptNotRecorded;
 import io.bowline.consumer.engine.handling.Deferral;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Counts each attempt in a store before the handler is called. A batch is counted only while it is
@@ -24,13 +22,12 @@ import org.slf4j.LoggerFactory;
  * crashed the process, and they are processed one by one. Called by handler threads.
  */
 public final class AttemptCounter {
-  private static final Logger log = LoggerFactory.getLogger(AttemptCounter.class);
 
   private final AttemptStore store;
   private final Retry retry;
   private final String group;
   private final Function<Received, String> databaseOf;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(AttemptCounter.class);
 
   public AttemptCounter(
       AttemptStore store, Retry retry, String group, Function<Received, String> databaseOf) {
@@ -103,14 +100,13 @@ public final class AttemptCounter {
     try {
       storeOperation.accept(toAttemptKeys(messages));
     } catch (RuntimeException | Error failure) { // at worst, too many attempts are counted
-      if (warningThrottle.allows(operationName)) {
-        log.warn(
-            "The attempt store could not {} the attempts of {}: if it is redelivered, too many are"
-                + " counted. Logged at most once a minute",
-            operationName,
-            messages.get(0).describeForLog(),
-            failure);
-      }
+      throttledLog.warnFor(
+          operationName,
+          "The attempt store could not {} the attempts of {}: if it is redelivered, too many are"
+              + " counted. Logged at most once a minute",
+          operationName,
+          messages.get(0).describeForLog(),
+          failure);
     }
   }
 

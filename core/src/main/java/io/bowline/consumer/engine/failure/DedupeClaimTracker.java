@@ -9,7 +9,7 @@ import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.DedupeStore.Answer;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ public final class DedupeClaimTracker {
   private final DedupeIdResolver identity;
   private final DedupeMeters meters;
   private final BooleanSupplier handlersStopped;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * The claims by which this consumer has reserved messages in the dedupe store. Each stays here
@@ -148,30 +148,26 @@ public final class DedupeClaimTracker {
   }
 
   private void logPossibleDuplicate(InFlightMessage inFlight) {
-    if (warningThrottle.allows("doubt")) {
-      log.warn(
-          "{} may have been processed twice: its claim in {} expired before its handler finished,"
-              + " and another member may have claimed it. Look for long pauses of this process and"
-              + " failures of the store, or increase the lease of {}. Logged at most once a minute",
-          inFlight.describeForLog(),
-          store.memory(),
-          store.lease());
-    }
+    throttledLog.warn(
+        "{} may have been processed twice: its claim in {} expired before its handler finished,"
+            + " and another member may have claimed it. Look for long pauses of this process and"
+            + " failures of the store, or increase the lease of {}. Logged at most once a minute",
+        inFlight.describeForLog(),
+        store.memory(),
+        store.lease());
   }
 
   private void releaseClaim(InFlightMessage inFlight, Claim claim) {
     try {
       store.release(claim);
     } catch (RuntimeException | Error failure) { // user code; the claim ends by itself
-      if (warningThrottle.allows("release")) {
-        log.warn(
-            "The claim of {} could not be released in {}: the message waits until the claim"
-                + " expires, within {}. Logged at most once a minute",
-            inFlight.describeForLog(),
-            store.memory(),
-            store.lease(),
-            failure);
-      }
+      throttledLog.warn(
+          "The claim of {} could not be released in {}: the message waits until the claim"
+              + " expires, within {}. Logged at most once a minute",
+          inFlight.describeForLog(),
+          store.memory(),
+          store.lease(),
+          failure);
     }
   }
 
@@ -198,16 +194,14 @@ public final class DedupeClaimTracker {
     try {
       store.extend(lasting);
     } catch (RuntimeException | Error failure) { // the store may be user code
-      if (warningThrottle.allows("extend")) {
-        log.warn(
-            "{} claims of group {} could not be extended in {}: messages whose handlers run longer"
-                + " than the lease of {} may be processed twice. Logged at most once a minute",
-            lasting.size(),
-            group,
-            store.memory(),
-            store.lease(),
-            failure);
-      }
+      throttledLog.warn(
+          "{} claims of group {} could not be extended in {}: messages whose handlers run longer"
+              + " than the lease of {} may be processed twice. Logged at most once a minute",
+          lasting.size(),
+          group,
+          store.memory(),
+          store.lease(),
+          failure);
     }
   }
 }

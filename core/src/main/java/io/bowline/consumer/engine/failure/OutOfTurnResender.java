@@ -6,7 +6,7 @@ import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.ProcessingOutcome;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -40,7 +40,7 @@ public final class OutOfTurnResender {
   private final Connected broker;
   private final String group;
   private final KeyQueueOperations queueOperations;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * The producer is opened for the first message that is sent again, since most consumers never
@@ -139,14 +139,14 @@ public final class OutOfTurnResender {
   }
 
   private void logResend(InFlightMessage message, @Nullable Throwable failure) {
-    if (failure == null && warningThrottle.allows("sent")) {
+    if (failure == null && throttledLog.allows("sent")) {
       log.info(
           "{} is out of turn, and new lanes waited for it: it was sent again for group {}. Logged"
               + " at most once a minute",
           message.describeForLog(),
           group);
-    } else if (failure != null && warningThrottle.allows("failed")) {
-      log.warn(
+    } else if (failure != null) {
+      throttledLog.warn(
           "{} is out of turn, and new lanes wait until group {} can send it to its topic again."
               + " Check that the consumer may write there. Logged at most once a minute",
           message.describeForLog(),

@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
@@ -39,7 +39,7 @@ final class BrokerLossTracker {
   private final GapReporter reporter;
   private final OpenGapView view;
   private final SteadyClock clock;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * The losses that are not in the gap store. Without a store these are all reported losses,
@@ -174,14 +174,12 @@ final class BrokerLossTracker {
   }
 
   private void logStoreFailure(RuntimeException failure) {
-    if (warningThrottle.allows("store")) {
-      log.warn(
-          "The losses of group {} of {} cannot be saved in or read from its gap store; retried"
-              + " every 10 s. Logged at most once a minute",
-          group,
-          topic,
-          failure);
-    }
+    throttledLog.warn(
+        "The losses of group {} of {} cannot be saved in or read from its gap store; retried"
+            + " every 10 s. Logged at most once a minute",
+        group,
+        topic,
+        failure);
   }
 
   /**

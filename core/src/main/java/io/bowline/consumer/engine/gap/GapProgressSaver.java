@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
@@ -67,7 +67,7 @@ public final class GapProgressSaver implements ChainStateLoader {
   /** How many chains were added to each lane since it was trimmed. */
   private final Map<Integer, Integer> newChainCountByLane = new HashMap<>();
 
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * Waits for the save that runs on another thread, and gives its result; null if there is no such
@@ -273,14 +273,12 @@ public final class GapProgressSaver implements ChainStateLoader {
     } catch (RuntimeException failure) {
       lastSaveFailed = true;
       saveFailedAtNanos = clock.nanos();
-      if (warningThrottle.allows("store")) {
-        log.warn(
-            "The progress of group {} of {} cannot be saved in its gap store: nothing is"
-                + " acknowledged until it is; retried every second. Logged at most once a minute",
-            group,
-            topic,
-            failure);
-      }
+      throttledLog.warn(
+          "The progress of group {} of {} cannot be saved in its gap store: nothing is"
+              + " acknowledged until it is; retried every second. Logged at most once a minute",
+          group,
+          topic,
+          failure);
     }
   }
 
@@ -313,15 +311,13 @@ public final class GapProgressSaver implements ChainStateLoader {
     try {
       store.trim(claim);
     } catch (RuntimeException failure) {
-      if (warningThrottle.allows("trim")) {
-        log.warn(
-            "Old runs of producers cannot be removed from the gap store of group {} of {}: retried"
-                + " after {} more. Logged at most once a minute",
-            group,
-            topic,
-            NEW_CHAINS_PER_TRIM,
-            failure);
-      }
+      throttledLog.warn(
+          "Old runs of producers cannot be removed from the gap store of group {} of {}: retried"
+              + " after {} more. Logged at most once a minute",
+          group,
+          topic,
+          NEW_CHAINS_PER_TRIM,
+          failure);
     }
   }
 

@@ -3,7 +3,7 @@ package io.bowline.consumer.engine.gap;
 
 import io.bowline.consumer.engine.handling.HandlerThreadPool;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapListener;
@@ -37,7 +37,7 @@ final class GapReporter {
   private final HandlerThreadPool threads;
   private final GapMeters meters;
   private final OpenGapView view;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private long changeCountAtViewUpdate;
   private long viewUpdatedAtMillis;
 
@@ -85,41 +85,35 @@ final class GapReporter {
 
   private void reportUncheckedNumbers(GapEvent.NumbersUnchecked numbers) {
     meters.countUncheckedNumbers(numbers.absentCount());
-    if (warningThrottle.allows("unchecked")) {
-      log.warn(
-          "Not checked for loss: {} of the numbers {} to {} of {} had not arrived when checking"
-              + " began. They may be late, or stored before the first message that this member"
-              + " received. Logged at most once a minute",
-          numbers.absentCount(),
-          numbers.first(),
-          numbers.last(),
-          LogSafeText.escape(numbers.chain()));
-    }
+    throttledLog.warn(
+        "Not checked for loss: {} of the numbers {} to {} of {} had not arrived when checking"
+            + " began. They may be late, or stored before the first message that this member"
+            + " received. Logged at most once a minute",
+        numbers.absentCount(),
+        numbers.first(),
+        numbers.last(),
+        LogSafeText.escape(numbers.chain()));
   }
 
   private void reportForgottenEpoch(GapEvent.ChainStateExpired run) {
     meters.countUncheckedNumbers(1); // the count of absent numbers is unknown
-    if (warningThrottle.allows("forgotten")) {
-      log.warn(
-          "Not checked for loss: the numbers before {} of {}. Nothing is known of this run of the"
-              + " producer, whose state may have been removed after many newer runs. Logged at most"
-              + " once a minute",
-          run.number(),
-          LogSafeText.escape(run.chain()));
-    }
+    throttledLog.warn(
+        "Not checked for loss: the numbers before {} of {}. Nothing is known of this run of the"
+            + " producer, whose state may have been removed after many newer runs. Logged at most"
+            + " once a minute",
+        run.number(),
+        LogSafeText.escape(run.chain()));
   }
 
   private void reportDroppedGap(GapEvent.GapEvicted dropped) {
     if (!dropped.isStillInStore() && dropped.gap().state() == State.SUSPECT) {
       meters.countUncheckedNumbers(OpenGapView.countMissingNumbers(dropped.gap()));
     }
-    if (warningThrottle.allows("dropped")) {
-      log.warn(
-          "Too many gaps are open, so this consumer no longer lists {}. {} Dismiss the gaps that"
-              + " are dealt with. Logged at most once a minute",
-          dropped.gap(),
-          dropped.isStillInStore() ? "The gap store still has it." : "No gap store has it either.");
-    }
+    throttledLog.warn(
+        "Too many gaps are open, so this consumer no longer lists {}. {} Dismiss the gaps that"
+            + " are dealt with. Logged at most once a minute",
+        dropped.gap(),
+        dropped.isStillInStore() ? "The gap store still has it." : "No gap store has it either.");
   }
 
   /** Counts a gap in the metrics and notifies the gap listener, without logging it. */

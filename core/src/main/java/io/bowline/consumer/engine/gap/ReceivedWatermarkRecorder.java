@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Watermark;
 import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
@@ -13,19 +13,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Records how much producers have sent, from their watermarks, on handler threads and one write at
  * a time: meanwhile the newest value of each lane waits. Thread-safe.
  */
 public final class ReceivedWatermarkRecorder {
-  private static final Logger log = LoggerFactory.getLogger(ReceivedWatermarkRecorder.class);
 
   private final SentLog sentLog;
   private final Executor threads;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(ReceivedWatermarkRecorder.class);
 
   /**
    * The newest watermark of each chain that is still to be written; guarded by this, as is {@code
@@ -61,14 +58,12 @@ public final class ReceivedWatermarkRecorder {
       try {
         sentLog.add(marks);
       } catch (RuntimeException failure) {
-        if (warningThrottle.allows("log")) {
-          log.warn(
-              "The log of what {} sent to {} cannot be written; the next watermark repeats the"
-                  + " value. Messages are not affected. Logged at most once a minute",
-              LogSafeText.escape(marks.get(0).chain().source()),
-              marks.get(0).chain().topic(),
-              failure);
-        }
+        throttledLog.warn(
+            "The log of what {} sent to {} cannot be written; the next watermark repeats the"
+                + " value. Messages are not affected. Logged at most once a minute",
+            LogSafeText.escape(marks.get(0).chain().source()),
+            marks.get(0).chain().topic(),
+            failure);
       }
     }
   }

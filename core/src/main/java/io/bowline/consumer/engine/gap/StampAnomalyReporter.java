@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.gap.BodyCheck;
 import io.bowline.gap.engine.SequenceCheckResult;
 import io.bowline.message.Received;
@@ -17,7 +17,7 @@ final class StampAnomalyReporter {
 
   private final BodyCheck bodyCheck;
   private final GapMeters meters;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** Creates the checks for the messages that arrive from this topic. */
   StampAnomalyReporter(String topic, GapMeters meters) {
@@ -36,27 +36,24 @@ final class StampAnomalyReporter {
   private void reportMismatchedStamp(Received message) {
     meters.countMismatchedStamp();
     boolean copied = bodyCheck.look(message) == BodyCheck.Finding.OTHER_TOPIC;
-    if (warningThrottle.allows(copied ? "topic" : "changed")) {
-      log.warn(
-          "{} {}. It is delivered under an id of its own, so duplicates that such a program writes"
-              + " may be processed twice. Let it give its messages ids of their own, without the"
-              + " header bowline-stamp. Logged at most once a minute",
-          message,
-          copied
-              ? "was sent to another topic, like an earlier one: a program copies messages here"
-              : "does not match its digest: a program changed its body or topic, or gave it the"
-                  + " headers of another message");
-    }
+    throttledLog.warnFor(
+        copied ? "topic" : "changed",
+        "{} {}. It is delivered under an id of its own, so duplicates that such a program writes"
+            + " may be processed twice. Let it give its messages ids of their own, without the"
+            + " header bowline-stamp. Logged at most once a minute",
+        message,
+        copied
+            ? "was sent to another topic, like an earlier one: a program copies messages here"
+            : "does not match its digest: a program changed its body or topic, or gave it the"
+                + " headers of another message");
   }
 
   private void reportGarbledStamp(Received message) {
     meters.countGarbledStamp();
-    if (warningThrottle.allows("garbled")) {
-      log.warn(
-          "{} has a bowline header that cannot be read, of another program or a newer version: it"
-              + " is delivered without id and number. Logged at most once a minute",
-          message);
-    }
+    throttledLog.warn(
+        "{} has a bowline header that cannot be read, of another program or a newer version: it"
+            + " is delivered without id and number. Logged at most once a minute",
+        message);
   }
 
   /**
@@ -65,13 +62,13 @@ final class StampAnomalyReporter {
    */
   void reportSequenceCheck(SequenceCheckResult kind, Received message) {
     meters.countSequenceAnomaly(kind);
-    if (kind == SequenceCheckResult.ZOMBIE && warningThrottle.allows("zombie")) {
+    if (kind == SequenceCheckResult.ZOMBIE && throttledLog.allows("zombie")) {
       log.warn(
           "{} is new, but comes from a producer that another one has replaced: the old producer"
               + " should have been closed. Logged at most once a minute",
           message);
-    } else if (kind == SequenceCheckResult.OTHER_LANE && warningThrottle.allows("lane")) {
-      log.warn(
+    } else if (kind == SequenceCheckResult.OTHER_LANE) {
+      throttledLog.warn(
           "{} is in another lane than its producer chose, so that its number cannot be checked: a"
               + " program moved it. Logged at most once a minute",
           message);

@@ -7,19 +7,16 @@ import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.retrystore.RetryQueues.Wait;
 import java.time.Duration;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Decides which keys of a slow database wait in the retry store, so that they take neither the
  * lanes nor the leases that other databases need. That uses no attempt. Thread-safe.
  */
 final class SlowDatabaseOverflow implements Bulkheads.Overflow {
-  private static final Logger log = LoggerFactory.getLogger(SlowDatabaseOverflow.class);
 
   /** A key that waits less stays in memory, since the retry store may take as long. */
   private static final Duration MIN_WAIT_WORTH_STORING = Duration.ofSeconds(2);
@@ -37,7 +34,7 @@ final class SlowDatabaseOverflow implements Bulkheads.Overflow {
 
   private final RetryStoreComponents parts;
   private final KeyWriter writer;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(SlowDatabaseOverflow.class);
 
   /** Takes over a key's queue, and writes its messages to the retry store. */
   interface KeyWriter {
@@ -102,15 +99,14 @@ final class SlowDatabaseOverflow implements Bulkheads.Overflow {
   }
 
   private void warnOfMovedBacklog(InFlightMessage front, ExpectedWait wait) {
-    if (warningThrottle.allows(wait.resource())) {
-      log.warn(
-          "{}, and hold up lane {} of {} in group {}. Their backlog moves to the retry store, so"
-              + " that other databases continue. Check the database, or raise the concurrency."
-              + " Logged at most once a minute",
-          describeReason(wait),
-          front.lane.lane,
-          front.message.topic(),
-          parts.group());
-    }
+    throttledLog.warnFor(
+        wait.resource(),
+        "{}, and hold up lane {} of {} in group {}. Their backlog moves to the retry store, so"
+            + " that other databases continue. Check the database, or raise the concurrency."
+            + " Logged at most once a minute",
+        describeReason(wait),
+        front.lane.lane,
+        front.message.topic(),
+        parts.group());
   }
 }

@@ -8,7 +8,7 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues.Leased;
@@ -66,7 +66,7 @@ final class StoredRetryRunner {
   private final KeyQueueOperations queueOperations;
   private final Runnable wakeStoreThread;
   private final AssignedLaneState schedulingLane;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** The current leases, oldest first. Other threads read {@link #leasesForOtherThreads}. */
   private final List<RetryKeyLease> leases = new ArrayList<>();
@@ -326,7 +326,7 @@ final class StoredRetryRunner {
         new Wait(
             Optional.of(UNREADABLE_MESSAGE_DELAY),
             LogSafeText.truncateAndEscape(unreadable.toString(), 200)));
-    if (warningThrottle.allows("unreadable")) {
+    if (throttledLog.allows("unreadable")) {
       SafeLogging.run(
           () ->
               log.warn(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.deleting;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.UnreadableTable;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
@@ -38,7 +38,7 @@ public final class SentLaneNumberRecorder {
   private final LongSupplier nanoClock;
   private final BlockingQueue<ConfirmedLaneNumber> unrecordedNumbers =
       new LinkedBlockingQueue<>(MAX_UNRECORDED_NUMBERS);
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile long recordingPausedUntilNanos;
   private volatile boolean tableWasMissing;
 
@@ -94,7 +94,7 @@ public final class SentLaneNumberRecorder {
         tableWasMissing = true;
         warnOfUnrecordedNumbers(table.summary());
       }
-    } else if (warningLimiter.allows("numbers")) {
+    } else if (throttledLog.allows("numbers")) {
       warnOfUnrecordedNumbers(failure + ". Logged at most once a minute");
     }
   }

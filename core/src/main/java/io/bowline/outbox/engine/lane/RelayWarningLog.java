@@ -3,7 +3,7 @@ package io.bowline.outbox.engine.lane;
 
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.sending.OutboxLaneQueue.RefusedRow;
@@ -37,7 +37,7 @@ public final class RelayWarningLog {
 
   private final String outbox;
   private final LongSupplier nanoClock;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile @Nullable RecentFailure lastFailure;
 
   /** The key numbers of parked messages, which are reused after a correction or a drop. */
@@ -83,8 +83,8 @@ public final class RelayWarningLog {
     boolean expected =
         keyNumbersOfParkedRows.remove(ParkedRowKeyNumber.of(row))
             || keyNumbersOfFailedSends.contains(FailedSendKeyNumber.of(row));
-    if (!expected && warningLimiter.allows("number")) {
-      log.warn(
+    if (!expected) {
+      throttledLog.warn(
           "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
               + " that or a higher one: the database went back, as after a restore or a failover."
               + " It is sent all the same; a version guard dead-letters it unless it is a"
@@ -98,30 +98,27 @@ public final class RelayWarningLog {
 
   /** Logs a failed send, which will be retried. */
   void logNotSent(int lane, RelayDestination destination, Throwable failure) {
-    if (warningLimiter.allows("send " + destination.topic())) {
-      log.warn(
-          "A message to {} of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
-              + " retried, while later messages of its key wait. Logged at most once a minute",
-          destination,
-          outbox,
-          lane,
-          failure);
-    }
+    throttledLog.warnFor(
+        "send " + destination.topic(),
+        "A message to {} of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
+            + " retried, while later messages of its key wait. Logged at most once a minute",
+        destination,
+        outbox,
+        lane,
+        failure);
   }
 
   void logParked(int lane, RefusedRow refused) {
     keyNumbersOfParkedRows.add(ParkedRowKeyNumber.of(refused.row()));
-    if (warningLimiter.allows("parked")) {
-      log.warn(
-          "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
-              + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
-              + " once a minute. {}",
-          LogSafeText.escape(OutboxRowAccessors.messageId(refused.row())),
-          refused.row().message().topic(),
-          outbox,
-          lane,
-          refused.reason());
-    }
+    throttledLog.warn(
+        "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
+            + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
+            + " once a minute. {}",
+        LogSafeText.escape(OutboxRowAccessors.messageId(refused.row())),
+        refused.row().message().topic(),
+        outbox,
+        lane,
+        refused.reason());
   }
 
   public void logLanesLostToOtherRelay(List<Integer> lanes) {
@@ -135,25 +132,21 @@ public final class RelayWarningLog {
   /** Logs a failure of the store or of the task of a lane. */
   void logLaneFailure(int lane, Throwable failure) {
     recordFailure(failure);
-    if (warningLimiter.allows("lane")) {
-      log.warn(
-          "Lane {} of outbox {} could not be processed; it is retried, and nothing is lost."
-              + " Logged at most once a minute",
-          lane,
-          outbox,
-          failure);
-    }
+    throttledLog.warn(
+        "Lane {} of outbox {} could not be processed; it is retried, and nothing is lost."
+            + " Logged at most once a minute",
+        lane,
+        outbox,
+        failure);
   }
 
   public void logReadFailure(Throwable failure) {
     recordFailure(failure);
-    if (warningLimiter.allows("read")) {
-      log.warn(
-          "Outbox {} cannot be read; it is retried, and nothing is lost. Check the database. Logged"
-              + " at most once a minute",
-          outbox,
-          failure);
-    }
+    throttledLog.warn(
+        "Outbox {} cannot be read; it is retried, and nothing is lost. Check the database. Logged"
+            + " at most once a minute",
+        outbox,
+        failure);
   }
 
   /** Records a failure for {@link OutboxRelay#health}. */

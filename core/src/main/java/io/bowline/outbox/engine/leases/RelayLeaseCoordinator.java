@@ -2,8 +2,8 @@
 package io.bowline.outbox.engine.leases;
 
 import io.bowline.engine.LeaseMargin;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.machine.Machine;
 import io.bowline.move.engine.RelayBrokerChangeHold;
 import io.bowline.outbox.LaneLease;
@@ -71,7 +71,7 @@ public final class RelayLeaseCoordinator {
   private final RelayBrokerReachability brokerReachability;
   private final RelayWarningLog relayLog;
   private final List<RelayLane> lanes;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
 
   /** Whether the relay has deregistered, since it is cut off from its broker or is on hold. */
@@ -292,16 +292,14 @@ public final class RelayLeaseCoordinator {
     } catch (RuntimeException | Error failure) {
       lastRenewalSucceeded = false;
       starting = false;
-      if (warningLimiter.allows("renewal")) {
-        log.warn(
-            "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
-                + " after they expire, it sends nothing. Check the database. Logged at most once a"
-                + " minute",
-            relayId,
-            store.name(),
-            leaseDuration.dividedBy(RENEWALS_PER_LEASE),
-            failure);
-      }
+      throttledLog.warn(
+          "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
+              + " after they expire, it sends nothing. Check the database. Logged at most once a"
+              + " minute",
+          relayId,
+          store.name(),
+          leaseDuration.dividedBy(RENEWALS_PER_LEASE),
+          failure);
     }
   }
 
@@ -405,8 +403,8 @@ public final class RelayLeaseCoordinator {
         consecutiveLaneShortfalls == SHORTFALLS_BEFORE_LOCK_CHECK
             ? store.describeLockedLanes()
             : Optional.empty();
-    if (lockedLanesProblem.isPresent() && warningLimiter.allows("locked")) {
-      log.warn("{}. Logged at most once a minute", lockedLanesProblem.get());
+    if (lockedLanesProblem.isPresent()) {
+      throttledLog.warn("{}. Logged at most once a minute", lockedLanesProblem.get());
     }
     lanes.stream()
         .filter(RelayLane::canRelease)

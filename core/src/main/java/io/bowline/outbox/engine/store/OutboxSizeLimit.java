@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.store;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Pending;
 import java.util.concurrent.CompletableFuture;
@@ -9,8 +9,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Limits the number of waiting messages in an outbox, by counting them during some appends.
@@ -25,7 +23,6 @@ import org.slf4j.LoggerFactory;
  * outdated.
  */
 public final class OutboxSizeLimit {
-  private static final Logger log = LoggerFactory.getLogger(OutboxStore.class);
 
   /** The default limit: 1,000,000 messages. */
   public static final long DEFAULT_MAX_PENDING = 1_000_000;
@@ -46,7 +43,7 @@ public final class OutboxSizeLimit {
   private final LongSupplier nanoClock;
   private final AtomicLong appendsUntilCount = new AtomicLong();
   private final AtomicLong nextCountNanos;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(OutboxStore.class);
   private volatile boolean full;
   private volatile CompletableFuture<?> backgroundCount = CompletableFuture.completedFuture(null);
 
@@ -114,8 +111,8 @@ public final class OutboxSizeLimit {
     if (isFull && refusesWhenFull) {
       return false;
     }
-    if (isFull && warningLimiter.allows("full")) {
-      log.warn(
+    if (isFull) {
+      throttledLog.warn(
           "{} messages or more are waiting in outbox {}: check that a relay is running and the"
               + " broker is available. Logged at most once a minute",
           maxPending,

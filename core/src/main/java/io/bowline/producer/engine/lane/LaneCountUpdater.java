@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.machine.Machine;
 import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.SendCompleter;
@@ -48,7 +48,7 @@ final class LaneCountUpdater {
   private final SteadyClock clock;
   private final Duration confirmTimeout;
   private final SendCompleter<LaneSend> outcomes;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * What the broker has said about a topic.
@@ -121,8 +121,8 @@ final class LaneCountUpdater {
   }
 
   private void warnIfGrowthUnreadable(ProducerTopicState topic, LaneCountResult answer) {
-    if (isTemporary(answer.growthReadFailure) && warningThrottle.allows("unread")) {
-      log.warn(
+    if (isTemporary(answer.growthReadFailure)) {
+      throttledLog.warn(
           "Sends to topic {} begin without knowing whether it is growing. If so, they may overtake"
               + " those of an earlier producer. Logged at most once a minute. {}",
           topic.name,
@@ -238,15 +238,14 @@ final class LaneCountUpdater {
 
   private void warnOfDelayedMove(
       ProducerTopicState topic, LaneCountResult answer, TransportException failure) {
-    if (warningThrottle.allows(topic.name)) {
-      log.warn(
-          "Topic {} has {} lanes, but this producer still uses {}, and tries again. Logged at"
-              + " most once a minute. {}",
-          topic.name,
-          answer.lanes,
-          topic.laneCount(),
-          failure.getMessage());
-    }
+    throttledLog.warnFor(
+        topic.name,
+        "Topic {} has {} lanes, but this producer still uses {}, and tries again. Logged at"
+            + " most once a minute. {}",
+        topic.name,
+        answer.lanes,
+        topic.laneCount(),
+        failure.getMessage());
   }
 
   private void pauseSealAndSwitchLanes(

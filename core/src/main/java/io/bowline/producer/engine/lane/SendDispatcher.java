@@ -2,7 +2,7 @@
 package io.bowline.producer.engine.lane;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.machine.TracingAgent;
 import io.bowline.message.Watermark;
 import io.bowline.producer.engine.flow.ProducerInFlightLimiter;
@@ -58,7 +58,7 @@ final class SendDispatcher {
 
   private final Transport transport;
   private final Retry retry;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   SendDispatcher(
       Connected broker,
@@ -115,14 +115,13 @@ final class SendDispatcher {
     public void failed(TransportException failure) {
       threads.runOnProgressThread(
           () -> {
-            if (warningThrottle.allows(laneId.topic() + " watermark")) {
-              log.warn(
-                  "A watermark of lane {} of {} was not confirmed; the next one says the same."
-                      + " Logged at most once a minute",
-                  laneId.lane(),
-                  laneId.topic(),
-                  failure);
-            }
+            throttledLog.warnFor(
+                laneId.topic() + " watermark",
+                "A watermark of lane {} of {} was not confirmed; the next one says the same."
+                    + " Logged at most once a minute",
+                laneId.lane(),
+                laneId.topic(),
+                failure);
             reportResult(false);
           });
     }
@@ -157,8 +156,9 @@ final class SendDispatcher {
   /** Runs a task when a paused lane may be probed next; logs the pause once a probe has failed. */
   void scheduleProbeOfPausedLane(
       LaneId laneId, int failedProbes, TransportException failure, Runnable probeTask) {
-    if (failedProbes > 0 && warningThrottle.allows(laneId.topic() + " paused")) {
-      log.warn(
+    if (failedProbes > 0) {
+      throttledLog.warnFor(
+          laneId.topic() + " paused",
           "Lane {} of topic {} is paused, since its sends fail repeatedly. One message at a time is"
               + " tried, and the others wait until one is confirmed. Logged at most once a minute"
               + " for a topic. The last failure: {}",
@@ -177,24 +177,22 @@ final class SendDispatcher {
    */
   void reportReordering(String topic, String id, long keyNumber) {
     outcomes.countReordering(topic);
-    if (warningThrottle.allows(topic)) {
-      log.warn(
-          "{} to topic {}, number {} of its key, was confirmed after later ones of the key:"
-              + " consumers may see it behind them. Order.STRICT keeps them apart, unless the topic"
-              + " was created again",
-          id.isEmpty() ? "A message" : "Message " + LogSafeText.escape(id),
-          topic,
-          keyNumber);
-    }
+    throttledLog.warnFor(
+        topic,
+        "{} to topic {}, number {} of its key, was confirmed after later ones of the key:"
+            + " consumers may see it behind them. Order.STRICT keeps them apart, unless the topic"
+            + " was created again",
+        id.isEmpty() ? "A message" : "Message " + LogSafeText.escape(id),
+        topic,
+        keyNumber);
   }
 
   /** Counts a message that waited for the outcome of the one before it, and logs a busy key. */
   void reportWaitForKey(String topic, long waitedNanos, int consecutiveWaits) {
     outcomes.countWaitForKey(topic);
-    if (consecutiveWaits >= BUSY_KEY_MESSAGES
-        && waitedNanos >= BUSY_KEY_WAIT_NANOS
-        && warningThrottle.allows(topic + " busy")) {
-      log.warn(
+    if (consecutiveWaits >= BUSY_KEY_MESSAGES && waitedNanos >= BUSY_KEY_WAIT_NANOS) {
+      throttledLog.warnFor(
+          topic + " busy",
           "A message to topic {} waited {} ms behind others of its key: to keep their order on this"
               + " broker, a key sends one message per round trip. Spread the messages over more"
               + " keys{}. Logged at most once a minute for a topic",

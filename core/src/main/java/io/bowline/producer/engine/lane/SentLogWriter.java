@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings.SentLogSettings;
 import io.bowline.producer.engine.send.SendThreads;
@@ -29,7 +29,7 @@ final class SentLogWriter {
   private final ProducerTopicRegistry topics;
   private final SendThreads threads;
   private final SteadyClock clock;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** The last number recorded for each lane; guarded by this. */
   private final Map<LaneId, Long> lastLoggedNumberByLane = new HashMap<>();
@@ -78,14 +78,12 @@ final class SentLogWriter {
       logSettings.log().add(marks);
       lastLoggedNumberByLane.putAll(progress);
     } catch (RuntimeException failure) {
-      if (warningThrottle.allows("log")) {
-        log.warn(
-            "The log of what {} sent cannot be written; it is retried every {}. Messages are not"
-                + " affected. Logged at most once a minute",
-            instance.source(),
-            logSettings.writeInterval(),
-            failure);
-      }
+      throttledLog.warn(
+          "The log of what {} sent cannot be written; it is retried every {}. Messages are not"
+              + " affected. Logged at most once a minute",
+          instance.source(),
+          logSettings.writeInterval(),
+          failure);
     }
   }
 

@@ -2,8 +2,8 @@
 package io.bowline.spring.engine.databases;
 
 import io.bowline.engine.LateStart;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.StoredNameCheck;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;
@@ -47,7 +47,7 @@ public final class RoutedDatabase {
   private final Optional<DatabaseOutbox> outbox;
   private final Set<String> existingTables = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean checking = new AtomicBoolean();
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile long nextCheckNanos = System.nanoTime();
   private volatile @Nullable Long startOfLastEndedCheckNanos;
   private volatile @Nullable DatabaseAddress address;
@@ -190,12 +190,10 @@ public final class RoutedDatabase {
 
   private void warnAndRequestRecheck(String problem) {
     requestCheck();
-    if (warningLimiter.allows("check")) {
-      log.warn(
-          "Database {} cannot be used, so its messages wait. Logged once a minute: {}",
-          name,
-          problem);
-    }
+    throttledLog.warn(
+        "Database {} cannot be used, so its messages wait. Logged once a minute: {}",
+        name,
+        problem);
   }
 
   /** Warns if the outbox of this database, which is no longer served, still has messages. */

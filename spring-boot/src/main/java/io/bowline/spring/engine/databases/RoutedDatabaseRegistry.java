@@ -2,9 +2,9 @@
 package io.bowline.spring.engine.databases;
 
 import io.bowline.engine.BoundedMap;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.outbox.OutboxRelay;
@@ -64,7 +64,7 @@ public final class RoutedDatabaseRegistry
   private final Map<DatabaseAddress, RoutedDatabase> byAddress = new ConcurrentHashMap<>();
   private final Set<String> requiredTables = ConcurrentHashMap.newKeySet();
   private final List<Consumer<RoutedDatabase>> removalListeners = new CopyOnWriteArrayList<>();
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final ScheduledExecutorService timer =
       Threads.newTimer("bowline-databases", 1, MAX_WAIT_FOR_CHECKS);
   private final ExecutorService checkExecutor =
@@ -215,12 +215,10 @@ public final class RoutedDatabaseRegistry
       listingFailure = Optional.empty();
     } catch (RuntimeException failure) {
       listingFailure = Optional.of("the list of BowlineDatabases cannot be followed: " + failure);
-      if (warningLimiter.allows("listing")) {
-        log.warn(
-            "The list of BowlineDatabases cannot be followed. The known databases are still served."
-                + " Logged once a minute",
-            failure);
-      }
+      throttledLog.warn(
+          "The list of BowlineDatabases cannot be followed. The known databases are still served."
+              + " Logged once a minute",
+          failure);
     }
     startDueChecks();
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.lifecycle;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Message;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.producer.Outcome;
@@ -18,8 +18,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
@@ -34,14 +32,12 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
    */
   static final int LIFECYCLE_PHASE = -1024;
 
-  private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
-
   private final ApplicationBrokerRegistry brokers;
   private final Consumer<ProducerBuilder> applySettings;
   private final ObjectProvider<MessageInterceptor> interceptors;
   private final Supplier<String> source;
   private final BooleanSupplier senderIsInjected;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(SharedProducer.class);
 
   /** The producer, or the attempt to open it: concurrent sends wait for one attempt together. */
   private volatile @Nullable CompletableFuture<ReliableProducer> currentProducer;
@@ -130,8 +126,9 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
 
   /** A failed send is logged, since many callers ignore its future. */
   private void logFailure(String topic, @Nullable Throwable failure) {
-    if (failure != null && warningLimiter.allows(topic)) {
-      log.warn("A message to topic {} was not confirmed. Logged once a minute", topic, failure);
+    if (failure != null) {
+      throttledLog.warnFor(
+          topic, "A message to topic {} was not confirmed. Logged once a minute", topic, failure);
     }
   }
 

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.lifecycle;
 
-import io.bowline.engine.OncePerMinute;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.bowline.engine.ThrottledLog;
 import org.springframework.amqp.AmqpException;
 import org.springframework.amqp.core.AmqpAdmin;
 import org.springframework.beans.BeanWrapper;
@@ -17,14 +15,13 @@ import org.springframework.util.ClassUtils;
  * of its own, which a ported service may never open. Thread-safe.
  */
 public final class SpringAmqpDeclarer implements SmartInitializingSingleton {
-  private static final Logger log = LoggerFactory.getLogger(SpringAmqpDeclarer.class);
 
   private static final boolean SPRING_AMQP_ON_CLASS_PATH =
       ClassUtils.isPresent(
           "org.springframework.amqp.core.AmqpAdmin", SpringAmqpDeclarer.class.getClassLoader());
 
   private final BeanFactory beans;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(SpringAmqpDeclarer.class);
 
   /**
    * Declaring waits until all beans exist, since an earlier search for them could meet one that is
@@ -71,12 +68,10 @@ public final class SpringAmqpDeclarer implements SmartInitializingSingleton {
         }
         return true;
       } catch (AmqpException failure) {
-        if (warningLimiter.allows("declare")) {
-          log.warn(
-              "Spring AMQP could not declare its exchanges, queues and bindings. Check those beans"
-                  + " and spring.rabbitmq, or set spring.rabbitmq.dynamic=false",
-              failure);
-        }
+        throttledLog.warn(
+            "Spring AMQP could not declare its exchanges, queues and bindings. Check those beans"
+                + " and spring.rabbitmq, or set spring.rabbitmq.dynamic=false",
+            failure);
         return false;
       }
     }

@@ -2,8 +2,8 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.ParallelTasks;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ public final class RunningListener implements AutoCloseable {
   private final Duration closeTimeout;
   private final Map<String, ReliableConsumer> consumersByTopic = new ConcurrentSkipListMap<>();
   private final Semaphore topicRefreshSignal = new Semaphore(0);
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile List<String> topicSyncFailures = List.of();
   private volatile boolean closed;
   private boolean paused;
@@ -127,8 +127,8 @@ public final class RunningListener implements AutoCloseable {
       step.run();
     } catch (RuntimeException | Error failure) {
       failureMessages.add("cannot " + action + ": " + failure.getMessage());
-      if (!closed && warningLimiter.allows("update")) {
-        log.warn("Listener {} cannot {}, and tries again", listener, action, failure);
+      if (!closed) {
+        throttledLog.warn("Listener {} cannot {}, and tries again", listener, action, failure);
       }
     }
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.connect;
 
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ public final class SharedAdminClient implements Supplier<Admin> {
 
   private final Supplier<Admin> clientFactory;
   private final KafkaClientSettings settings;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(LOG);
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-admin"));
   private volatile Admin client;
@@ -109,9 +109,7 @@ public final class SharedAdminClient implements Supplier<Admin> {
         replaceClient(clientFactory.get(), CLOSE_GRACE_PERIOD.plus(settings.adminCallTimeout()));
       }
     } catch (RuntimeException e) {
-      if (warningThrottle.allows("replace")) {
-        LOG.warn("Replacing Kafka's admin client is retried: {}", e.toString());
-      }
+      throttledLog.warn("Replacing Kafka's admin client is retried: {}", e.toString());
     }
   }
 

@@ -3,7 +3,7 @@ package io.bowline.kafka.engine.receive;
 
 import io.bowline.engine.Durations;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
 import io.bowline.kafka.engine.connect.ReadAheadLimits;
@@ -105,7 +105,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private final ClockSetBackDetector clockSetBackDetector;
   private final PollFailureTracker pollFailures;
   private final ReadFailureReporter readFailures;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(LOG);
   private @Nullable TransportException fatalFailure;
   private boolean closed;
 
@@ -502,14 +502,21 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       String why =
           pollFailures.recordLaneFailure(
               lane, fetchedRecords.nextFetchPosition(lane).offset(), thrown, now);
-      if (warningThrottle.allows("lane " + lane)) {
-        LOG.warn("Cannot read {}, lane {}: {}. Other lanes continue", topicAndGroup, lane, why);
-      }
+      throttledLog.warnFor(
+          "lane " + lane,
+          "Cannot read {}, lane {}: {}. Other lanes continue",
+          topicAndGroup,
+          lane,
+          why);
     } else {
       String why = pollFailures.recordGeneralFailure(thrown, now);
-      if (!(thrown instanceof RetriableException)
-          && warningThrottle.allows(thrown.getClass().getName())) {
-        LOG.warn("Cannot read {}, {}. Each poll retries", topicAndGroup, why, thrown);
+      if (!(thrown instanceof RetriableException)) {
+        throttledLog.warnFor(
+            thrown.getClass().getName(),
+            "Cannot read {}, {}. Each poll retries",
+            topicAndGroup,
+            why,
+            thrown);
       }
     }
     runOrEndSubscription(() -> repositionAfterFailure(thrown, ofLane ? lane : -1, now));

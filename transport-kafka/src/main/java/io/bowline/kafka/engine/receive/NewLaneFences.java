@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.receive;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.kafka.engine.message.KafkaRecordConverter;
 import io.bowline.message.Watermark;
@@ -16,8 +16,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps keys in order after a topic has gained lanes. A new lane stops at a {@linkplain Fence
@@ -27,7 +25,6 @@ import org.slf4j.LoggerFactory;
  * here.
  */
 public final class NewLaneFences {
-  private static final Logger LOG = LoggerFactory.getLogger(NewLaneFences.class);
 
   /**
    * While a new lane waits for the older lane from which its keys moved, that lane's progress is
@@ -79,7 +76,7 @@ public final class NewLaneFences {
    */
   private final Map<Integer, Long> finishedOffsetsByParent = new HashMap<>();
 
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(NewLaneFences.class);
   private boolean disabled;
 
   /**
@@ -184,14 +181,12 @@ public final class NewLaneFences {
       fence.parentFinished = progress.finishedOffset() >= fence.requiredParentOffset;
       finishedOffsetsByParent.put(fence.parentLane, progress.finishedOffset());
     } catch (CompletionException e) {
-      if (warningThrottle.allows("lookup")) {
-        LOG.warn(
-            "New lanes of {} wait, since the look-up of lane {} fails; it is retried. Check that"
-                + " lane's leader and the group's coordinator: {}",
-            topicAndGroup,
-            fence.parentLane,
-            KafkaAdminCalls.unwrapCause(e).toString());
-      }
+      throttledLog.warn(
+          "New lanes of {} wait, since the look-up of lane {} fails; it is retried. Check that"
+              + " lane's leader and the group's coordinator: {}",
+          topicAndGroup,
+          fence.parentLane,
+          KafkaAdminCalls.unwrapCause(e).toString());
     }
   }
 

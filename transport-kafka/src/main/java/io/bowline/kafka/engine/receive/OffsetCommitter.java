@@ -2,7 +2,7 @@
 package io.bowline.kafka.engine.receive;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
 import java.time.Duration;
 import java.util.Map;
@@ -50,7 +50,7 @@ final class OffsetCommitter {
   private final Consumer<byte[], byte[]> consumer;
   private final AssignedLaneTracker lanes;
   private final String topicAndGroup;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(LOG);
   private final long intervalNanos;
   private long nextCommitNanos = System.nanoTime();
   private boolean commitFailed;
@@ -217,13 +217,12 @@ final class OffsetCommitter {
   }
 
   private void warnOfFailedCommit(String kind, String detail) {
-    if (warningThrottle.allows(kind)) {
-      LOG.warn(
-          "Cannot commit the offsets of {}, {}: retrying. If this lasts, processed messages"
-              + " will be redelivered after a restart: {}",
-          topicAndGroup,
-          kind,
-          LogSafeText.truncateAndEscape(detail, MAX_LOGGED_CHARS));
-    }
+    throttledLog.warnFor(
+        kind,
+        "Cannot commit the offsets of {}, {}: retrying. If this lasts, processed messages"
+            + " will be redelivered after a restart: {}",
+        topicAndGroup,
+        kind,
+        LogSafeText.truncateAndEscape(detail, MAX_LOGGED_CHARS));
   }
 }

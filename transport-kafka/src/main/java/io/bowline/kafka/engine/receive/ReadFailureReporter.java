@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.receive;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -11,15 +11,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Says why a subscription cannot read, by the most specific cause that is known. Times are those of
  * {@code System.nanoTime}. Confined to the polling thread.
  */
 final class ReadFailureReporter {
-  private static final Logger LOG = LoggerFactory.getLogger(ReadFailureReporter.class);
 
   /** Joining may take this long before it is reported: a rebalance waits for all members. */
   static final long JOIN_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -38,7 +35,7 @@ final class ReadFailureReporter {
   private final PollFailureTracker pollFailures;
   private final UnreadableLaneDetector silentLanes;
   private final String topicAndGroup;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(ReadFailureReporter.class);
   private boolean joined = true;
   private long joiningSinceNanos;
   private boolean recordsArrived;
@@ -100,8 +97,8 @@ final class ReadFailureReporter {
         .lanesAwaitingPosition()
         .forEach(lane -> wanted.put(lane, UnreadableLaneDetector.UNKNOWN_POSITION));
     Map<Integer, String> hidden = silentLanes.findUnreadableLanes(wanted, now);
-    if (!hidden.isEmpty() && warningThrottle.allows("lanes")) {
-      LOG.warn("Cannot read {}, {}", topicAndGroup, formatLaneFailures(hidden));
+    if (!hidden.isEmpty()) {
+      throttledLog.warn("Cannot read {}, {}", topicAndGroup, formatLaneFailures(hidden));
     }
     Map<Integer, String> lanes = new HashMap<>(positions.failuresByLane());
     lanes.putAll(hidden);

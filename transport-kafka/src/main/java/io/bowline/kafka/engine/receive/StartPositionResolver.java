@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.receive;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
 import io.bowline.transport.Loss;
@@ -89,7 +89,7 @@ public final class StartPositionResolver {
   private final SubscribedTopicMonitor topicMonitor;
   private final String topicAndGroup;
   private final Map<Integer, PendingLaneState> lanesAwaitingPosition = new HashMap<>();
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(LOG);
 
   /**
    * Decides start positions from the results of these look-ups.
@@ -286,9 +286,8 @@ public final class StartPositionResolver {
     state.lookupFailureReason =
         "the look-up of the position fails: %s. Check the lane's leader and the group's coordinator"
             .formatted(KafkaAdminCalls.unwrapCause(failure).toString().replaceFirst("\\.$", ""));
-    if (now - state.waitingSinceNanos >= LOOKUP_WARNING_DELAY_NANOS
-        && warningThrottle.allows("lookup")) {
-      LOG.warn(
+    if (now - state.waitingSinceNanos >= LOOKUP_WARNING_DELAY_NANOS) {
+      throttledLog.warn(
           "{} lane {} is not read, because the look-up of its position fails; it is retried. If"
               + " this lasts, check the topic, the lane's leader and the group's coordinator: {}",
           topicAndGroup,

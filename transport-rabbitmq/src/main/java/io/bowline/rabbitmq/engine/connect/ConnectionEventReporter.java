@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.connect;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.transport.BrokerEvents;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,7 +15,7 @@ final class ConnectionEventReporter {
   private final String brokerDescription;
   private final BrokerEvents events;
   private final BrokerAlarmTracker alarms;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   ConnectionEventReporter(String connectionRole, String brokerDescription, BrokerEvents events) {
     this.connectionRole = connectionRole;
@@ -37,7 +37,7 @@ final class ConnectionEventReporter {
   }
 
   void onConnectFailed(Throwable failure) {
-    if (warningThrottle.allows("connect")) {
+    if (throttledLog.allows("connect")) {
       String why = RabbitErrorClassifier.describe(failure);
       log.warn("Cannot connect to {} for {}, retrying: {}", brokerDescription, connectionRole, why);
     }
@@ -46,25 +46,21 @@ final class ConnectionEventReporter {
   void onLost(Throwable failure) {
     String why = RabbitErrorClassifier.describe(failure);
     events.lost(connectionRole, why);
-    if (warningThrottle.allows("lost")) {
-      log.warn(
-          "Lost the connection to {} for {}, reconnecting: {}",
-          brokerDescription,
-          connectionRole,
-          why);
-    }
+    throttledLog.warn(
+        "Lost the connection to {} for {}, reconnecting: {}",
+        brokerDescription,
+        connectionRole,
+        why);
   }
 
   void onBlocked(String reason) {
     alarms.onRaised(reason);
-    if (warningThrottle.allows("blocked")) {
-      log.warn(
-          "RabbitMQ at {} blocked the connection for {}: {}; nothing can be published until its"
-              + " alarm clears",
-          brokerDescription,
-          connectionRole,
-          reason);
-    }
+    throttledLog.warn(
+        "RabbitMQ at {} blocked the connection for {}: {}; nothing can be published until its"
+            + " alarm clears",
+        brokerDescription,
+        connectionRole,
+        reason);
   }
 
   void onUnblocked() {

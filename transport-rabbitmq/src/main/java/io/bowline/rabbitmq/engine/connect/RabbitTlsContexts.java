@@ -2,7 +2,7 @@
 package io.bowline.rabbitmq.engine.connect;
 
 import com.rabbitmq.client.Address;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -19,15 +19,12 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The trusted authorities and the own certificate of TLS connections. Thread-safe. */
 public final class RabbitTlsContexts {
-  private static final Logger log = LoggerFactory.getLogger(RabbitTlsContexts.class);
 
   private final Supplier<SSLContext> contextLoader;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(RabbitTlsContexts.class);
   private volatile @Nullable SSLContext lastContext;
 
   private RabbitTlsContexts(Supplier<SSLContext> contextLoader) {
@@ -63,9 +60,8 @@ public final class RabbitTlsContexts {
       if (earlier == null) {
         throw unreadable;
       }
-      if (warningThrottle.allows("unreadable")) {
-        log.warn("Using the certificates that were read earlier: {}", unreadable.getMessage());
-      }
+      throttledLog.warn(
+          "Using the certificates that were read earlier: {}", unreadable.getMessage());
       return earlier;
     }
   }

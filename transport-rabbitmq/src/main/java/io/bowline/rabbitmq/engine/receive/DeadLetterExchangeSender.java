@@ -5,8 +5,8 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.audit.Fact;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.rabbitmq.engine.connect.AmqpChannels;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.connect.ReconnectingConnection;
@@ -26,8 +26,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Gives messages to the dead-letter exchanges of their queues, as confirmed copies where that is
@@ -37,7 +35,6 @@ import org.slf4j.LoggerFactory;
  * those that wait. Thread-safe.
  */
 public final class DeadLetterExchangeSender {
-  private static final Logger log = LoggerFactory.getLogger(DeadLetterExchangeSender.class);
 
   /** How long an answer of the management API is used. */
   private static final long ROUTE_CACHE_NANOS = Duration.ofSeconds(20).toNanos();
@@ -47,7 +44,7 @@ public final class DeadLetterExchangeSender {
   private final Function<String, Fact<Optional<DeadLetterRoute>>> routeLookup;
   private final Map<String, Executor> executorsByQueue = new ConcurrentHashMap<>();
   private final Map<String, CachedRoute> cachedRoutesByQueue = new ConcurrentHashMap<>();
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(DeadLetterExchangeSender.class);
 
   private record CachedRoute(Fact<Optional<DeadLetterRoute>> route, long fetchedAtNanos) {}
 
@@ -76,8 +73,9 @@ public final class DeadLetterExchangeSender {
       return true;
     }
     Fact<Optional<DeadLetterRoute>> route = lookUpRoute(queue);
-    if (route.value().isEmpty() && warningThrottle.allows("unknown " + queue)) {
-      log.warn(
+    if (route.value().isEmpty()) {
+      throttledLog.warnFor(
+          "unknown " + queue,
           "No dead-letter exchange of queue {} is known, so its rejected messages stay: {}. If it"
               + " has one, {}",
           queue,
@@ -184,14 +182,13 @@ public final class DeadLetterExchangeSender {
   }
 
   private void warnOfRejections(String queue, String obstacle) {
-    if (warningThrottle.allows("rejects " + queue)) {
-      log.warn(
-          "Dead letters of queue {} are rejected instead of copied to its dead-letter exchange: {}."
-              + " RabbitMQ does not confirm that, and drops a letter that no queue takes. For a"
-              + " confirmed copy, set deadLetters",
-          queue,
-          obstacle);
-    }
+    throttledLog.warnFor(
+        "rejects " + queue,
+        "Dead letters of queue {} are rejected instead of copied to its dead-letter exchange: {}."
+            + " RabbitMQ does not confirm that, and drops a letter that no queue takes. For a"
+            + " confirmed copy, set deadLetters",
+        queue,
+        obstacle);
   }
 
   /**

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.receive;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import java.util.Arrays;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The limits for the queues of a replay's group, which exceed a {@link PrefetchLimit}. A dry run
@@ -16,7 +14,6 @@ import org.slf4j.LoggerFactory;
  * collects all, and drops the content of those for which it has no room. Thread-safe.
  */
 final class DeadLetterPrefetchLimit {
-  private static final Logger log = LoggerFactory.getLogger(DeadLetterPrefetchLimit.class);
 
   /**
    * The most dead letters of one dry run. Each costs the next reader a few hundred bytes of memory.
@@ -29,7 +26,7 @@ final class DeadLetterPrefetchLimit {
   private final PrefetchSpillFiles files;
   private final int[] lettersByLane;
   private final long[] bytesByLane;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(DeadLetterPrefetchLimit.class);
   private volatile boolean dryRun;
 
   DeadLetterPrefetchLimit(int lanes, PrefetchSpillFiles files) {
@@ -63,15 +60,13 @@ final class DeadLetterPrefetchLimit {
   }
 
   void warnOfPossibleReordering(int collectedCount, String queue) {
-    if (warningThrottle.allows("order")) {
-      log.warn(
-          "Dead letters of queue {} may be read out of order: only {} of those that an earlier look"
-              + " has returned can be sorted. They are in order unless a reader has ended while it"
-              + " collected them. To be sure, allow temporary files, by java.io.tmpdir and"
-              + " prefetch.disk.mib",
-          queue,
-          collectedCount);
-    }
+    throttledLog.warn(
+        "Dead letters of queue {} may be read out of order: only {} of those that an earlier look"
+            + " has returned can be sorted. They are in order unless a reader has ended while it"
+            + " collected them. To be sure, allow temporary files, by java.io.tmpdir and"
+            + " prefetch.disk.mib",
+        queue,
+        collectedCount);
   }
 
   synchronized void onArrived(int lane, int sizeBytes) {

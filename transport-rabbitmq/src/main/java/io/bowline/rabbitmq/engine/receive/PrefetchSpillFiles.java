@@ -8,7 +8,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -36,7 +36,7 @@ public final class PrefetchSpillFiles {
   private static final long PAUSE_AFTER_FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
 
   private final long maxBytes;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private @Nullable SegmentFile currentSegment;
   private long usedBytes;
   private volatile boolean nearlyFull;
@@ -82,13 +82,11 @@ public final class PrefetchSpillFiles {
       return appendToSegment(message);
     } catch (IOException | RuntimeException e) {
       pausedUntilNanos = System.nanoTime() + PAUSE_AFTER_FAILURE_NANOS;
-      if (warningThrottle.allows("write")) {
-        log.warn(
-            "Cannot keep large prefetched messages in java.io.tmpdir: {}. Their lane may be"
-                + " returned, which repeats messages and can change their order; allow more space,"
-                + " or lower 'prefetch'",
-            e.toString());
-      }
+      throttledLog.warn(
+          "Cannot keep large prefetched messages in java.io.tmpdir: {}. Their lane may be"
+              + " returned, which repeats messages and can change their order; allow more space,"
+              + " or lower 'prefetch'",
+          e.toString());
       return null;
     }
   }

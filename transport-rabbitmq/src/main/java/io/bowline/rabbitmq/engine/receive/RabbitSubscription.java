@@ -5,7 +5,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.rabbitmq.engine.connect.ChangeSignal;
 import io.bowline.rabbitmq.engine.connect.ConsumerConnectionPool.ChannelReservation;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
@@ -62,7 +62,7 @@ public final class RabbitSubscription
   private final SubscriptionChannels channels;
   private final DeadLetterPrefetchLimit letterLimit;
   private final GroupMemberCounter memberCounter;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final long startNanos = System.nanoTime();
   private final DeliveryLimitLossReporter lossReporter;
   private final QueueDeletionReporter deletionReporter;
@@ -360,8 +360,8 @@ public final class RabbitSubscription
     Set<Integer> lost = new TreeSet<>();
     ended.keySet().forEach(share -> deletionReporter.reportDeleted(share.deletedLanes()));
     ended.forEach((share, why) -> lost.addAll(share.dropChannel(why)));
-    if (!ended.isEmpty() && warningThrottle.allows("lost")) {
-      log.warn(
+    if (!ended.isEmpty()) {
+      throttledLog.warn(
           "Lost lanes of {} for {}, consuming them again: {}; unsettled messages will be"
               + " redelivered",
           target.topic(),
@@ -378,13 +378,11 @@ public final class RabbitSubscription
    * deleted and created again, since an operator may have deleted it with its messages.
    */
   private void handleConsumeFailure(Exception failure) {
-    if (warningThrottle.allows("consume")) {
-      log.warn(
-          "Cannot consume {} for {}, retrying: {}",
-          target.topic(),
-          target.group(),
-          RabbitErrorClassifier.describe(failure));
-    }
+    throttledLog.warn(
+        "Cannot consume {} for {}, retrying: {}",
+        target.topic(),
+        target.group(),
+        RabbitErrorClassifier.describe(failure));
     int code = RabbitErrorClassifier.replyCode(failure).orElse(0);
     if (code == AMQP.ACCESS_REFUSED) {
       throw RabbitErrorClassifier.requestFailure(

@@ -4,8 +4,8 @@ package io.bowline.rabbitmq.engine.send;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.rabbitmq.engine.connect.ConnectionWithSocket;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier.ClosedHereException;
@@ -60,7 +60,7 @@ final class PublishLoop implements PublishChannelPool.ChannelListener {
   private final WriteProgressTracker progress;
   private final StuckWriteDetector stuckWriteDetector;
   private final ExchangeRefusalCache recentExchangeRefusals = new ExchangeRefusalCache();
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final ExecutorService channelOpenExecutor =
       Threads.newPool("bowline-rabbitmq-open", MAX_CONCURRENT_CHANNEL_OPENS, THREAD_IDLE_TIMEOUT);
   private final ExecutorService lookupExecutor =
@@ -345,12 +345,10 @@ final class PublishLoop implements PublishChannelPool.ChannelListener {
 
   @Override
   public void onOpenFailed(Exception why) {
-    if (warningThrottle.allows("channel")) {
-      log.warn(
-          "Cannot open a channel for publishing on {}, retrying: {}",
-          settings.hostsWithPorts(),
-          RabbitErrorClassifier.describe(why));
-    }
+    throttledLog.warn(
+        "Cannot open a channel for publishing on {}, retrying: {}",
+        settings.hostsWithPorts(),
+        RabbitErrorClassifier.describe(why));
     publishingConnection.awaitChange(RETRY_DELAY);
   }
 
@@ -369,8 +367,9 @@ final class PublishLoop implements PublishChannelPool.ChannelListener {
         topics.evictFromCache(topic);
       }
     }
-    if (code != 0 && code != AMQP.REPLY_SUCCESS && warningThrottle.allows("ended " + code)) {
-      log.warn(
+    if (code != 0 && code != AMQP.REPLY_SUCCESS) {
+      throttledLog.warnFor(
+          "ended " + code,
           "RabbitMQ at {} closed a channel for publishing to {}: {}",
           settings.hostsWithPorts(),
           topic,

@@ -3,7 +3,7 @@ package io.bowline.rabbitmq.engine.send;
 
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
@@ -51,7 +51,7 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
   private final GroupQueueProvisioner groups;
   private final QueueMapping mapping;
   private final ReplayRouter replayRouter;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** The last check of the replay queues of each group whose letters this transport sends. */
   private final Map<TopicAndGroup, ReplayQueueCheck> lastReplayQueueChecks =
@@ -155,15 +155,14 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
   }
 
   private void warnUnverified(TopicAndGroup owner, TransportException failure) {
-    if (warningThrottle.allows(owner.toString())) {
-      log.warn(
-          "Cannot verify that topic {} has a queue for group {}, from which the dead letters of {}"
-              + " are replayed. They are sent to the queues that it has: {}",
-          owner.topic(),
-          owner.replayGroup().group(),
-          owner.group(),
-          failure.getMessage());
-    }
+    throttledLog.warnFor(
+        owner.toString(),
+        "Cannot verify that topic {} has a queue for group {}, from which the dead letters of {}"
+            + " are replayed. They are sent to the queues that it has: {}",
+        owner.topic(),
+        owner.replayGroup().group(),
+        owner.group(),
+        failure.getMessage());
   }
 
   private @Nullable TopicAndGroup owningGroup(Outgoing message) {

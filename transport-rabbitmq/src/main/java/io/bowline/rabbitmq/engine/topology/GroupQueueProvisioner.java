@@ -5,9 +5,9 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.audit.Fact;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.ReplayGroups;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.rabbitmq.engine.connect.AmqpChannels;
 import io.bowline.rabbitmq.engine.connect.ChangeSignal;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
@@ -76,7 +76,7 @@ public final class GroupQueueProvisioner {
   private final Optional<Duration> queueExpiry;
   private final QueueMapping mapping;
   private final LateGroupWarner lateGroupWarner = new LateGroupWarner();
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** Queues on exchanges that Bowline did not create, each with whether it was created here. */
   private final Map<String, Boolean> createdHereByQueue = new ConcurrentHashMap<>();
@@ -453,8 +453,9 @@ public final class GroupQueueProvisioner {
   /** Assumes that a queue of ours is unchanged if its arguments cannot be read. */
   private DeclaredQueue unreadableQueue(
       String queueLabel, String wantedArguments, TopicLayout topic, String answer) {
-    if (!topic.createdByBowline() && warningThrottle.allows(queueLabel)) {
-      log.warn(
+    if (!topic.createdByBowline()) {
+      throttledLog.warnFor(
+          queueLabel,
           "Whether {} has a single active consumer cannot be read, so it is used as if it had none:"
               + " without order and gap detection. Grant configure on it: {}",
           queueLabel,
@@ -466,17 +467,16 @@ public final class GroupQueueProvisioner {
   }
 
   private void warnOfDifference(Part part, boolean keepsOrder) {
-    if (warningThrottle.allows(part.what())) {
-      log.warn(
-          "The {} exists with other arguments than Bowline sets, and is used as it is{}. Found {},"
-              + " not {}",
-          part.what(),
-          keepsOrder
-              ? ""
-              : ": without a single active consumer there is no order and no gap detection",
-          part.found(),
-          part.wanted());
-    }
+    throttledLog.warnFor(
+        part.what(),
+        "The {} exists with other arguments than Bowline sets, and is used as it is{}. Found {},"
+            + " not {}",
+        part.what(),
+        keepsOrder
+            ? ""
+            : ": without a single active consumer there is no order and no gap detection",
+        part.found(),
+        part.wanted());
   }
 
   /**

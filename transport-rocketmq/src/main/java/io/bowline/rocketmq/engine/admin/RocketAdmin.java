@@ -2,8 +2,8 @@
 package io.bowline.rocketmq.engine.admin;
 
 import io.bowline.audit.TopicAudit;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.rocketmq.engine.audit.RocketAudit;
 import io.bowline.rocketmq.engine.broker.AdminRequestSigner;
 import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
@@ -72,7 +72,7 @@ final class RocketAdmin implements RocketTopicAdmin {
   private final RocketSettings settings;
   private final RocketClient client;
   private final DefaultMQAdminExt admin;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final Object changeLock = new Object();
   private final BrokerCheckScheduler checkScheduler;
   private boolean started;
@@ -382,7 +382,7 @@ final class RocketAdmin implements RocketTopicAdmin {
               .equals(NormalTopicTracker.TYPE);
     }
     MissingGuaranteeWarning.describe(topic, normal, group, differing)
-        .filter(warningThrottle::allows)
+        .filter(throttledLog::allows)
         .ifPresent(line -> log.warn("{}", line));
     List<String> headless = RocketBrokerLookup.namesWithoutMaster(brokers);
     if (!headless.isEmpty()) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.connect;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -21,20 +21,17 @@ import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslC
 import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Creates gRPC channels, each with the authorities that the trust store has when the channel is
  * created. Thread-safe.
  */
 final class GrpcChannelFactory {
-  private static final Logger log = LoggerFactory.getLogger(GrpcChannelFactory.class);
   private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
 
   private final RocketSettings settings;
   private final RocketExecutors workers;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(GrpcChannelFactory.class);
   private volatile @Nullable SslContext lastTlsContext;
 
   /** Throws REFUSED if the trust store cannot be read. */
@@ -88,9 +85,7 @@ final class GrpcChannelFactory {
     try {
       lastTlsContext = loadTlsContext(settings);
     } catch (TransportException e) {
-      if (warningThrottle.allows("trust")) {
-        log.warn("{}. The authorities that were read before stay trusted", e.getMessage());
-      }
+      throttledLog.warn("{}. The authorities that were read before stay trusted", e.getMessage());
     }
     return lastTlsContext;
   }

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.group;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.message.RocketMessageConverter.SubscribedTopic;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One member of a group, with the data of its subscription.
@@ -19,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * @param group the group's name, for messages
  * @param filteredByBroker whether the broker leaves out unwanted tags
  * @param settings the options
- * @param warningThrottle limits the warnings of all members of the transport
+ * @param throttledLog limits the warnings of all members of the transport
  * @param prepareGroup creates or corrects the group at all masters, in the background, and says
  *     which of them may be read
  */
@@ -29,9 +27,8 @@ public record RocketGroupMember(
     String group,
     boolean filteredByBroker,
     RocketSettings settings,
-    OncePerMinute warningThrottle,
+    ThrottledLog throttledLog,
     Supplier<CompletableFuture<Predicate<String>>> prepareGroup) {
-  private static final Logger log = LoggerFactory.getLogger(RocketGroupMember.class);
 
   /** Names topic and group, for logs and error messages. */
   public String topicAndGroup() {
@@ -40,9 +37,7 @@ public record RocketGroupMember(
 
   /** Logs a warning, unless this cause was logged within the last minute. */
   public void warnOncePerMinute(String cause, String format, Object... arguments) {
-    if (warningThrottle.allows(cause)) {
-      log.warn(format, arguments);
-    }
+    throttledLog.warnFor(cause, format, arguments);
   }
 
   public Duration invisibleTime() {

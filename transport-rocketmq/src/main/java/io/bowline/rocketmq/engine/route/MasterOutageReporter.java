@@ -2,21 +2,18 @@
 package io.bowline.rocketmq.engine.route;
 
 import io.bowline.engine.Durations;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports lanes that wait for a master or have moved to other queues: in the log, and as the lost
  * connection {@value #CONNECTION_LABEL_IN_EVENTS}, which shows in metrics and health. Thread-safe.
  */
 final class MasterOutageReporter {
-  private static final Logger log = LoggerFactory.getLogger(MasterOutageReporter.class);
 
   static final String CONNECTION_LABEL_IN_EVENTS = "masters";
 
@@ -24,7 +21,7 @@ final class MasterOutageReporter {
   private static final Duration LANE_MOVE_REPORT_DURATION = Duration.ofMinutes(1);
 
   private final RocketSettings settings;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(MasterOutageReporter.class);
 
   /**
    * The topics for which an absent master or moved lanes are being reported, each with the earliest
@@ -69,9 +66,7 @@ final class MasterOutageReporter {
   }
 
   private void beginProblemReport(String topic, long earliestEndNanos, String problem) {
-    if (warningThrottle.allows(problem)) {
-      log.warn("RocketMQ at {}: {}", settings.endpoints(), problem);
-    }
+    throttledLog.warnFor(problem, "RocketMQ at {}: {}", settings.endpoints(), problem);
     if (reportEndNanosByTopic.put(topic, earliestEndNanos) == null
         && reportEndNanosByTopic.size() == 1) {
       settings.events().lost(CONNECTION_LABEL_IN_EVENTS, problem);
@@ -79,8 +74,8 @@ final class MasterOutageReporter {
   }
 
   synchronized void warnOfNameServerFailure(String topic, TransportException failure) {
-    if (!closed && warningThrottle.allows("name server")) {
-      log.warn(
+    if (!closed) {
+      throttledLog.warn(
           "{}. An absent master of topic {} may be noticed too late to keep the order of its keys",
           failure.getMessage(),
           topic);

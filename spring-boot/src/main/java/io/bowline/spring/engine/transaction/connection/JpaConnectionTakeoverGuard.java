@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.connection;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.spring.engine.transaction.connection.TakeoverPhase.Event;
 import java.sql.Connection;
@@ -34,7 +34,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   private static final Logger log = LoggerFactory.getLogger(JpaConnectionTakeoverGuard.class);
-  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
+  private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(log);
 
   private static final int MAX_REPORTED_JOINS = 100;
   private static final Set<String> TRANSACTIONS_WITH_REPORTED_JOIN = ConcurrentHashMap.newKeySet();
@@ -152,8 +152,9 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
 
   public void recordEndOfJpa(boolean committed) {
     applyEvent(Event.END_OF_JPA);
-    if (!committed && connectionWithoutCommit != null && WARNING_LIMITER.allows(transactionName)) {
-      log.warn(
+    if (!committed && connectionWithoutCommit != null) {
+      THROTTLED_LOG.warnFor(
+          transactionName,
           "JPA transaction {} failed, and with it the work of a JDBC transaction manager that had"
               + " to join it, such as an audit record or the release of a lock."
               + ADVICE

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.inbox;
 
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.spring.engine.transaction.append.TrackedTransaction;
@@ -39,7 +39,7 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
   private final TransactionDefinition definition;
   private final TransactionIsolationSetter isolationSetter;
   private final Work connectionCheck;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   private PlatformTransactionRunner(
       PlatformTransactionManager manager,
@@ -317,7 +317,7 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
 
     @Override
     public void suspend() {
-      if (warningLimiter.allows("suspended")) {
+      if (throttledLog.allows("suspended")) {
         log.warn(
             "A handler with an inbox calls something with REQUIRES_NEW or NOT_SUPPORTED, or with"
                 + " another transaction manager. What commits separately from the inbox's"

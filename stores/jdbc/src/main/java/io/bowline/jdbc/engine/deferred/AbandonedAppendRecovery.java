@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
@@ -39,7 +39,7 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
   private final JdbcTransactionRunner transactions;
   private final String outboxName;
   private final @Nullable String keySequenceSource;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile boolean searchRequested;
 
   private record AbandonedRow(long rowId, Message message) {}
@@ -108,15 +108,14 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
   }
 
   private void logRecovery(Message message) {
-    if (warningLimiter.allows(outboxName)) {
-      log.warn(
-          "Message {} for topic {} in outbox {} is sent late: a procedure, DDL or a COMMIT"
-              + " statement committed it, and its transaction has not completed. Changes that JPA"
-              + " had not flushed by then may be missing. Leave the commit to the transaction"
-              + " manager. Logged at most once a minute",
-          LogSafeText.escape(message.id().orElseThrow()),
-          message.topic(),
-          outboxName);
-    }
+    throttledLog.warnFor(
+        outboxName,
+        "Message {} for topic {} in outbox {} is sent late: a procedure, DDL or a COMMIT"
+            + " statement committed it, and its transaction has not completed. Changes that JPA"
+            + " had not flushed by then may be missing. Leave the commit to the transaction"
+            + " manager. Logged at most once a minute",
+        LogSafeText.escape(message.id().orElseThrow()),
+        message.topic(),
+        outboxName);
   }
 }

@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.inbox;
 import static io.bowline.jdbc.engine.sql.InboxInsertBatch.toHex;
 
 import io.bowline.dedupe.DedupeKey;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.InboxInsertBatch;
 import io.bowline.jdbc.engine.sql.InboxTimeIndex;
@@ -34,8 +34,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The rows of one group's inbox in table {@code bowline_inbox}, one for each processed message.
@@ -43,7 +41,6 @@ import org.slf4j.LoggerFactory;
  * lock.
  */
 public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
-  private static final Logger log = LoggerFactory.getLogger(InboxRows.class);
 
   public static final String TABLE_NAME = "bowline_inbox";
   public static final RequiredTable TABLE = new RequiredTable(TABLE_NAME, InboxInsertBatch.COLUMNS);
@@ -61,7 +58,7 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
   /** The group key in the rows of older versions, which record no {@link DerivedMessageId}. */
   private final byte[] legacyGroupKey;
 
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(InboxRows.class);
 
   private record InboxRow(
       String rowKeyHex, String messageId, long processedAtMillis, boolean writtenByOlderVersion) {}
@@ -145,8 +142,8 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
       return entry.matchesStoredId(row.messageId);
     }
     boolean same = entry.mayMatchLegacyRow(row.processedAtMillis);
-    if (same && entry.hasDerivedId() && warningLimiter.allows("released")) {
-      log.warn(
+    if (same && entry.hasDerivedId()) {
+      throttledLog.warn(
           "{} of group {} is skipped as the message that an earlier version of Bowline processed"
               + " under the id {}, which other messages may have too. Logged at most once a minute",
           entry.message,

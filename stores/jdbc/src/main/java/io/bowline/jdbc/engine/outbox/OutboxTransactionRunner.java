@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.OutboxWork;
@@ -25,13 +25,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Transactions that change business data and append messages about it. */
 public final class OutboxTransactionRunner {
-  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
-  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
+  private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(JdbcOutbox.class);
   private static final String ROLLBACK_DETECTION_SAVEPOINT_NAME = "bowline_outbox";
 
   /** The nesting depth of this thread's managed calls, which may share one transaction. */
@@ -233,8 +230,9 @@ public final class OutboxTransactionRunner {
       Connection connection, Dialect dialect, String outbox, Message message) throws SQLException {
     boolean possible =
         dialect.mayHaveUndoneBySavepoint(connection, OutboxTables.PENDING_MESSAGES.name());
-    if (possible && WARNING_LIMITER.allows(outbox)) {
-      log.warn(
+    if (possible) {
+      THROTTLED_LOG.warnFor(
+          outbox,
           "Message {} for topic {} was appended to outbox {} and rolled back, but its transaction"
               + " is committed. That is correct after a rollback to a savepoint. After a caught"
               + " deadlock it is not: let that exception propagate. Logged at most once a minute",

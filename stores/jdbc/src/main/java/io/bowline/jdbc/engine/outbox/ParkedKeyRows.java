@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -21,13 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The parked keys of an outbox, in one transaction. */
 public final class ParkedKeyRows {
-  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
-  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
+  private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(JdbcOutbox.class);
 
   /** The length of column {@code reason}. Half as many code points fit, as each may count twice. */
   private static final int REASON_COLUMN_LENGTH = 1_000;
@@ -143,16 +140,15 @@ public final class ParkedKeyRows {
     recordParkedKey(keyDigest, lease.lane(), message, reason);
     new OutboxRows(transaction, outboxName)
         .moveToLane(List.of(rowId), OutboxTables.parkingLaneOf(lease.lane()));
-    if (WARNING_LIMITER.allows(outboxName)) {
-      log.warn(
-          "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
-              + " {}. Logged at most once a minute",
-          LogSafeText.escape(message.messageId),
-          message.topic,
-          outboxName,
-          lease.lane(),
-          reason);
-    }
+    THROTTLED_LOG.warnFor(
+        outboxName,
+        "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
+            + " {}. Logged at most once a minute",
+        LogSafeText.escape(message.messageId),
+        message.topic,
+        outboxName,
+        lease.lane(),
+        reason);
   }
 
   /**

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -14,8 +14,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the expired rows of one store in the background, on threads that all stores share. A pass
@@ -31,7 +29,6 @@ import org.slf4j.LoggerFactory;
  * One that catches up, as after a downtime, does not.
  */
 public final class PurgeScheduler implements Purging, AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(PurgeScheduler.class);
 
   /** The time between two passes, unless the store has a setting for it: 1 min. */
   public static final Duration DEFAULT_INTERVAL = Duration.ofMinutes(1);
@@ -72,7 +69,7 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
       Threads.newTimer("bowline-purge", MAX_THREADS, Duration.ofSeconds(10));
 
   private final List<TrackedTask> trackedTasks = new CopyOnWriteArrayList<>();
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(PurgeScheduler.class);
   private final AtomicInteger storeUsesUntilFirstPass =
       new AtomicInteger(STORE_USES_BEFORE_FIRST_PASS);
   private volatile long nextPassNanos = System.nanoTime() + FIRST_PASS_DELAY.toNanos();
@@ -250,13 +247,12 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
         lag = Duration.ofNanos(lastStepFailed ? now - lastAttemptNanos : 0).plus(lag);
         lastStepFailed = true;
         betweenPasses = true;
-        if (warningLimiter.allows(table)) {
-          log.warn(
-              "Expired rows of table {} could not be deleted, so it grows until a later attempt"
-                  + " succeeds. Logged at most once a minute",
-              table,
-              failure);
-        }
+        throttledLog.warnFor(
+            table,
+            "Expired rows of table {} could not be deleted, so it grows until a later attempt"
+                + " succeeds. Logged at most once a minute",
+            table,
+            failure);
         return StepResult.DONE;
       } finally {
         lastAttemptNanos = now;

@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A store refuses a database because of its settings. */
 public final class UnsafeDatabase extends IllegalStateException {
   private static final long serialVersionUID = 1;
-  private static final Logger log = LoggerFactory.getLogger(UnsafeDatabase.class);
 
   /** All stores share the limit on warnings, since a service opens many stores in one database. */
-  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
+  private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(UnsafeDatabase.class);
 
   private UnsafeDatabase(String message) {
     super(message);
@@ -50,9 +47,7 @@ public final class UnsafeDatabase extends IllegalStateException {
       String text =
           "The database at %s %s: %s"
               .formatted(JdbcUrlRedactor.of(connection), verdict, risk.description());
-      if (WARNING_LIMITER.allows(text)) {
-        log.warn("{}", text);
-      }
+      THROTTLED_LOG.warnFor(text, "{}", text);
       if (risk.severity() == UnsafeDatabaseSetting.Severity.RISK) {
         risks.add(text + ", and restart this service");
       }

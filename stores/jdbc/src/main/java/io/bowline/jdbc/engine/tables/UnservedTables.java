@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.tables;
 
 import io.bowline.engine.BoundedMap;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.Dialects;
@@ -45,7 +45,7 @@ public final class UnservedTables {
   private final String outboxName;
   private final JdbcTransactionRunner transactions;
   private final OutboxTableLocator locator = new OutboxTableLocator();
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * The result of the last check for relays, for each outbox table that routing has led an append
@@ -163,7 +163,7 @@ public final class UnservedTables {
       missingRelayWarnings = List.copyOf(found);
     }
     missingRelayWarnings.stream()
-        .filter(warningLimiter::allows)
+        .filter(throttledLog::allows)
         .forEach(problem -> log.warn("{}. Logged once a minute", problem));
   }
 

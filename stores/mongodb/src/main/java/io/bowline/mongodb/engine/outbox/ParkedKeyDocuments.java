@@ -16,7 +16,7 @@ import com.mongodb.client.model.Sorts;
 import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
@@ -35,8 +35,6 @@ import java.util.UUID;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.bson.types.Binary;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The parked keys of an outbox. A relay that meets rows of such a key moves them to another lane,
@@ -48,7 +46,6 @@ import org.slf4j.LoggerFactory;
  * key completes these steps.
  */
 public final class ParkedKeyDocuments {
-  private static final Logger log = LoggerFactory.getLogger(ParkedKeyDocuments.class);
 
   /** The most code points of a stored reason. */
   private static final int MAX_REASON_CODE_POINTS = 1_000;
@@ -63,7 +60,7 @@ public final class ParkedKeyDocuments {
   private final String outboxName;
   private final OutboxLeaseDocuments lanes;
   private final MongoCollection<Document> parkedKeys;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(ParkedKeyDocuments.class);
 
   public ParkedKeyDocuments(
       MongoStoreDatabase mongo, String outboxName, OutboxLeaseDocuments lanes) {
@@ -140,9 +137,8 @@ public final class ParkedKeyDocuments {
                 names.getString("topic"),
                 names.getString("key"),
                 row.messageId(),
-                reason))
-        && warningLimiter.allows("unreadable")) {
-      log.warn(
+                reason))) {
+      throttledLog.warn(
           "A key of outbox {} is parked. {}. Logged at most once a minute", outboxName, reason);
     }
   }

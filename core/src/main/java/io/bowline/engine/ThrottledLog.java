@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine;
+
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs one warning per cause and minute, so that a lasting problem does not fill the log. It keeps
+ * 256 causes; beyond that, the oldest may be logged again earlier. Thread-safe.
+ */
+public final class ThrottledLog {
+  private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final int MAX_CAUSES = 256;
+
+  private final Logger log;
+  private final Map<String, LastWarning> lastLoggedByCause = new BoundedMap<>(MAX_CAUSES);
+
+  /** When a cause was last logged, and how often it has occurred since. */
+  private record LastWarning(long loggedAtNanos, long suppressedCount) {}
+
+  public ThrottledLog(Logger log) {
+    this.log = log;
+  }
+
+  public ThrottledLog(Class<?> loggerName) {
+    this(LoggerFactory.getLogger(loggerName));
+  }
+
+  /** Logs a warning whose format stands for its cause. */
+  public void warn(String format, @Nullable Object... arguments) {
+    warnFor(format, format, arguments);
+  }
+
+  /** Logs a warning, unless one with this cause was logged within the last minute. */
+  public void warnFor(String cause, String format, @Nullable Object... arguments) {
+    if (allows(cause)) {
+      log.warn(format, arguments);
+    }
+  }
+
+  /** Whether the caller is to log this cause now; if so, not again for a minute. */
+  public boolean allows(String cause) {
+    return countOccurrencesToLog(cause) > 0;
+  }
+
+  /**
+   * Counts an occurrence of a cause. Returns 0 if it is not to be logged now, and otherwise how
+   * often it has occurred since it was last logged, including this time.
+   */
+  public long countOccurrencesToLog(String cause) {
+    return countOccurrencesToLog(cause, System.nanoTime());
+  }
+
+  synchronized long countOccurrencesToLog(String cause, long nowNanos) {
+    LastWarning last = lastLoggedByCause.get(cause);
+    if (last != null && nowNanos - last.loggedAtNanos < INTERVAL_NANOS) {
+      lastLoggedByCause.put(cause, new LastWarning(last.loggedAtNanos, last.suppressedCount + 1));
+      return 0;
+    }
+    lastLoggedByCause.remove(cause);
+    lastLoggedByCause.put(cause, new LastWarning(nowNanos, 0));
+    return last == null ? 1 : last.suppressedCount + 1;
+  }
+}
