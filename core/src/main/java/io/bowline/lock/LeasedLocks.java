@@ -241,8 +241,8 @@ public final class LeasedLocks implements KeyLock {
   public void close() {
     closed.countDown();
     removeLeaseEndListener.run();
-    renewalTimer
-        .shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted
+    // The timer is not interrupted: H2 closes its file when a writing thread is interrupted.
+    renewalTimer.shutdown();
     heldLeases.forEach(LeasedLockHandle::close);
   }
 }

@@ -41,9 +41,8 @@ final class RetryingThreadStarter {
    */
   private static void prestartJdkTimer() {
     if (!jdkTimerStarted) {
-      runWithClassLoader(
-          null,
-          () -> jdkTimerStarted = trySchedule(() -> {})); // the thread outlives the application
+      // The thread outlives the application.
+      runWithClassLoader(null, () -> jdkTimerStarted = trySchedule(() -> {}));
     }
   }
 

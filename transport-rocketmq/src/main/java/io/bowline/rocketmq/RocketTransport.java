@@ -309,8 +309,8 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     public Provisioning provide(TopicSpec spec, Mode mode) {
       Provisioning found = admin.provide(spec, mode);
       if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
-        routes.awaitFreshPlacement(
-            RocketNames.toBrokerTopic(spec.topic())); // records the topic's masters
+        // The lookup records the topic's masters.
+        routes.awaitFreshPlacement(RocketNames.toBrokerTopic(spec.topic()));
         onTopicFound(spec.topic());
         laneCountsByTopic.put(spec.topic(), spec.lanes());
         ensuredGroups.add(spec);

@@ -73,8 +73,8 @@ public final class UrlDatabase implements DataSource {
     int seconds = (int) Math.max(1, timeout.toSeconds());
     DriverManager.setLoginTimeout(seconds);
     if (url.matches("(?is)jdbc:h2:(?!mem:|.*;IFEXISTS=).*")) {
-      connectionProperties.setProperty(
-          "IFEXISTS", "TRUE"); // H2 would create a file for a misspelled name
+      // H2 would create a file for a misspelled name.
+      connectionProperties.setProperty("IFEXISTS", "TRUE");
     }
     if (url.startsWith("jdbc:postgresql:")) {
       // PostgreSQL's driver ignores the general setting, and would wait for a silent server for

@@ -107,8 +107,8 @@ final class DeliveryDispatcher {
         continue;
       }
       // The sequence number of a filtered message is tracked too, so that no gap is reported.
-      gapTracker.onMessageArrived(
-          delivery, message, deliveries); // must run before the message is held
+      // This must run before the message is held.
+      gapTracker.onMessageArrived(delivery, message, deliveries);
       InFlightMessage inFlight = addToHeldMessages(delivery, message);
       if (ReplayRestriction.excludesGroup(settings.group(), message)) {
         log.debug("{} was replayed for another group than {}", message, settings.group());

@@ -85,7 +85,7 @@ final class PollLoop {
             parts.machine(),
             () -> gapStore.filter(parts.storeOutageDetector()::hasUnansweredProbe).isPresent());
     this.runnableMessages = new RunnableMessageCounter(settings.concurrency());
-    WrongLaneDetector misplaced = new WrongLaneDetector(parts.meters());
+    WrongLaneDetector wrongLanes = new WrongLaneDetector(parts.meters());
     LaneAssignmentListener lanes =
         new LaneAssignmentListener(
             settings,
@@ -94,7 +94,7 @@ final class PollLoop {
             parts.healthMonitor(),
             heldMessages,
             gapTracker,
-            misplaced,
+            wrongLanes,
             this::drainer);
     Subscription subscription = transport.subscribe(settings.subscription(), lanes);
     this.subscriptionState =
@@ -119,7 +119,7 @@ final class PollLoop {
             parts.arrivalListeners(),
             parts.threads(),
             subscriptionState,
-            misplaced,
+            wrongLanes,
             pollWait,
             acknowledger::onMessageFinished);
     this.drainer =

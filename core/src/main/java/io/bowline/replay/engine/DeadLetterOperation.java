@@ -214,7 +214,7 @@ public final class DeadLetterOperation {
         new WriteBackReplayPass.StartState(
             broker.transport().lanes(request.topic()),
             scan.awaitRecordCount(),
-            new DeadLetterTombstones(request, broker.transport()),
+            new DeadLetterMarks(request, broker.transport()),
             false);
     DeadLetterPassResult pass =
         replayAndWriteBackRest(
@@ -237,7 +237,7 @@ public final class DeadLetterOperation {
   private DeadLetterPassResult replayOrDiscard(
       ReplayResultCollector tally, boolean mayRestorePositions) {
     int lanes = broker.transport().lanes(request.topic());
-    DeadLetterTombstones marks = new DeadLetterTombstones(request, broker.transport());
+    DeadLetterMarks marks = new DeadLetterMarks(request, broker.transport());
     ReplayStrategyChooser survey = new ReplayStrategyChooser(request, marks);
     Optional<DeadLetterPassResult> searched =
         scan.browseAllRecords(
@@ -280,13 +280,13 @@ public final class DeadLetterOperation {
       DeadLetterPassResult searchResult,
       ReplayStrategyChooser survey,
       int lanes,
-      DeadLetterTombstones marks,
+      DeadLetterMarks marks,
       ReplayResultCollector tally) {
     if (survey.isEmpty() && searchResult.losses().isEmpty()) {
       return searchResult;
     }
     searchResult.losses().forEach(tally::recordLoss);
-    if (!survey.prefersTombstonesToWriteBack()) {
+    if (!survey.prefersMarksToWriteBack()) {
       boolean lost = !searchResult.losses().isEmpty();
       return replayAndWriteBackRest(
           request,
@@ -294,7 +294,7 @@ public final class DeadLetterOperation {
           tally);
     }
     try (ReplaySender sender = new ReplaySender(broker, request, tally)) {
-      return new TombstoneReplayPass(broker, request, limits, timeBudget, marks, tally, sender)
+      return new MarkingReplayPass(broker, request, limits, timeBudget, marks, tally, sender)
           .run(scan);
     }
   }

@@ -74,30 +74,30 @@ final class DeadLetterScanner {
   /** Passes the letters of all groups to a visitor, as long as it returns true. */
   DeadLetterPassResult read(Predicate<Received> visitor) {
     return browseLetters(visitor)
-        .orElseGet(() -> readAsMember(new DeadLetterTombstones(request, transport), visitor));
+        .orElseGet(() -> readAsMember(new DeadLetterMarks(request, transport), visitor));
   }
 
   /** As {@link #read(Predicate)}; empty if the broker cannot do that without a member. */
   Optional<DeadLetterPassResult> browseLetters(Predicate<Received> visitor) {
-    DeadLetterTombstones marks = new DeadLetterTombstones(request, transport);
-    return browseAllRecords(marks::recordIfTombstone)
+    DeadLetterMarks marks = new DeadLetterMarks(request, transport);
+    return browseAllRecords(marks::recordIfMark)
         .map(searched -> readIfSearchCompleted(searched, marks, visitor));
   }
 
   /**
-   * As {@link #read(Predicate)}, but visits the letters while it searches for tombstones, which
-   * saves the second pass if there are none.
+   * As {@link #read(Predicate)}, but visits the letters while it searches for marks, which saves
+   * the second pass if there are none.
    *
    * @param undoVisits undoes all visits, since some may have been of settled letters
    */
   DeadLetterPassResult readInOnePassIfPossible(Predicate<Received> visitor, Runnable undoVisits) {
-    DeadLetterTombstones marks = new DeadLetterTombstones(request, transport);
+    DeadLetterMarks marks = new DeadLetterMarks(request, transport);
     Predicate<Delivery> letters = toLetterVisitor(marks, visitor);
     AtomicBoolean wanted = new AtomicBoolean(true);
     Optional<DeadLetterPassResult> searched =
         browseAllRecords(
             record -> {
-              marks.recordIfTombstone(record);
+              marks.recordIfMark(record);
               if (!marks.mayHaveSeenSettledLetters() && wanted.get() && !letters.test(record)) {
                 wanted.set(false);
               }
@@ -115,12 +115,11 @@ final class DeadLetterScanner {
   }
 
   private DeadLetterPassResult readIfSearchCompleted(
-      DeadLetterPassResult searchResult, DeadLetterTombstones marks, Predicate<Received> visitor) {
+      DeadLetterPassResult searchResult, DeadLetterMarks marks, Predicate<Received> visitor) {
     return searchResult.isComplete() ? read(marks, Step.READING, visitor) : searchResult;
   }
 
-  private DeadLetterPassResult readAsMember(
-      DeadLetterTombstones marks, Predicate<Received> visitor) {
+  private DeadLetterPassResult readAsMember(DeadLetterMarks marks, Predicate<Received> visitor) {
     DeadLetterCountdown countdown = awaitRecordCount();
     groupIsKnown = true; // the group was counted, or is about to be created
     SubscriptionBacklogCursor member =
@@ -134,9 +133,9 @@ final class DeadLetterScanner {
 
   /**
    * Reads the unsettled dead letters in a second pass, after {@link #browseAllRecords} has found
-   * the tombstones of the settled ones.
+   * the marks of the settled ones.
    */
-  DeadLetterPassResult read(DeadLetterTombstones marks, Step step, Predicate<Received> visitor) {
+  DeadLetterPassResult read(DeadLetterMarks marks, Step step, Predicate<Received> visitor) {
     groupIsKnown |= !marks.isEmpty();
     BacklogCursor cursor =
         openCursor()
@@ -182,8 +181,7 @@ final class DeadLetterScanner {
     }
   }
 
-  private Predicate<Delivery> toLetterVisitor(
-      DeadLetterTombstones marks, Predicate<Received> visitor) {
+  private Predicate<Delivery> toLetterVisitor(DeadLetterMarks marks, Predicate<Received> visitor) {
     return record -> {
       Received letter = record.asReceived();
       if (!marks.isUnsettledLetter(letter)) {

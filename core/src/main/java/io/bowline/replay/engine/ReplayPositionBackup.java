@@ -24,23 +24,23 @@ import org.slf4j.LoggerFactory;
 /**
  * Saves how far a group's dead letters have been replayed, on brokers that forget the position of
  * an idle group. After each replay or discard, the position is appended to the dead-letter topic as
- * a small record: see {@link DeadLetterTombstones}. That record follows the letters that it
- * settles, so retention never removes it first. Confined to one thread.
+ * a small record: see {@link DeadLetterMarks}. That record follows the letters that it settles, so
+ * retention never removes it first. Confined to one thread.
  */
 final class ReplayPositionBackup {
   private static final Logger log = LoggerFactory.getLogger(ReplayPositionBackup.class);
 
   /**
-   * How many records before the group's position are searched for its last position tombstone.
-   * Without that search, each tombstone of one group would move the position of another group that
-   * shares the topic, which would then write a new tombstone too.
+   * How many records before the group's position are searched for its last position mark. Without
+   * that search, each mark of one group would move the position of another group that shares the
+   * topic, which would then write a new mark too.
    */
   private static final int LOOK_BACK_RECORDS = 16;
 
   private final Connected broker;
   private final ExpiredPositionRecovery positions;
   private final ReplayRequest request;
-  private final DeadLetterTombstones tombstones;
+  private final DeadLetterMarks marks;
 
   /** The position after the last record that the replay's group has acknowledged, by lane. */
   private final Map<Integer, Long> acknowledgedUpToByLane = new HashMap<>();
@@ -50,22 +50,22 @@ final class ReplayPositionBackup {
   /**
    * Prepares to save and restore the reading group's position for one replay or discard.
    *
-   * @param tombstones has noted the records after the position at which that began
+   * @param marks has noted the records after the position at which that began
    */
   ReplayPositionBackup(
       Connected broker,
       ExpiredPositionRecovery positions,
       ReplayRequest request,
-      DeadLetterTombstones tombstones) {
+      DeadLetterMarks marks) {
     this.broker = broker;
     this.positions = positions;
     this.request = request;
-    this.tombstones = tombstones;
+    this.marks = marks;
   }
 
   /** Gives the broker back the positions that it has forgotten; returns whether it did. */
   boolean restoreForgottenPositions() {
-    return tryAdvanceGroup(tombstones.positionsForgottenByBroker());
+    return tryAdvanceGroup(marks.positionsForgottenByBroker());
   }
 
   /**
@@ -86,8 +86,8 @@ final class ReplayPositionBackup {
   }
 
   /**
-   * Saves the group's present position as a tombstone in the dead-letter topic, also one that an
-   * earlier run has left unsaved. That is done after a timeout or an interrupt too.
+   * Saves the group's present position as a mark in the dead-letter topic, also one that an earlier
+   * run has left unsaved. That is done after a timeout or an interrupt too.
    *
    * @return a warning if it failed
    */
@@ -99,7 +99,7 @@ final class ReplayPositionBackup {
             broker.machine(), interrupted || timeout.compareTo(least) < 0 ? least : timeout);
     try {
       readLastAcknowledged(time);
-      writePositionTombstones(time);
+      writePositionMarks(time);
       return Optional.empty();
     } catch (ExecutionException failed) {
       return Optional.of(warnOfUnrecordedPosition(String.valueOf(failed.getCause())));
@@ -126,12 +126,12 @@ final class ReplayPositionBackup {
   }
 
   private boolean noteAcknowledgedRecord(Delivery delivery) {
-    tombstones.recordIfTombstone(delivery);
+    marks.recordIfMark(delivery);
     Received record = delivery.asReceived();
-    long position = DeadLetterTombstones.numericPosition(record);
+    long position = DeadLetterMarks.numericPosition(record);
     acknowledgedUpToByLane.put(delivery.lane(), position + 1);
-    positionToSaveByLane.putIfAbsent(
-        delivery.lane(), position); // for the letters before those that are read
+    // This position stands for the letters before those that are read.
+    positionToSaveByLane.putIfAbsent(delivery.lane(), position);
     if (!Watermark.is(record) && !request.isOfOtherGroup(record)) {
       positionToSaveByLane.put(delivery.lane(), position + 1);
     }
@@ -139,20 +139,18 @@ final class ReplayPositionBackup {
   }
 
   /**
-   * Writes a position tombstone to each lane that needs one. If that is the group's next record,
-   * the group is moved past it, so that it does not count as backlog.
+   * Writes a position mark to each lane that needs one. If that is the group's next record, the
+   * group is moved past it, so that it does not count as backlog.
    */
-  private void writePositionTombstones(ReplayTimeBudget time)
+  private void writePositionMarks(ReplayTimeBudget time)
       throws ExecutionException, TimeoutException {
     Instant now = broker.machine().clock().instant();
     Map<CompletableFuture<Receipt>, Long> sends = new HashMap<>();
     acknowledgedUpToByLane.forEach(
         (lane, position) -> {
-          if (positionToSaveByLane.getOrDefault(lane, 0L)
-              > tombstones.settledBeforePosition(lane)) {
+          if (positionToSaveByLane.getOrDefault(lane, 0L) > marks.settledBeforePosition(lane)) {
             sends.put(
-                broker.transport().send(tombstones.createPositionTombstone(lane, position, now)),
-                position);
+                broker.transport().send(marks.createPositionMark(lane, position, now)), position);
           }
         });
     Map<Integer, Long> passed = new HashMap<>();

@@ -7,39 +7,39 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Counts dead letters in a first pass, to choose between appending tombstones for the selected ones
- * and writing all others back to their topic. Pure.
+ * Counts dead letters in a first pass, to choose between appending marks for the selected ones and
+ * writing all others back to their topic. Pure.
  */
 final class ReplayStrategyChooser {
   /**
    * If at most this many dead letters are not selected, they are always written back to their
-   * topic. That leaves an accurate backlog and no tombstones.
+   * topic. That leaves an accurate backlog and no marks.
    */
   static final int MAX_LETTERS_ALWAYS_WRITTEN_BACK = 1_000;
 
   private final ReplayRequest request;
-  private final DeadLetterTombstones tombstones;
+  private final DeadLetterMarks marks;
   private final DeadLetterReorderBuffer orderCheck;
   private final Map<Integer, Long> recordCountByLane = new HashMap<>();
   private long matchingCount;
   private long nonMatchingCount;
   private boolean outOfOrder;
 
-  ReplayStrategyChooser(ReplayRequest request, DeadLetterTombstones tombstones) {
+  ReplayStrategyChooser(ReplayRequest request, DeadLetterMarks marks) {
     this.request = request;
-    this.tombstones = tombstones;
+    this.marks = marks;
     this.orderCheck = new DeadLetterReorderBuffer(request);
   }
 
   void add(Delivery delivery, Received record) {
     recordCountByLane.merge(delivery.lane(), 1L, Long::sum);
-    tombstones.recordIfTombstone(delivery);
-    if (!tombstones.isUnsettledLetter(record) || request.isOfOtherGroup(record)) {
+    marks.recordIfMark(delivery);
+    if (!marks.isUnsettledLetter(record) || request.isOfOtherGroup(record)) {
       return;
     }
     if (!request.criteria().matchesBuiltInConditions(record)) {
       nonMatchingCount++;
-    } else if (++matchingCount <= DeadLetterTombstones.MAX_WRITTEN_TOMBSTONES) {
+    } else if (++matchingCount <= DeadLetterMarks.MAX_WRITTEN_MARKS) {
       orderCheck.add(delivery);
       outOfOrder |= orderCheck.recordAndCheckOvertaken(orderCheck.first());
       orderCheck.removeFirst();
@@ -51,19 +51,18 @@ final class ReplayStrategyChooser {
   }
 
   /**
-   * Whether it costs less to append a tombstone, a record that declares a letter settled, for each
+   * Whether it costs less to append a mark, a record that declares a letter settled, for each
    * selected letter than to write all others back to the topic. Letters that are out of order need
    * the write-back, which sorts them. Letters that are already settled were counted before their
-   * tombstones were read, so they are subtracted.
+   * marks were read, so they are subtracted.
    */
-  boolean prefersTombstonesToWriteBack() {
-    long staying = nonMatchingCount - tombstones.letterTombstoneCount();
+  boolean prefersMarksToWriteBack() {
+    long staying = nonMatchingCount - marks.letterMarkCount();
     if (matchingCount == 0) {
       return staying > 0;
     }
     return staying > Math.max(MAX_LETTERS_ALWAYS_WRITTEN_BACK, matchingCount)
-        && tombstones.letterTombstoneCount() + matchingCount
-            <= DeadLetterTombstones.MAX_WRITTEN_TOMBSTONES
+        && marks.letterMarkCount() + matchingCount <= DeadLetterMarks.MAX_WRITTEN_MARKS
         && !outOfOrder;
   }
 

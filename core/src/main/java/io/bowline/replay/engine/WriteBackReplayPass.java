@@ -99,10 +99,7 @@ final class WriteBackReplayPass implements LaneListener {
    *     quiet time, so that its position passes the loss, which is not reported again
    */
   record StartState(
-      int lanes,
-      DeadLetterCountdown countdown,
-      DeadLetterTombstones tombstones,
-      boolean brokerLostLetters) {}
+      int lanes, DeadLetterCountdown countdown, DeadLetterMarks marks, boolean brokerLostLetters) {}
 
   WriteBackReplayPass(
       Connected broker,
@@ -287,7 +284,7 @@ final class WriteBackReplayPass implements LaneListener {
       return;
     }
     reader.recordProgress();
-    if (!startState.tombstones.isUnsettledLetter(first.received())) {
+    if (!startState.marks.isUnsettledLetter(first.received())) {
       unreadLetters.removeFirst();
       var unused = tryAcknowledge(first.delivery());
       return;

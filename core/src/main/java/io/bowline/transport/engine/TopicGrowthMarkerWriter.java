@@ -129,9 +129,8 @@ public final class TopicGrowthMarkerWriter {
   private Receipt[] sendAndAwaitConfirms(List<Outgoing> records, Instant deadline) {
     List<CompletableFuture<Receipt>> sent = new ArrayList<>();
     for (Outgoing record : records) {
-      if (!clock
-          .instant()
-          .isBefore(deadline)) { // a client may block for a lane that it does not know
+      if (!clock.instant().isBefore(deadline)) {
+        // A client may block for a lane that it does not know.
         throw notConfirmedError(record, "no time was left for it", null);
       }
       sent.add(broker.send(record));

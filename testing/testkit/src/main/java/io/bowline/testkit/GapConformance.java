@@ -136,8 +136,8 @@ public abstract class GapConformance extends FaultConformance {
   final void killsCutsAndRebalancesWithoutALossNameNothingByAStore() {
     ConsumerFaultScenario scenario = newReceiveScenario();
     scenario.useGapStore();
-    injectRandomFaults(scenario, ~seed())
-        .finishAndVerify(); // the inverted seed gives another order of faults
+    // The inverted seed gives another order of faults.
+    injectRandomFaults(scenario, ~seed()).finishAndVerify();
   }
 
   private ConsumerFaultScenario newReceiveScenario() {

@@ -355,8 +355,8 @@ public final class CircuitStateMachine {
       if (!wasProbe || probeUsesUntriedMessage) {
         untriedMessageProbeBackoff.recordFailure(nowNanos);
         if (untriedMessageProbeBackoff.failureCount() == failedMessageProbeBackoff.failureCount()) {
-          untriedMessageProbeBackoff.endWaitAt(
-              nowNanos + wait); // both back-offs get the same jitter
+          // Both back-offs get the same jitter.
+          untriedMessageProbeBackoff.endWaitAt(nowNanos + wait);
         }
       }
     }

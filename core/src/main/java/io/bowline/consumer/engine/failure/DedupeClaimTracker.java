@@ -92,8 +92,8 @@ public final class DedupeClaimTracker {
       claimsByMessage.put(inFlight, mine.claim());
       if (inFlight.attempts.lastFailureClass() == ClaimBusy.class
           || inFlight.attempts.lastFailureClass() == DedupeFailed.class) {
-        inFlight.attempts
-            .resetDeferralCount(); // the wait for the claim is over; other back-offs keep growing
+        // The wait for the claim is over; other back-offs keep growing.
+        inFlight.attempts.resetDeferralCount();
       }
       return true;
     }

@@ -211,8 +211,8 @@ public final class KeyScheduler {
       queuesByKey.remove(queue.key);
     }
     if (front != null && front.lane.unkeyedBatchQueue == queue) {
-      front.lane.unkeyedBatchQueue =
-          null; // messages that arrive from now on are too late for this batch
+      // Messages that arrive from now on are too late for this batch.
+      front.lane.unkeyedBatchQueue = null;
     }
     return front;
   }

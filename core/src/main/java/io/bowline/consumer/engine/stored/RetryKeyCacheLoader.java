@@ -104,9 +104,8 @@ final class RetryKeyCacheLoader {
       boolean due =
           clock.nanos() >= known.nextClaimNanos
               || known.newestArrivalNumber > known.reclaimAfterArrivalNumber;
-      if (!known.isLaneClaimed
-          && due
-          && known.lane.tryBeginWork()) { // a revocation waits for the claim
+      if (!known.isLaneClaimed && due && known.lane.tryBeginWork()) {
+        // A revocation waits for the claim.
         try {
           claimLane(known);
         } finally {

@@ -188,8 +188,8 @@ final class StoredRetryRunner {
     lastSaveFailed = !due.isEmpty() && !saveProgress(due, asked);
     isLeaseReleaseInDoubt &= lastSaveFailed; // one interval, or all keys would stop
     if (lastSaveFailed && due.size() > 1) {
-      due.forEach(
-          lease -> saveProgress(List.of(lease), asked)); // so that one locked key stops no other
+      // Each key is saved alone, so that a locked one stops no other.
+      due.forEach(lease -> saveProgress(List.of(lease), asked));
     }
   }
 

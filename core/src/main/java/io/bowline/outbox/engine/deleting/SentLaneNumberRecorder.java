@@ -64,9 +64,8 @@ public final class SentLaneNumberRecorder {
         taken.isEmpty() ? Optional.empty() : tryRecordNumbers(taken);
     try {
       Set<LaneLease> lost = store.deleteConfirmed(rows);
-      failure
-          .flatMap(first -> tryRecordNumbers(taken))
-          .ifPresent(this::onRecordingFailed); // the store may be back
+      // The store may be back.
+      failure.flatMap(first -> tryRecordNumbers(taken)).ifPresent(this::onRecordingFailed);
       return lost;
     } catch (RuntimeException outage) {
       failure.ifPresent(first -> taken.forEach(unrecordedNumbers::offer));

@@ -287,8 +287,8 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
       finishReleaseIfIdle(null);
       return;
     }
-    if (!mine.equals(
-        leaseOfQueuedRows)) { // another relay may have had the lane since the last task
+    if (!mine.equals(leaseOfQueuedRows)) {
+      // Another relay may have had the lane since the last task.
       dropUnsentRowsFromMemory();
       leaseOfQueuedRows = mine;
     }
@@ -351,8 +351,8 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
         }
       } finally {
         if (relayClosing) {
-          releasedForClose.complete(
-              true); // the closing relay retries a failed release when it deregisters
+          // The closing relay retries a failed release when it deregisters.
+          releasedForClose.complete(true);
         }
       }
     }

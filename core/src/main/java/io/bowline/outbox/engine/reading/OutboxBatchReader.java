@@ -210,10 +210,8 @@ public final class OutboxBatchReader {
       if (request.laneIsBehind()) {
         selected.addLast(request);
         int most = limitRows(request.seek()).read().most();
-        rows +=
-            request.excludesBusyKeys()
-                ? OutboxLaneReadPlanner.MAX_READ_ROWS
-                : most; // a read that excludes busy keys may scan its whole lane
+        // A read that excludes busy keys may scan its whole lane.
+        rows += request.excludesBusyKeys() ? OutboxLaneReadPlanner.MAX_READ_ROWS : most;
         bytes += most * request.expectedBodyBytes();
       } else {
         selected.addFirst(request);

@@ -283,8 +283,8 @@ public final class OutboxLaneReadPlanner {
         nowNanos + (useful || rows.isEmpty() ? 0 : OutboxReadScheduler.NO_PROGRESS_PAUSE_NANOS);
     if (!rows.isEmpty()) {
       averageBodyBytes = Math.max(1, OutboxRowAccessors.bodyBytes(rows) / rows.size());
-    } else if (answer
-        .mayHaveMore()) { // the lane's first message may have exceeded the remaining bytes
+    } else if (answer.mayHaveMore()) {
+      // The lane's first message may have exceeded the remaining bytes.
       averageBodyBytes = Math.max(averageBodyBytes, TARGET_BYTES_PER_READ / MIN_READ_ROWS);
       nextReadNanos = nowNanos + OutboxReadScheduler.MIN_POLL_PAUSE_NANOS;
     }

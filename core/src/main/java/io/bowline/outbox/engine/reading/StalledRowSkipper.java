@@ -193,8 +193,8 @@ final class StalledRowSkipper {
     for (OutboxRow row : isSkippingStalledRows() ? rows : List.<OutboxRow>of()) {
       boolean reused = queue.isRowIdReused(row);
       if (reused) {
-        skippedRows.startSkipping(
-            RowOrderingKey.of(row)); // the key is skipped until the next update resumes it
+        // The key is skipped until the next update resumes it.
+        skippedRows.startSkipping(RowOrderingKey.of(row));
       }
       KeyOrDestination group = skippedGroupOf(row);
       if (group == null && sum == null && position > 0) {

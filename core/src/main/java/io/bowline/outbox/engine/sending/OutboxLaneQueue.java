@@ -112,26 +112,26 @@ public final class OutboxLaneQueue {
       if (messageId != null || (!deferred.isEmpty() && deferred.contains(key))) {
         continue;
       }
-      OutboxKeySendState ofKey =
+      OutboxKeySendState keyState =
           rowsByKey.computeIfAbsent(
               key, first -> new OutboxKeySendState(key, destinations.apply(row)));
-      if (ofKey.awaitingParking) {
+      if (keyState.awaitingParking) {
         continue; // the key is about to be parked
       }
-      unconfirmedById.put(row.id(), new QueuedRow(row, ofKey));
+      unconfirmedById.put(row.id(), new QueuedRow(row, keyState));
       unconfirmedBytes += OutboxRowAccessors.bodyBytes(row);
-      ofKey.bodyBytes += OutboxRowAccessors.bodyBytes(row);
-      ofKey.unsentById.put(row.id(), row);
-      if (ofKey.inFlightById.isEmpty() && ofKey.unsentById.size() == 1) {
-        enqueueReadyKey(ofKey);
+      keyState.bodyBytes += OutboxRowAccessors.bodyBytes(row);
+      keyState.unsentById.put(row.id(), row);
+      if (keyState.inFlightById.isEmpty() && keyState.unsentById.size() == 1) {
+        enqueueReadyKey(keyState);
       }
     }
   }
 
-  private void enqueueReadyKey(OutboxKeySendState ofKey) {
+  private void enqueueReadyKey(OutboxKeySendState keyState) {
     readyKeysByDestination
-        .computeIfAbsent(ofKey.destination, first -> new ArrayDeque<>(2))
-        .add(ofKey);
+        .computeIfAbsent(keyState.destination, first -> new ArrayDeque<>(2))
+        .add(keyState);
   }
 
   /** Whether rows of this number or size can delay the other rows of their lane. */
@@ -167,10 +167,10 @@ public final class OutboxLaneQueue {
   /** Assigns the keys of topics that were looked up to their destinations. */
   public void assignDestinations() {
     for (RelayDestination unknown : destinationsAwaitingLookup()) {
-      for (OutboxKeySendState ofKey :
+      for (OutboxKeySendState keyState :
           Objects.requireNonNull(readyKeysByDestination.remove(unknown))) {
-        ofKey.destination = destinations.apply(ofKey.firstUnconfirmed());
-        enqueueReadyKey(ofKey);
+        keyState.destination = destinations.apply(keyState.firstUnconfirmed());
+        enqueueReadyKey(keyState);
       }
     }
   }
@@ -188,38 +188,39 @@ public final class OutboxLaneQueue {
    * flight, also at their destination.
    */
   public List<OutboxRow> takeRowsOfNextKey(long nowNanos) {
-    keysInBackoff.removeIf(ofKey -> enqueueKeyIfBackoffOver(ofKey, nowNanos));
-    OutboxKeySendState ofKey =
+    keysInBackoff.removeIf(keyState -> enqueueKeyIfBackoffOver(keyState, nowNanos));
+    OutboxKeySendState keyState =
         keysInFlight - overdueKeyCount < MAX_KEYS_IN_FLIGHT ? admitNextKey(nowNanos) : null;
-    if (ofKey == null) {
+    if (keyState == null) {
       return List.of();
     }
     OutboxRow last;
     long size = 0;
     do {
-      last = ofKey.unsentById.pollFirstEntry().getValue();
-      ofKey.inFlightById.put(last.id(), last);
+      last = keyState.unsentById.pollFirstEntry().getValue();
+      keyState.inFlightById.put(last.id(), last);
       size += OutboxRowAccessors.bodyBytes(last);
-    } while (size < MAX_PIPELINED_BYTES_PER_KEY && tryPipelineNextRow(ofKey, last));
-    ofKey.unansweredCount = ofKey.inFlightById.size();
-    ofKey.nextSendAllowedNanos = nowNanos;
-    ofKey.firstAttemptNanos = ofKey.firstRowAttempted ? ofKey.firstAttemptNanos : nowNanos;
-    ofKey.firstRowAttempted = true;
+    } while (size < MAX_PIPELINED_BYTES_PER_KEY && tryPipelineNextRow(keyState, last));
+    keyState.unansweredCount = keyState.inFlightById.size();
+    keyState.nextSendAllowedNanos = nowNanos;
+    keyState.firstAttemptNanos = keyState.firstRowAttempted ? keyState.firstAttemptNanos : nowNanos;
+    keyState.firstRowAttempted = true;
     keysInFlight++;
-    return List.copyOf(ofKey.inFlightById.values());
+    return List.copyOf(keyState.inFlightById.values());
   }
 
   /**
    * Whether the key's next row may be sent together with its rows in flight. A row that was sent
    * before goes alone, since the producer orders its retries by number.
    */
-  private static boolean tryPipelineNextRow(OutboxKeySendState ofKey, OutboxRow previousRow) {
-    return !ofKey.unsentById.isEmpty()
-        && ofKey.count() >= MIN_ROWS_TO_PIPELINE
-        && ofKey.inFlightById.size() < ofKey.maxPipelinedRows
+  private static boolean tryPipelineNextRow(OutboxKeySendState keyState, OutboxRow previousRow) {
+    return !keyState.unsentById.isEmpty()
+        && keyState.count() >= MIN_ROWS_TO_PIPELINE
+        && keyState.inFlightById.size() < keyState.maxPipelinedRows
         && !previousRow.again()
-        && !ofKey.unsentById.firstEntry().getValue().again()
-        && ofKey.destination.tryAdmitPipelinedSend(OutboxRowAccessors.sizeWithHeaders(previousRow));
+        && !keyState.unsentById.firstEntry().getValue().again()
+        && keyState.destination.tryAdmitPipelinedSend(
+            OutboxRowAccessors.sizeWithHeaders(previousRow));
   }
 
   private @Nullable OutboxKeySendState admitNextKey(long nowNanos) {
@@ -228,11 +229,11 @@ public final class OutboxLaneQueue {
       return null;
     }
     Deque<OutboxKeySendState> keys = Objects.requireNonNull(readyKeysByDestination.remove(next));
-    OutboxKeySendState ofKey = keys.remove();
+    OutboxKeySendState keyState = keys.remove();
     if (!keys.isEmpty()) {
       readyKeysByDestination.put(next, keys);
     }
-    return ofKey;
+    return keyState;
   }
 
   private @Nullable RelayDestination admitAtFirstReadyDestination(long nowNanos) {
@@ -252,10 +253,10 @@ public final class OutboxLaneQueue {
     return Objects.requireNonNull(unconfirmedById.get(id)).keyState.destination;
   }
 
-  private boolean enqueueKeyIfBackoffOver(OutboxKeySendState ofKey, long nowNanos) {
-    boolean due = nowNanos - ofKey.nextSendAllowedNanos >= 0;
+  private boolean enqueueKeyIfBackoffOver(OutboxKeySendState keyState, long nowNanos) {
+    boolean due = nowNanos - keyState.nextSendAllowedNanos >= 0;
     if (due) {
-      enqueueReadyKey(ofKey);
+      enqueueReadyKey(keyState);
     }
     return due;
   }
@@ -277,10 +278,12 @@ public final class OutboxLaneQueue {
   public void recordFailure(long rowId, String cause, long nowNanos) {
     QueuedRow place = unconfirmedById.get(rowId);
     if (place != null) {
-      OutboxKeySendState ofKey = place.keyState;
-      ofKey.lastFailureCause = cause;
-      ofKey.consecutiveFailures = Math.min(ofKey.consecutiveFailures, Integer.MAX_VALUE - 1) + 1;
-      recordFailure(rowId, nowNanos + ofKey.destination.backoffNanos(ofKey.consecutiveFailures));
+      OutboxKeySendState keyState = place.keyState;
+      keyState.lastFailureCause = cause;
+      keyState.consecutiveFailures =
+          Math.min(keyState.consecutiveFailures, Integer.MAX_VALUE - 1) + 1;
+      recordFailure(
+          rowId, nowNanos + keyState.destination.backoffNanos(keyState.consecutiveFailures));
     }
   }
 
@@ -288,11 +291,11 @@ public final class OutboxLaneQueue {
   public void recordFailure(long rowId, long notBefore) {
     QueuedRow place = recordSendAnswered(rowId);
     if (place != null) {
-      OutboxKeySendState ofKey = place.keyState;
-      ofKey.inFlightById.put(rowId, place.row);
-      ofKey.nextSendAllowedNanos =
-          notBefore - ofKey.nextSendAllowedNanos > 0 ? notBefore : ofKey.nextSendAllowedNanos;
-      requeueKeyIfAllAnswered(ofKey);
+      OutboxKeySendState keyState = place.keyState;
+      keyState.inFlightById.put(rowId, place.row);
+      keyState.nextSendAllowedNanos =
+          notBefore - keyState.nextSendAllowedNanos > 0 ? notBefore : keyState.nextSendAllowedNanos;
+      requeueKeyIfAllAnswered(keyState);
     }
   }
 
@@ -337,23 +340,23 @@ public final class OutboxLaneQueue {
     return place;
   }
 
-  private void requeueKeyIfAllAnswered(OutboxKeySendState ofKey) {
-    if (ofKey.inFlightById.isEmpty()) {
-      ofKey.sentUnderEarlierLease = false;
-      ofKey.maxPipelinedRows = Math.min(MAX_PIPELINED_ROWS_PER_KEY, 2 * ofKey.maxPipelinedRows);
-      advanceToNextRowOfKey(ofKey);
-    } else if (ofKey.unansweredCount == 0) {
-      ofKey.maxPipelinedRows = 1;
-      ofKey.unsentById.putAll(ofKey.inFlightById);
-      ofKey.inFlightById.clear();
-      if (ofKey
-          .sentUnderEarlierLease) { // only the store knows whether the key's rows still have to be
-        // sent
-        ofKey.unsentById.values().forEach(this::evictRow);
-        rowsByKey.remove(ofKey.key);
+  private void requeueKeyIfAllAnswered(OutboxKeySendState keyState) {
+    if (keyState.inFlightById.isEmpty()) {
+      keyState.sentUnderEarlierLease = false;
+      keyState.maxPipelinedRows =
+          Math.min(MAX_PIPELINED_ROWS_PER_KEY, 2 * keyState.maxPipelinedRows);
+      advanceToNextRowOfKey(keyState);
+    } else if (keyState.unansweredCount == 0) {
+      keyState.maxPipelinedRows = 1;
+      keyState.unsentById.putAll(keyState.inFlightById);
+      keyState.inFlightById.clear();
+      if (keyState.sentUnderEarlierLease) {
+        // Only the store knows whether the key's rows still have to be sent.
+        keyState.unsentById.values().forEach(this::evictRow);
+        rowsByKey.remove(keyState.key);
         hasDroppedRows = true;
       } else {
-        keysInBackoff.add(ofKey);
+        keysInBackoff.add(keyState);
       }
     }
   }
@@ -371,15 +374,15 @@ public final class OutboxLaneQueue {
     queuedRow.keyState.bodyBytes -= OutboxRowAccessors.bodyBytes(queuedRow.row);
   }
 
-  private void advanceToNextRowOfKey(OutboxKeySendState ofKey) {
-    if (ofKey.unsentById.isEmpty()) {
-      rowsByKey.remove(ofKey.key);
+  private void advanceToNextRowOfKey(OutboxKeySendState keyState) {
+    if (keyState.unsentById.isEmpty()) {
+      rowsByKey.remove(keyState.key);
     } else {
-      ofKey.firstRowAttempted = false;
-      ofKey.stalled = false;
-      ofKey.consecutiveFailures = 0;
-      ofKey.lastFailureCause = null;
-      enqueueReadyKey(ofKey);
+      keyState.firstRowAttempted = false;
+      keyState.stalled = false;
+      keyState.consecutiveFailures = 0;
+      keyState.lastFailureCause = null;
+      enqueueReadyKey(keyState);
     }
   }
 
@@ -389,28 +392,28 @@ public final class OutboxLaneQueue {
     Map<KeyOrDestination, RelaySendStall> groups = new HashMap<>();
     int rows = 0;
     long size = 0;
-    for (OutboxKeySendState ofKey : rowsByKey.values()) {
-      if (ofKey.awaitingParking) {
+    for (OutboxKeySendState keyState : rowsByKey.values()) {
+      if (keyState.awaitingParking) {
         continue;
       }
-      RelayDestination destination = ofKey.destination;
+      RelayDestination destination = keyState.destination;
       boolean whole = paused.computeIfAbsent(destination, one -> one.pauseIfStalled(nowNanos));
       if (whole) {
         groups.computeIfAbsent(destination, first -> destination.toStall());
       }
-      flagKeyIfStalled(ofKey, whole, nowNanos);
-      if (ofKey.stalled) {
+      flagKeyIfStalled(keyState, whole, nowNanos);
+      if (keyState.stalled) {
         groups.put(
-            ofKey.key,
+            keyState.key,
             new RelaySendStall(
                 destination,
-                OutboxRowAccessors.messageId(ofKey.firstUnconfirmed()),
-                ofKey.firstAttemptNanos,
-                ofKey.lastFailureCause));
+                OutboxRowAccessors.messageId(keyState.firstUnconfirmed()),
+                keyState.firstAttemptNanos,
+                keyState.lastFailureCause));
       }
-      if (whole || ofKey.stalled) {
-        rows += ofKey.count();
-        size += ofKey.bodyBytes;
+      if (whole || keyState.stalled) {
+        rows += keyState.count();
+        size += keyState.bodyBytes;
       }
     }
     return new StallSummary(groups, rows, size);
@@ -418,30 +421,32 @@ public final class OutboxLaneQueue {
 
   /** Marks a key as overdue or stalled. A wait for room in the producer does not stall a key. */
   private void flagKeyIfStalled(
-      OutboxKeySendState ofKey, boolean isDestinationPaused, long nowNanos) {
-    if (!ofKey.firstRowAttempted
-        || nowNanos - ofKey.firstAttemptNanos <= RelayDestination.STALLED_AFTER_NANOS) {
+      OutboxKeySendState keyState, boolean isDestinationPaused, long nowNanos) {
+    if (!keyState.firstRowAttempted
+        || nowNanos - keyState.firstAttemptNanos <= RelayDestination.STALLED_AFTER_NANOS) {
       return;
     }
     boolean unanswered =
-        !ofKey.inFlightById.isEmpty()
-            && (isDestinationPaused || !ofKey.destination.sendQueue().hasUnsentMessages());
-    if (unanswered && !ofKey.confirmOverdue) {
-      ofKey.confirmOverdue = true;
+        !keyState.inFlightById.isEmpty()
+            && (isDestinationPaused || !keyState.destination.sendQueue().hasUnsentMessages());
+    if (unanswered && !keyState.confirmOverdue) {
+      keyState.confirmOverdue = true;
       overdueKeyCount++;
     }
-    ofKey.stalled |= !isDestinationPaused && (unanswered || ofKey.lastFailureCause != null);
+    keyState.stalled |= !isDestinationPaused && (unanswered || keyState.lastFailureCause != null);
   }
 
   /** The keys with so many rows in memory that they need no more for now. */
   public BusyKeys findKeysWithManyRows() {
     Set<SequenceKey> busy = new LinkedHashSet<>();
     int others = unconfirmedCount();
-    for (OutboxKeySendState ofKey : rowsByKey.values()) {
-      String key = ofKey.key.key();
-      if (key != null && ofKey.count() > 1 && canDelayOthers(ofKey.count(), ofKey.bodyBytes)) {
-        busy.add(new SequenceKey(ofKey.key.topic(), key));
-        others -= ofKey.count();
+    for (OutboxKeySendState keyState : rowsByKey.values()) {
+      String key = keyState.key.key();
+      if (key != null
+          && keyState.count() > 1
+          && canDelayOthers(keyState.count(), keyState.bodyBytes)) {
+        busy.add(new SequenceKey(keyState.key.topic(), key));
+        others -= keyState.count();
       }
     }
     return new BusyKeys(busy, others);
@@ -465,42 +470,43 @@ public final class OutboxLaneQueue {
     Map<RelayDestination, RetainedRowTotals> probes = new HashMap<>();
     int rows = 0;
     long size = 0;
-    for (OutboxKeySendState ofKey : List.copyOf(rowsByKey.values())) {
-      boolean whole = groups.contains(ofKey.destination);
-      if (ofKey.awaitingParking || !(whole || groups.contains(ofKey.key))) {
+    for (OutboxKeySendState keyState : List.copyOf(rowsByKey.values())) {
+      boolean whole = groups.contains(keyState.destination);
+      if (keyState.awaitingParking || !(whole || groups.contains(keyState.key))) {
         continue;
       }
       boolean keepsFirst =
-          ofKey.inFlightById.isEmpty() && (!whole || tryKeepFirstRowAsProbe(ofKey, probes));
-      while (ofKey.unsentById.size() > (keepsFirst ? 1 : 0)) {
-        OutboxRow row = ofKey.unsentById.pollLastEntry().getValue();
+          keyState.inFlightById.isEmpty() && (!whole || tryKeepFirstRowAsProbe(keyState, probes));
+      while (keyState.unsentById.size() > (keepsFirst ? 1 : 0)) {
+        OutboxRow row = keyState.unsentById.pollLastEntry().getValue();
         evictRow(row);
-        onEvicted.accept(whole ? ofKey.destination : ofKey.key, row.id());
+        onEvicted.accept(whole ? keyState.destination : keyState.key, row.id());
       }
-      if (ofKey.count() == 0) {
-        rowsByKey.remove(ofKey.key);
+      if (keyState.count() == 0) {
+        rowsByKey.remove(keyState.key);
       }
-      rows += ofKey.count();
-      size += ofKey.bodyBytes;
+      rows += keyState.count();
+      size += keyState.bodyBytes;
     }
-    keysInBackoff.removeIf(ofKey -> ofKey.unsentById.isEmpty());
+    keysInBackoff.removeIf(keyState -> keyState.unsentById.isEmpty());
     readyKeysByDestination
         .values()
-        .forEach(keys -> keys.removeIf(ofKey -> ofKey.unsentById.isEmpty()));
+        .forEach(keys -> keys.removeIf(keyState -> keyState.unsentById.isEmpty()));
     readyKeysByDestination.values().removeIf(Deque::isEmpty);
     return new RetainedRowTotals(rows, size);
   }
 
   private static boolean tryKeepFirstRowAsProbe(
-      OutboxKeySendState ofKey, Map<RelayDestination, RetainedRowTotals> probes) {
-    RetainedRowTotals before = probes.getOrDefault(ofKey.destination, new RetainedRowTotals(0, 0));
+      OutboxKeySendState keyState, Map<RelayDestination, RetainedRowTotals> probes) {
+    RetainedRowTotals before =
+        probes.getOrDefault(keyState.destination, new RetainedRowTotals(0, 0));
     boolean kept = before.rows < MAX_PROBE_KEYS && !canDelayOthers(before.rows, before.bytes);
     if (kept) {
       probes.put(
-          ofKey.destination,
+          keyState.destination,
           new RetainedRowTotals(
               before.rows + 1,
-              before.bytes + OutboxRowAccessors.bodyBytes(ofKey.firstUnconfirmed())));
+              before.bytes + OutboxRowAccessors.bodyBytes(keyState.firstUnconfirmed())));
     }
     return kept;
   }
@@ -528,14 +534,15 @@ public final class OutboxLaneQueue {
     }
   }
 
-  private void dropKey(OutboxKeySendState ofKey) {
-    for (OutboxRow row : ofKey.unsentById.values()) {
-      forgetRow(new QueuedRow(row, ofKey));
+  private void dropKey(OutboxKeySendState keyState) {
+    for (OutboxRow row : keyState.unsentById.values()) {
+      forgetRow(new QueuedRow(row, keyState));
     }
-    rowsByKey.remove(ofKey.key);
+    rowsByKey.remove(keyState.key);
     readyKeysByDestination.computeIfPresent(
-        ofKey.destination, (same, keys) -> keys.remove(ofKey) && keys.isEmpty() ? null : keys);
-    keysInBackoff.remove(ofKey);
+        keyState.destination,
+        (same, keys) -> keys.remove(keyState) && keys.isEmpty() ? null : keys);
+    keysInBackoff.remove(keyState);
   }
 
   /**
@@ -543,12 +550,12 @@ public final class OutboxLaneQueue {
    * confirmed are kept, so that they are not sent twice if the relay leases the lane again.
    */
   public void dropUnsentRows() {
-    for (OutboxKeySendState ofKey : List.copyOf(rowsByKey.values())) {
-      dropKey(ofKey);
-      ofKey.unsentById.clear();
-      if (!ofKey.inFlightById.isEmpty()) {
-        ofKey.sentUnderEarlierLease = true;
-        rowsByKey.put(ofKey.key, ofKey);
+    for (OutboxKeySendState keyState : List.copyOf(rowsByKey.values())) {
+      dropKey(keyState);
+      keyState.unsentById.clear();
+      if (!keyState.inFlightById.isEmpty()) {
+        keyState.sentUnderEarlierLease = true;
+        rowsByKey.put(keyState.key, keyState);
       }
     }
     refusedRows.forEach(one -> unconfirmedById.remove(one.row.id()));

@@ -160,8 +160,8 @@ public final class OutboxSizeLimit {
     boolean isFull = pending >= maxPending;
     long part =
         Math.max(MIN_APPENDS_BETWEEN_COUNTS, (maxPending - pending) / RECOUNTS_PER_REMAINING_ROOM);
-    appendsUntilCount.set(
-        Math.max(0, part - appendedCount)); // a negative value would mark a running count
+    // A negative value would mark a running count.
+    appendsUntilCount.set(Math.max(0, part - appendedCount));
     // Other instances append too, so a nearly full outbox is counted as often as a short backlog.
     long old =
         Math.max(

@@ -200,8 +200,8 @@ public final class SendWindow {
           }
           return entry;
         }
-        if (!entry.hasEntered()
-            && counts.get(RELEASED_LOAD_INDEX) == 0) { // the held load only grows
+        if (!entry.hasEntered() && counts.get(RELEASED_LOAD_INDEX) == 0) {
+          // The held load only grows.
           return entry;
         }
       }

@@ -271,9 +271,10 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
 
   /** Ends, resumes or admits one message; false if all have to wait. */
   private boolean admitNext(OrderedLaneQueue order, long nowNanos) {
-    LaneSend late = order.removeFirstIfExpired(send -> expiry.isExpiredOrCancelled(send, nowNanos));
-    if (late != null) {
-      failExpiredOrCancelledSend(late);
+    LaneSend expired =
+        order.removeFirstIfExpired(send -> expiry.isExpiredOrCancelled(send, nowNanos));
+    if (expired != null) {
+      failExpiredOrCancelledSend(expired);
       return true;
     }
     LaneSend resumed = order.takeResumable();

@@ -77,8 +77,8 @@ public final class SendFuture extends CompletableFuture<Receipt> {
 
   /** Wakes the waiting thread after the send has ended; false if it has stopped waiting. */
   boolean wakeWaiter() {
-    sendHasEnded =
-        true; // before reading the waiter: a waiter that leaves reads in the opposite order
+    // This precedes reading the waiter: a waiter that leaves reads in the opposite order.
+    sendHasEnded = true;
     Thread waits = waiter;
     if (waits != null) {
       LockSupport.unpark(waits);

@@ -26,8 +26,8 @@ public final class MissingRelayMonitor implements AutoCloseable {
 
   public void watchOutbox(JdbcOutbox outbox) {
     UnservedTables tables = outbox.watchTables();
-    if (tables != null
-        && watchedOutboxTables.add(tables)) { // a mock of the application's tests returns null
+    if (tables != null && watchedOutboxTables.add(tables)) {
+      // A mock of the application's tests returns null.
       var unused = Threads.repeat(timer, CHECK_INTERVAL, tables::checkAndLogMissingRelays);
     }
   }

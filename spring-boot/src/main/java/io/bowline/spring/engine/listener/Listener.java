@@ -438,8 +438,8 @@ public final class Listener {
 
   /** Calls the method for these messages, and waits for the end of its work. */
   public void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
-    List<Received> selected =
-        selectAcceptedMessages(messages); // an index in a failure refers to this list
+    // An index in a failure refers to this list.
+    List<Received> selected = selectAcceptedMessages(messages);
     try {
       dispatchByType(selected, connection).toCompletableFuture().get();
     } catch (Exception thrown) {

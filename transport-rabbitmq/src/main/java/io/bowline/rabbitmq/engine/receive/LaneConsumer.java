@@ -248,8 +248,8 @@ final class LaneConsumer {
         awaitingChangeSinceNanos = now;
       }
     } else if (wasFilling && now - awaitingChangeSinceNanos > prefetchFillTimeNanos()) {
-      nextPrefetchChangeNanos =
-          now + PREFETCH_CHANGE_RETRY_NANOS; // without a backlog the prefetch has no effect
+      // Without a backlog the prefetch has no effect.
+      nextPrefetchChangeNanos = now + PREFETCH_CHANGE_RETRY_NANOS;
     } else {
       awaitingChangeSinceNanos = wasFilling ? awaitingChangeSinceNanos : now;
       awaitingPrefetchChange = true;

@@ -100,8 +100,8 @@ final class RequeueLossCheck {
       if (seen.getConsumerCount() == 0 && real) {
         return OptionalLong.of(seen.getMessageCount());
       }
-      if (!new ChangeSignal()
-          .awaitSignalAfter(0, POLL_INTERVAL.toNanos())) { // no event reports the consumer's end
+      if (!new ChangeSignal().awaitSignalAfter(0, POLL_INTERVAL.toNanos())) {
+        // No event reports the consumer's end.
         throw new InterruptedException();
       }
     } while (System.nanoTime() - deadlineNanos < 0);

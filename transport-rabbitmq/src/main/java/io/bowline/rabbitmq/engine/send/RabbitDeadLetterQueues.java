@@ -123,8 +123,8 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
       found = !missing;
       if (missing || (bindExistingQueues && !lastReplayQueueChecks.containsKey(owner))) {
         groups.ensureQueues(owner.topic(), reader, topic, GroupQueueProvisioner.BindingKeys.LANE);
-        groups.recordReplayQueuesExist(
-            owner.topic(), reader); // also if an earlier version made them
+        // The queues are recorded also if an earlier version made them.
+        groups.recordReplayQueuesExist(owner.topic(), reader);
         found = true;
       }
     } catch (TransportException failure) {

@@ -224,8 +224,8 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
       }
       if (keepOpenConnection.isClosed()) {
         idleConnection = null;
-        keepOpenConnection =
-            openOrExplainFailure(this::open); // H2 closes a file that it could not write
+        // H2 closes a file that it could not write.
+        keepOpenConnection = openOrExplainFailure(this::open);
       }
       Connection kept = idleConnection;
       idleConnection = null;

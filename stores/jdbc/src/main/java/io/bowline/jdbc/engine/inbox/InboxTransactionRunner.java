@@ -171,8 +171,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     try {
       probe();
       if (manager instanceof JakartaTransactions) {
-        manager.run(
-            timeLimits.networkTimeout(), connection -> {}); // refuses a pool that is not enlisted
+        // An empty transaction refuses a pool that is not enlisted.
+        manager.run(timeLimits.networkTimeout(), connection -> {});
       }
       return Optional.empty();
     } catch (UnsafeDatabase unsafe) {
@@ -667,8 +667,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         }
         work.process(newMessages, guardedConnection.connectionProxy());
         if (manager != null) {
-          transactionCheck
-              .verifyNotAborted(); // the manager may refuse the commit without saying why
+          // The manager may refuse the commit without saying why.
+          transactionCheck.verifyNotAborted();
         }
         return null;
       } catch (Throwable thrown) {

@@ -127,8 +127,8 @@ final class DueMessageMover {
    */
   MoveResult moveUnlockedRowsToOutbox(List<DueRow> dueRows) throws SQLException {
     transaction.forceIndexes();
-    transaction
-        .requireDurableCommit(); // after a crash, a sent message must not be cancellable again
+    // After a crash, a sent message must not be cancellable again.
+    transaction.requireDurableCommit();
     return moveToOutbox(lockAvailableRows(dueRows));
   }
 

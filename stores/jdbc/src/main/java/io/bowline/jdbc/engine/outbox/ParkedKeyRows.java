@@ -102,8 +102,8 @@ public final class ParkedKeyRows {
     if (state == null) {
       insertParkedKey(keyDigest, lane, message, reason);
     } else if (state.isBeingUnparked()) {
-      abortUnparkingAndParkAgain(
-          keyDigest, message, reason); // ends the unparking that is under way
+      // This ends the unparking that is under way.
+      abortUnparkingAndParkAgain(keyDigest, message, reason);
     }
   }
 

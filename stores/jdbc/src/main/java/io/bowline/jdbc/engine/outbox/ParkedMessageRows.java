@@ -173,8 +173,8 @@ public final class ParkedMessageRows {
       throws SQLException {
     List<ParkedRow> next = readRows(AND_NEVER_SENT + " and id > ?", 1, droppedRow.id);
     if (!next.isEmpty() && next.get(0).keyNumber <= droppedRow.keyNumber) {
-      transaction.update(
-          SET_KEY_NUMBER, droppedRow.keyNumber, next.get(0).id); // the next row needs a new number
+      // The next row needs a new number.
+      transaction.update(SET_KEY_NUMBER, droppedRow.keyNumber, next.get(0).id);
     } else {
       decrementKeyCounter(droppedRow, source);
       transaction.update(
@@ -222,8 +222,8 @@ public final class ParkedMessageRows {
       return 0;
     }
     SequenceKey key = new SequenceKey(first.topic(), first.key().orElseThrow());
-    KeySequenceRows.lockOrCreateCounter(
-        transaction, source, key); // blocks appends, so that no row is missed
+    // The lock blocks appends, so that no row is missed.
+    KeySequenceRows.lockOrCreateCounter(transaction, source, key);
     List<ParkedRow> part =
         readRows(AND_NEVER_SENT + " and id >= ?", ParkedKeyRows.UNPARK_BATCH_ROWS, fromRowId);
     Iterator<Long> numbers = assignMissingNumbers(part, source, key).iterator();

@@ -57,8 +57,8 @@ public final class InboxTimeIndex {
       return SqlInClause.queryInParts(transaction, select + "message_key in (%s)", reader, keys);
     }
     String id = rows.get(0).messageId;
-    if (rows.stream()
-        .allMatch(row -> row.messageId.equals(id))) { // the server reuses this query's plan
+    if (rows.stream().allMatch(row -> row.messageId.equals(id))) {
+      // The server reuses this query's plan.
       String ofId =
           indexedIdPrefixSql("message_id")
               + " = "

@@ -108,9 +108,8 @@ public final class PollStartTracker {
     }
     TransactionHorizon ended = previous.lastFullyEndedHorizon;
     TransactionHorizon awaited = previous.horizonAwaitingTransactionEnds;
-    if (awaited == null
-        || awaited.nextTransactionId
-            > now.nextTransactionId) { // ids go back when a server is restored
+    if (awaited == null || awaited.nextTransactionId > now.nextTransactionId) {
+      // Ids go back when a server is restored.
       awaited = now;
     }
     if (awaited.haveAllTransactionsEndedBy(now)) {

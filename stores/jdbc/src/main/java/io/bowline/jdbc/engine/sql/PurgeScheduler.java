@@ -207,8 +207,8 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
     if (timer != null) {
       timer.cancel(false);
     }
-    trackedTasks
-        .clear(); // a consumer that outlives the store must not report its last lag for ever
+    // A consumer that outlives the store must not report its last lag for ever.
+    trackedTasks.clear();
   }
 
   private final class TrackedTask {

@@ -38,8 +38,8 @@ record LegacyAppliedNumbers(
    */
   LegacyAppliedNumbers withUntrackedNumbersOf(VersionGuardKeyState keyState, long changedAtMillis) {
     if (keyState.lastNumber() < lastTrackedNumber) {
-      return NONE.withUntrackedNumbersOf(
-          keyState, changedAtMillis); // the row of the key was deleted, and began again
+      // The row of the key was deleted, and began again.
+      return NONE.withUntrackedNumbersOf(keyState, changedAtMillis);
     }
     if (keyState.lastNumber() == lastTrackedNumber) {
       return this;

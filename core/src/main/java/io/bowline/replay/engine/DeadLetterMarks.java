@@ -23,29 +23,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The dead letters of a group that were replayed or discarded where they are. A broker with one
- * position for each lane cannot remove a letter from its middle, so a small record, the tombstone,
- * is appended for it. Confined to one thread.
+ * position for each lane cannot remove a letter from its middle, so a small record, the mark, is
+ * appended for it. Confined to one thread.
  *
- * <p>A tombstone is in the lane of its letter and after it. So neither the group's position nor
- * retention removes it first, and a lost tombstone shows a letter again, but never hides another.
- * It has the form of a watermark, which consumers skip, and names a group that does not exist, so
- * that released versions do not list or replay it.
+ * <p>A mark is in the lane of its letter and after it. So neither the group's position nor
+ * retention removes it first, and a lost mark shows a letter again, but never hides another. It has
+ * the form of a watermark, which consumers skip, and names a group that does not exist, so that
+ * released versions do not list or replay it.
  *
- * <p>A {@linkplain ReplayPositionBackup position tombstone} settles all letters of its lane before
- * a position.
+ * <p>A {@linkplain ReplayPositionBackup position mark} settles all letters of its lane before a
+ * position.
  */
-final class DeadLetterTombstones {
+final class DeadLetterMarks {
   /**
-   * A replay adds no tombstones for settled dead letters beyond this number. It writes the
-   * remaining letters back instead, which removes all tombstones.
+   * A replay adds no marks for settled dead letters beyond this number. It writes the remaining
+   * letters back instead, which removes all marks.
    */
-  static final int MAX_WRITTEN_TOMBSTONES = 10_000;
+  static final int MAX_WRITTEN_MARKS = 10_000;
 
   /**
-   * The most tombstones of settled dead letters that are read, with room for those of concurrent
-   * replays. The letters of further tombstones are shown again.
+   * The most marks of settled dead letters that are read, with room for those of concurrent
+   * replays. The letters of further marks are shown again.
    */
-  private static final int MAX_READ_TOMBSTONES = 5 * MAX_WRITTEN_TOMBSTONES;
+  private static final int MAX_READ_MARKS = 5 * MAX_WRITTEN_MARKS;
 
   private static final String SETTLED_HEADER = DeadLetterHeaders.PREFIX + "settled";
   private static final String SETTLED_BEFORE_HEADER = SETTLED_HEADER + "-before";
@@ -53,7 +53,7 @@ final class DeadLetterTombstones {
   private static final int MAX_ID_CHARS = 100;
 
   private final String topic;
-  private final String tombstoneSourceName;
+  private final String markSourceName;
   private final Set<String> settledLetters = new HashSet<>();
 
   /**
@@ -71,27 +71,27 @@ final class DeadLetterTombstones {
   private final Map<Integer, Long> firstPositionByLane = new HashMap<>();
   private @Nullable String topicLogId;
 
-  DeadLetterTombstones(ReplayRequest selection, Transport transport) {
+  DeadLetterMarks(ReplayRequest selection, Transport transport) {
     this.expiringPositions = transport.capability(ExpiredPositionRecovery.class).orElse(null);
     this.topic = selection.topic();
-    this.tombstoneSourceName = selection.group() + ".settled";
+    this.markSourceName = selection.group() + ".settled";
   }
 
   /**
-   * Remembers a record if it is a tombstone for settled dead letters of this group. For most
-   * letters no headers are decoded.
+   * Remembers a record if it is a mark for settled dead letters of this group. For most letters no
+   * headers are decoded.
    */
-  void recordIfTombstone(Delivery record) {
+  void recordIfMark(Delivery record) {
     if (expiringPositions != null && !firstPositionByLane.containsKey(record.lane())) {
       firstPositionByLane.put(record.lane(), numericPosition(record.asReceived()));
     }
     if (record.body().length > 0
         || record.key() != null
-        || !tombstoneSourceName.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
+        || !markSourceName.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
       return;
     }
     String letter = record.headers().get(SETTLED_HEADER);
-    if (letter != null && settledLetters.size() < MAX_READ_TOMBSTONES) {
+    if (letter != null && settledLetters.size() < MAX_READ_MARKS) {
       settledLetters.add(letter);
     }
     Matcher before =
@@ -115,10 +115,8 @@ final class DeadLetterTombstones {
     return Long.parseLong(record.origin().position());
   }
 
-  /**
-   * How many single dead letters have a tombstone, which says that they were replayed or discarded.
-   */
-  int letterTombstoneCount() {
+  /** How many single dead letters have a mark, which says that they were replayed or discarded. */
+  int letterMarkCount() {
     return settledLetters.size();
   }
 
@@ -139,8 +137,8 @@ final class DeadLetterTombstones {
   }
 
   /**
-   * By lane, the positions saved in tombstones that are ahead of where reading began, which means
-   * that the broker has forgotten them.
+   * By lane, the positions saved in marks that are ahead of where reading began, which means that
+   * the broker has forgotten them.
    */
   Map<Integer, Long> positionsForgottenByBroker() {
     Map<Integer, Long> ahead = new HashMap<>(settledBeforePositionByLane);
@@ -151,14 +149,14 @@ final class DeadLetterTombstones {
   }
 
   /**
-   * The position before which tombstones say that all dead letters of the lane are settled; 0 if
-   * none says so.
+   * The position before which marks say that all dead letters of the lane are settled; 0 if none
+   * says so.
    */
   long settledBeforePosition(int lane) {
     return settledBeforePositionByLane.getOrDefault(lane, 0L);
   }
 
-  /** Whether a record is a dead letter, of any group, that no known tombstone has settled. */
+  /** Whether a record is a dead letter, of any group, that no known mark has settled. */
   boolean isUnsettledLetter(Received record) {
     return !Watermark.is(record)
         && (settledLetters.isEmpty() || !settledLetters.contains(identityOf(record)))
@@ -167,34 +165,28 @@ final class DeadLetterTombstones {
   }
 
   /** Creates the record which says that this dead letter was replayed or discarded. */
-  Outgoing createLetterTombstone(Received letter, Instant now) {
+  Outgoing createLetterMark(Received letter, Instant now) {
     Received.Origin at = letter.origin();
-    return createTombstoneRecord(at.lane(), at.position(), SETTLED_HEADER, identityOf(letter), now);
+    return createMarkRecord(at.lane(), at.position(), SETTLED_HEADER, identityOf(letter), now);
   }
 
   /**
    * Creates the record which says that all dead letters of a lane before this position are settled.
    */
-  Outgoing createPositionTombstone(int lane, long position, Instant now) {
-    return createTombstoneRecord(
+  Outgoing createPositionMark(int lane, long position, Instant now) {
+    return createMarkRecord(
         lane, "before-" + position, SETTLED_BEFORE_HEADER, position + " " + topicLogId(), now);
   }
 
-  private Outgoing createTombstoneRecord(
+  private Outgoing createMarkRecord(
       int lane, String name, String header, String value, Instant now) {
     LaneNumber nothingSent = new LaneNumber(lane, 1, 0, List.of(), 0, LaneNumber.NOT_KNOWN);
-    Watermark last =
-        new Watermark(tombstoneSourceName, 1, nothingSent, now.toEpochMilli(), 1, true);
+    Watermark last = new Watermark(markSourceName, 1, nothingSent, now.toEpochMilli(), 1, true);
     Map<String, String> headers =
         Map.of(
-            Watermark.HEADER,
-            last.text(),
-            DeadLetterHeaders.GROUP,
-            tombstoneSourceName,
-            header,
-            value);
+            Watermark.HEADER, last.text(), DeadLetterHeaders.GROUP, markSourceName, header, value);
     return new Outgoing(
-        tombstoneSourceName + "/" + lane + "/" + name, topic, lane, null, headers, new byte[0]);
+        markSourceName + "/" + lane + "/" + name, topic, lane, null, headers, new byte[0]);
   }
 
   /**

@@ -20,18 +20,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replays or discards a few of many dead letters, and leaves the others where they are. For each, a
- * small record that declares it settled is appended to the topic: see {@link DeadLetterTombstones}.
- * That follows the confirm of its replay, so a crash can only repeat the replay. Confined to one
- * thread.
+ * small record that declares it settled is appended to the topic: see {@link DeadLetterMarks}. That
+ * follows the confirm of its replay, so a crash can only repeat the replay. Confined to one thread.
  */
-final class TombstoneReplayPass {
+final class MarkingReplayPass {
   private static final long MAX_BATCH_BYTES = 8L << 20;
 
   private final Connected broker;
   private final ReplayRequest request;
   private final ReplayLimits limits;
   private final ReplayTimeBudget timeBudget;
-  private final DeadLetterTombstones tombstones;
+  private final DeadLetterMarks marks;
   private final ReplayResultCollector tally;
   private final ReplaySender sender;
 
@@ -43,25 +42,25 @@ final class TombstoneReplayPass {
   private int selectedCount;
   private @Nullable String firstFailure;
 
-  TombstoneReplayPass(
+  MarkingReplayPass(
       Connected broker,
       ReplayRequest request,
       ReplayLimits limits,
       ReplayTimeBudget timeBudget,
-      DeadLetterTombstones tombstones,
+      DeadLetterMarks marks,
       ReplayResultCollector tally,
       ReplaySender sender) {
     this.broker = broker;
     this.request = request;
     this.limits = limits;
     this.timeBudget = timeBudget;
-    this.tombstones = tombstones;
+    this.marks = marks;
     this.tally = tally;
     this.sender = sender;
   }
 
   DeadLetterPassResult run(DeadLetterScanner scan) {
-    DeadLetterPassResult read = scan.read(tombstones, Step.CHANGING, this::processLetter);
+    DeadLetterPassResult read = scan.read(marks, Step.CHANGING, this::processLetter);
     try {
       if (read.failureText() == null && firstFailure == null) {
         flushBatch();
@@ -100,7 +99,7 @@ final class TombstoneReplayPass {
     batch.clear();
     keysOfBatch.clear();
     batchBytes = 0;
-    writeTombstones(request.action().discards() ? letters : replayAndAwaitConfirms(letters));
+    writeMarks(request.action().discards() ? letters : replayAndAwaitConfirms(letters));
   }
 
   /** Returns the letters that their topics have confirmed. */
@@ -122,12 +121,10 @@ final class TombstoneReplayPass {
     return confirmed;
   }
 
-  private void writeTombstones(List<Received> letters) {
+  private void writeMarks(List<Received> letters) {
     List<Outgoing> records =
         letters.stream()
-            .map(
-                letter ->
-                    tombstones.createLetterTombstone(letter, broker.machine().clock().instant()))
+            .map(letter -> marks.createLetterMark(letter, broker.machine().clock().instant()))
             .toList();
     List<CompletableFuture<Receipt>> sends =
         records.stream().map(broker.transport()::send).toList();
