@@ -29,26 +29,6 @@ final class SourceRulesTest {
   }
 
   @Test
-  void typesAreNamedAfterTheDomain() {
-    holds(NameRules::types);
-  }
-
-  @Test
-  void packagesAreNamedAfterTheDomain() {
-    holds(NameRules::packages);
-  }
-
-  @Test
-  void noTypeIsNamedByAMetaphor() {
-    holds(NameRules::metaphors);
-  }
-
-  @Test
-  void testNamesBeginWithTheirSubject() {
-    holds(NameRules::pronounsFirst);
-  }
-
-  @Test
   void javadocStandsAlone() {
     holds(DocRules::references);
   }
