@@ -11,6 +11,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queries the broker while answers are missing: a producer that was logged in once does not report
@@ -44,17 +45,19 @@ public final class LoginRefusalDetector {
     this.brokerQuery = brokerQuery;
   }
 
+  /** Whether a send has waited so long for its answer that the broker should be queried. */
+  public static boolean isSuspicious(long sendAgeNanos) {
+    return sendAgeNanos > QUERY_INTERVAL_NANOS;
+  }
+
   /**
-   * Queries the broker if it is time.
+   * Queries the broker, unless a query is running or began recently. Returns whether it does.
    *
-   * @param oldestSendAgeNanos how long the oldest send has been in flight, in nanoseconds
-   * @param onQueryFailure receives the failure
+   * @param onQueryEnded receives the failure, or null if the broker has answered
    */
-  public void checkIfDue(long oldestSendAgeNanos, long now, Consumer<Throwable> onQueryFailure) {
-    boolean due =
-        oldestSendAgeNanos > QUERY_INTERVAL_NANOS && now - lastQueryNanos >= QUERY_INTERVAL_NANOS;
-    if (!due || !queryInFlight.compareAndSet(false, true)) {
-      return;
+  public boolean queryIfDue(long now, Consumer<@Nullable Throwable> onQueryEnded) {
+    if (now - lastQueryNanos < QUERY_INTERVAL_NANOS || !queryInFlight.compareAndSet(false, true)) {
+      return false;
     }
     lastQueryNanos = now;
     var unused =
@@ -63,10 +66,10 @@ public final class LoginRefusalDetector {
             .whenComplete(
                 (answer, trouble) -> {
                   queryInFlight.set(false);
-                  if (trouble != null) {
-                    onQueryFailure.accept(KafkaAdminCalls.unwrapCause(trouble));
-                  }
+                  onQueryEnded.accept(
+                      trouble == null ? null : KafkaAdminCalls.unwrapCause(trouble));
                 });
+    return true;
   }
 
   /** Waits until the broker answers, even with a refusal, or until this is cancelled. */

@@ -364,9 +364,9 @@ final class KafkaProducerSession {
     return now - lastWithoutOverdueNanos;
   }
 
-  /** Records that a query has reached no broker. */
-  void markBrokersUnreachable() {
-    brokersUnreachable = true;
+  /** Records whether the last query has reached no broker. */
+  void setBrokersUnreachable(boolean unreachable) {
+    brokersUnreachable = unreachable;
   }
 
   boolean areBrokersUnreachable() {

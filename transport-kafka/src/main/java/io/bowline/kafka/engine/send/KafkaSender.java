@@ -94,6 +94,13 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
       Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-deadlines"));
   private volatile @Nullable KafkaProducerSession activeClient;
   private volatile boolean closed;
+
+  /**
+   * Whether a send has not reached its topic since the last query. A client that has lost all
+   * brokers forgets its topics, so its sends fail at once, exactly like those to a missing topic.
+   */
+  private volatile boolean topicWasUnreachable;
+
   private @Nullable KafkaProducerSession retiringClient;
   private @Nullable Throwable lastRetirementCause;
   private long earliestReopenNanos;
@@ -320,6 +327,7 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
 
   @Override
   public void onTopicUnreachable(String topic) {
+    topicWasUnreachable = true;
     onUnreachableTopic.accept(topic);
   }
 
@@ -377,8 +385,25 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
       // notice, since it may use newer credentials.
       current.retireAndDispose(new TimeoutException("no answer since a login failed"));
     } else {
-      loginRefusalDetector.checkIfDue(
-          waited, now, trouble -> onBrokerQueryFailed(current, trouble, now));
+      queryBrokerIfInDoubt(current, waited, now);
+    }
+  }
+
+  private void queryBrokerIfInDoubt(KafkaProducerSession current, long waitedNanos, long now) {
+    // Without a send in flight, no confirm will show that the broker is back.
+    boolean idleAndLost = waitedNanos < 0 && current.areBrokersUnreachable();
+    Consumer<@Nullable Throwable> onQueryEnded =
+        failure -> {
+          if (failure != null) {
+            onBrokerQueryFailed(current, failure, now);
+          } else if (idleAndLost && activeClient == current) {
+            current.setBrokersUnreachable(false);
+            connection.reportRestoredIfLost();
+          }
+        };
+    if ((topicWasUnreachable || idleAndLost || LoginRefusalDetector.isSuspicious(waitedNanos))
+        && loginRefusalDetector.queryIfDue(now, onQueryEnded)) {
+      topicWasUnreachable = false;
     }
   }
 
@@ -402,7 +427,7 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
     } else if (activeClient == current && current.nanosSinceLastAnswer(askedAtNanos) >= 0) {
       // The brokers count as unreachable only if no send was answered since the failed query
       // began. Otherwise the query was merely slow.
-      current.markBrokersUnreachable();
+      current.setBrokersUnreachable(true);
       current.watchForRecovery();
       connection.reportLostOnce("no broker answers: " + failure.getClass().getSimpleName());
     }

@@ -12,10 +12,12 @@ import io.bowline.kafka.engine.connect.LoginRefusalDetector;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Verdict;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.AuthenticationException;
@@ -277,6 +279,41 @@ final class KafkaOrderTest {
       assertEquals(
           List.of("lost publishing: no broker answers: TimeoutException", "restored publishing"),
           cut.reported);
+    }
+  }
+
+  private static void failLookup(SenderFixture fixture) {
+    fixture.producer().answer =
+        callback -> callback.onCompletion(null, new TimeoutException("not present in metadata"));
+    assertEquals(Verdict.NOT_STORED, failure(fixture.send("a")).verdict());
+  }
+
+  @Test
+  void aSendThatFailsAtOnceRevealsALostBrokerUntilItAnswers() {
+    AtomicBoolean back = new AtomicBoolean();
+    LoginRefusalDetector watch = new LoginRefusalDetector(() -> answer(back.get()));
+    try (SenderFixture quiet = new SenderFixture(Patience.limit(), watch)) {
+      failLookup(quiet);
+      quiet.pass(Duration.ofSeconds(3));
+      String lost = "lost publishing: no broker answers: TimeoutException";
+      assertEquals(List.of(lost), quiet.reported);
+      back.set(true);
+      quiet.pass(Duration.ofSeconds(3));
+      assertEquals(List.of(lost, "restored publishing"), quiet.reported);
+    }
+  }
+
+  @Test
+  void aMissingTopicIsNoLostConnectionAndCostsOneQuery() {
+    AtomicInteger queries = new AtomicInteger();
+    LoginRefusalDetector watch =
+        new LoginRefusalDetector(() -> answer(queries.incrementAndGet() > 0));
+    try (SenderFixture quiet = new SenderFixture(Patience.limit(), watch)) {
+      failLookup(quiet);
+      quiet.pass(Duration.ofSeconds(3));
+      quiet.pass(Duration.ofSeconds(3));
+      assertEquals(1, queries.get());
+      assertEquals(List.of(), quiet.reported);
     }
   }
 }
