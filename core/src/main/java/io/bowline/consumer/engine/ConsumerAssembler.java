@@ -110,6 +110,7 @@ public final class ConsumerAssembler {
     HandlerAdapter call =
         callFactory
             .apply(new InterceptorChain(settings.group(), settings.interceptors(), observations))
+            .observedBy(observations)
             .withChecks(checks::checksForCall);
     requireNoBatchesWithDedupe(call);
     SteadyClock clock = broker.machine().clock();

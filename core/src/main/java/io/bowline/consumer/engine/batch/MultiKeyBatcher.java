@@ -207,7 +207,8 @@ public final class MultiKeyBatcher implements HandlerCallBatcher {
       call.otherQueuesInBatch().clear();
     }
     if (countsAsAttempt) {
-      SafeLogging.run(
+      SafeLogging.runInScope(
+          call.firstMessage.failureObservation,
           () -> logBatchFailure(call, waits ? "after a back-off" : "in smaller batches", failure));
     }
     return true;

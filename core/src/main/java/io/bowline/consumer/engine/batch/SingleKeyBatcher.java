@@ -97,11 +97,13 @@ public final class SingleKeyBatcher implements HandlerCallBatcher {
       call.messages().forEach(message -> message.attempts.excludeFromBatches());
       call.firstMessage.endWork();
       queueOperations.schedule(call.queue);
-      SafeLogging.run(
+      SafeLogging.runInScope(
+          call.firstMessage.failureObservation,
           () -> logBatchFailure(true, call, "its messages are processed one by one", failure));
     } else {
       queueOperations.pause(call.queue, call.firstMessage, delay.get());
-      SafeLogging.run(
+      SafeLogging.runInScope(
+          call.firstMessage.failureObservation,
           () ->
               logBatchFailure(
                   deferred,

@@ -91,7 +91,8 @@ public final class DeadLetterCoordinator {
     Duration delay = failureComponents.policy().permanentFailureRetryDelay();
     queueOperations.pause(queue, inFlight, delay);
     if (warningThrottle.allows("parked")) {
-      SafeLogging.run(
+      SafeLogging.runInScope(
+          inFlight.failureObservation,
           () ->
               log.warn(
                   "{} failed permanently, but the limit of {} parked keys is reached: it is retried"
@@ -136,7 +137,8 @@ public final class DeadLetterCoordinator {
     queueOperations.pause(queue, inFlight, delay, () -> retryDeadLetter(queue, inFlight, failure));
 
     if (warningThrottle.allows("unconfirmed")) {
-      SafeLogging.run(
+      SafeLogging.runInScope(
+          inFlight.failureObservation,
           () ->
               log.warn(
                   "{} is not acknowledged, and later messages of its key wait, since its dead"
@@ -154,7 +156,7 @@ public final class DeadLetterCoordinator {
     failureComponents.forgetAttempts(inFlight);
     inFlight.finish(ending);
     queueOperations.schedule(queue);
-    SafeLogging.run(() -> logDeadLetter(inFlight, failure));
+    SafeLogging.runInScope(inFlight.failureObservation, () -> logDeadLetter(inFlight, failure));
   }
 
   private String describeDestination() {

@@ -57,34 +57,35 @@ public final class DeadLetterSender {
   /** Sends the copy. It never throws, since the queue of the message must continue in any case. */
   public CompletableFuture<Receipt> send(InFlightMessage inFlight, Throwable failure) {
     try {
-      return sendWithShortHeaderFallback(inFlight.messageAtLastAttempt(), failure);
+      return sendWithShortHeaderFallback(inFlight, failure);
     } catch (RuntimeException | Error broken) {
       return CompletableFuture.failedFuture(broken);
     }
   }
 
   private CompletableFuture<Receipt> sendWithShortHeaderFallback(
-      Received received, Throwable failure) {
+      InFlightMessage inFlight, Throwable failure) {
+    Received received = inFlight.messageAtLastAttempt();
     Instant now = senderSettings.clock.instant();
-    return sendObserved(received, deadLetterFactory.withFullHeaders(received, failure, now))
+    return sendObserved(inFlight, deadLetterFactory.withFullHeaders(received, failure, now))
         .exceptionallyComposeAsync(
             unconfirmed ->
                 isRefused(unconfirmed)
                     ? sendWithShortHeaders(
-                        received,
+                        inFlight,
                         deadLetterFactory.withShortHeaders(received, failure, now),
                         unconfirmed)
                     : CompletableFuture.failedFuture(unconfirmed),
             senderSettings.resendExecutor);
   }
 
-  private CompletableFuture<Receipt> sendObserved(Received received, Message copy) {
-    return senderSettings.observations.observeDeadLetterSend(received, () -> producer.send(copy));
+  private CompletableFuture<Receipt> sendObserved(InFlightMessage inFlight, Message copy) {
+    return senderSettings.observations.observeDeadLetterSend(inFlight, () -> producer.send(copy));
   }
 
   private CompletableFuture<Receipt> sendWithShortHeaders(
-      Received received, Message copy, Throwable refusal) {
-    return sendObserved(received, copy)
+      InFlightMessage inFlight, Message copy, Throwable refusal) {
+    return sendObserved(inFlight, copy)
         .exceptionallyCompose(
             again -> CompletableFuture.failedFuture(withConsumerAdvice(again, copy)))
         .thenApply(

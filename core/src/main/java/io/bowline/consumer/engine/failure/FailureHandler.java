@@ -13,6 +13,7 @@ import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.telemetry.engine.Watched;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -80,23 +81,27 @@ public final class FailureHandler {
       FailureDisposition next, HandlerInvocation call, Throwable failure) {
     KeyQueue queue = call.queue;
     InFlightMessage message = call.firstMessage;
+    Watched trace = message.failureObservation;
+    message.failureObservation = null;
     if (next instanceof FailureDisposition.TryAgain again) {
-      scheduleAndLogRetry(queue, message, again.delay(), failure);
+      retryAfter(queue, message, again.delay(), failure);
+      SafeLogging.runInScope(trace, () -> logRetry(message, again.delay(), failure));
     } else if (next instanceof FailureDisposition.Defer deferred) {
-      deferMessage(queue, message, deferred.delay(), failure);
+      deferMessage(queue, message, deferred.delay(), failure, trace);
     } else if (next instanceof FailureDisposition.LetLaterMessagesPass) {
-      letLaterMessagesPass(queue, message, failure);
+      letLaterMessagesPass(queue, message, failure, trace);
     } else if (next instanceof FailureDisposition.AwaitCircuit) {
       queueOperations.pause(
           queue, message, call.delayAfterUncountedFailure); // then it waits at the gate
     } else if (next instanceof FailureDisposition.RetryIndefinitely held) {
-      keepRetryingPermanentFailure(queue, message, held.delay(), failure);
+      keepRetryingPermanentFailure(queue, message, held.delay(), failure, trace);
     } else if (next instanceof FailureDisposition.Park) {
       failureComponents.forgetAttempts(message); // an operator's retry has all attempts again
+      message.failureObservation = trace;
       Objects.requireNonNull(retryStoreOffloader)
           .park(queue, message, failureComponents.policy().permanentFailureRetryDelay(), failure);
-
     } else {
+      message.failureObservation = trace;
       deadLetters.deadLetterUnlessParkLimitReached(queue, message, failure);
     }
   }
@@ -124,12 +129,6 @@ public final class FailureHandler {
     return failureComponents.policy().deferralDelay(deferrals, failureComponents.random());
   }
 
-  private void scheduleAndLogRetry(
-      KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
-    retryAfter(queue, inFlight, delay, failure);
-    SafeLogging.run(() -> logRetry(inFlight, delay, failure));
-  }
-
   private void logRetry(InFlightMessage inFlight, Duration delay, Throwable failure) {
     long failures = warningThrottle.countOccurrencesToLog(rootCauseSignature(failure));
     if (failures > 0) {
@@ -153,9 +152,14 @@ public final class FailureHandler {
   }
 
   private void keepRetryingPermanentFailure(
-      KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
+      KeyQueue queue,
+      InFlightMessage inFlight,
+      Duration delay,
+      Throwable failure,
+      @Nullable Watched trace) {
     retryAfter(queue, inFlight, delay, failure);
-    SafeLogging.run(
+    SafeLogging.runInScope(
+        trace,
         () ->
             log.warn(
                 "{} failed permanently, and there is no dead-letter topic: it is retried every {},"
@@ -179,7 +183,8 @@ public final class FailureHandler {
     }
   }
 
-  private void letLaterMessagesPass(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+  private void letLaterMessagesPass(
+      KeyQueue queue, InFlightMessage inFlight, Throwable failure, @Nullable Watched trace) {
     inFlight.endWork();
     if (queueOperations.scheduler().tryDeferFront(queue)) {
       queueOperations.schedule(queue);
@@ -191,15 +196,20 @@ public final class FailureHandler {
     Duration delay = deferralDelay(front.attempts.consecutiveDeferrals());
     if (!waitsInMemory(front, delay, failure)
         || !outOfTurnResender.resendIfBlockingNewLanes(queue, delay)) {
-      deferMessage(queue, front, delay, failure);
+      deferMessage(queue, front, delay, failure, front == inFlight ? trace : null);
     }
   }
 
   private void deferMessage(
-      KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
+      KeyQueue queue,
+      InFlightMessage inFlight,
+      Duration delay,
+      Throwable failure,
+      @Nullable Watched trace) {
     retryAfter(queue, inFlight, delay, failure);
     if (!(failure instanceof ClaimBusy) && warningThrottle.allows(failure.getClass().getName())) {
-      SafeLogging.run(
+      SafeLogging.runInScope(
+          trace,
           () ->
               log.warn(
                   "{} is deferred without using up an attempt, and later messages of its key wait:"

@@ -110,6 +110,14 @@ public final class HandlerAdapter {
     return new HandlerAdapter(checked, completionMode, maxBatchSize, grouping);
   }
 
+  /** Returns a copy whose calls are observed. A shared transaction observes its own messages. */
+  public HandlerAdapter observedBy(HandlerObservations observations) {
+    return isSharingTransactions()
+        ? this
+        : new HandlerAdapter(
+            observations.observeCalls(invoker), completionMode, maxBatchSize, grouping);
+  }
+
   public boolean isAcrossKeys() {
     return grouping != BatchGrouping.ONE_KEY;
   }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
-import io.bowline.consumer.AsyncHandler;
-import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.HandleContext;
 import io.bowline.consumer.HandleContext.Receiver;
 import io.bowline.consumer.HandleContext.Step;
-import io.bowline.consumer.Handler;
+import io.bowline.consumer.engine.held.HandlerInvocation;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.FailedInBatch;
 import io.bowline.message.Received;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.telemetry.engine.Watched;
@@ -38,69 +38,53 @@ public final class HandlerObservations {
     this.receiver = receiver;
   }
 
-  /** The handler with an observation for each call; unchanged without a registry. */
-  public Handler wrapHandler(Handler handler) {
-    BatchHandler ofOne = messages -> handler.handle(messages.get(0));
-    return registry == null
-        ? handler
-        : message -> observeBlockingCall(registry, ofOne, List.of(message));
-  }
-
-  /** The handler with an observation for each call, until its stage ends. */
-  public AsyncHandler wrapAsyncHandler(AsyncHandler handler) {
-    return registry == null ? handler : message -> observeAsyncCall(registry, handler, message);
-  }
-
-  private CompletionStage<?> observeAsyncCall(
-      ObservationRegistry targetRegistry, AsyncHandler handler, Received message) throws Exception {
-    Watched watched = startObservation(targetRegistry, message, Step.PROCESS);
-    if (watched == null) {
-      return handler.handle(message);
-    }
-    CompletionStage<?> stage;
-    Watched.Scope scope = watched.openScope();
-    try {
-      stage = HandlerAdapter.requireStage(handler.handle(message), message);
-    } catch (Throwable failure) {
-      watched.stop(failure);
-      throw failure;
-    } finally {
-      scope.close();
-    }
-    return stage.whenComplete((value, failure) -> watched.stop(failure));
-  }
-
   /**
-   * The handler with an observation for each message of a batch, all of them as long as the call.
-   * The call runs in the scope of the first, since it can have only one parent.
+   * Adds an observation for each message of a call, until the call or its stage ends. The call runs
+   * in the scope of the first, since it can have only one parent.
    */
-  public BatchHandler wrapBatchHandler(BatchHandler handler) {
-    return registry == null
-        ? handler
-        : messages -> observeBlockingCall(registry, handler, messages);
+  HandlerAdapter.Invoker observeCalls(HandlerAdapter.Invoker invoker) {
+    return registry == null ? invoker : call -> observeCall(invoker, call);
   }
 
-  private void observeBlockingCall(
-      ObservationRegistry targetRegistry, BatchHandler handler, List<Received> messages)
-      throws Exception {
-    List<Watched> watched = new ArrayList<>(messages.size());
-    for (Received message : messages) {
-      Watched one = startObservation(targetRegistry, message, Step.PROCESS);
-      if (one != null) {
-        watched.add(one);
-      }
+  private @Nullable CompletionStage<?> observeCall(
+      HandlerAdapter.Invoker invoker, HandlerInvocation call) throws Exception {
+    List<@Nullable Watched> watched = new ArrayList<>(call.size());
+    for (InFlightMessage message : call.messages()) {
+      watched.add(startProcessingObservation(message.messageForNextAttempt()));
     }
+    Watched first = watched.get(0);
+    CompletionStage<?> stage = null;
     Throwable thrown = null;
-    Watched.Scope scope = watched.isEmpty() ? () -> {} : watched.get(0).openScope();
+    Watched.Scope scope = first == null ? () -> {} : first.openScope();
     try {
-      handler.handle(messages);
+      stage = invoker.invokeHandler(call);
     } catch (Throwable failure) {
       thrown = failure;
       throw failure;
     } finally {
       scope.close();
-      for (Watched one : watched) {
-        one.stop(thrown);
+      if (stage == null) {
+        stopObservations(call, watched, thrown);
+      }
+    }
+    return stage == null
+        ? null
+        : stage.whenComplete((value, failure) -> stopObservations(call, watched, failure));
+  }
+
+  /**
+   * Stops the observations of a call's messages, which are in the same order. A message that may be
+   * logged as failed keeps its observation.
+   */
+  static void stopObservations(
+      HandlerInvocation call, List<@Nullable Watched> watched, @Nullable Throwable failure) {
+    for (int i = 0; i < watched.size(); i++) {
+      Watched one = watched.get(i);
+      if (one != null) {
+        one.stop(failure);
+      }
+      if (failure instanceof FailedInBatch || (failure != null && i == 0)) {
+        call.messages().get(i).failureObservation = one;
       }
     }
   }
@@ -112,12 +96,15 @@ public final class HandlerObservations {
 
   /** Observes the sending of a dead letter, so that its trace leads back to the message. */
   public CompletableFuture<Receipt> observeDeadLetterSend(
-      Received message, Supplier<CompletableFuture<Receipt>> sending) {
+      InFlightMessage inFlight, Supplier<CompletableFuture<Receipt>> sending) {
     Watched watched =
-        registry == null ? null : startObservation(registry, message, Step.DEAD_LETTER);
+        registry == null
+            ? null
+            : startObservation(registry, inFlight.messageAtLastAttempt(), Step.DEAD_LETTER);
     if (watched == null) {
       return sending.get();
     }
+    inFlight.failureObservation = watched;
     CompletableFuture<Receipt> sent;
     Watched.Scope scope = watched.openScope();
     try {

@@ -15,26 +15,23 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a handler of any kind in the user's interceptors, and those in the observations. Without
- * either, the handler stays as it is. Thread-safe.
+ * Wraps a handler of any kind in the user's interceptors. Without any, the handler stays as it is.
+ * Thread-safe.
  */
 public record InterceptorChain(
     String group, List<HandlerInterceptor> interceptors, HandlerObservations observations) {
   public Handler wrapHandler(Handler handler) {
-    return observations.wrapHandler(
-        interceptors.isEmpty()
-            ? handler
-            : message -> runInterceptorsFrom(0, List.of(message), one -> handler.handle(message)));
+    return interceptors.isEmpty()
+        ? handler
+        : message -> runInterceptorsFrom(0, List.of(message), one -> handler.handle(message));
   }
 
   public BatchHandler wrapBatchHandler(BatchHandler handler) {
-    return observations.wrapBatchHandler(
-        interceptors.isEmpty() ? handler : messages -> runInterceptorsFrom(0, messages, handler));
+    return interceptors.isEmpty() ? handler : messages -> runInterceptorsFrom(0, messages, handler);
   }
 
   public AsyncHandler wrapAsyncHandler(AsyncHandler handler) {
-    return observations.wrapAsyncHandler(
-        interceptors.isEmpty() ? handler : message -> interceptAsyncCall(handler, message));
+    return interceptors.isEmpty() ? handler : message -> interceptAsyncCall(handler, message);
   }
 
   private CompletionStage<?> interceptAsyncCall(AsyncHandler handler, Received message)

@@ -68,8 +68,10 @@ public final class SharedTransactionCall extends MessageObservationScope {
       throw failure;
     } finally {
       MessageObservationScope.set(null);
-      for (Watched one : observationsByMessage.values()) {
-        one.stop(thrown);
+      if (!observationsByMessage.isEmpty()) {
+        List<@Nullable Watched> watched = new ArrayList<>(messages.size());
+        messages.forEach(message -> watched.add(observationsByMessage.get(message)));
+        HandlerObservations.stopObservations(call, watched, thrown);
       }
     }
   }

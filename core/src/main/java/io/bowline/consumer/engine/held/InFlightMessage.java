@@ -3,6 +3,7 @@ package io.bowline.consumer.engine.held;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.Received;
+import io.bowline.telemetry.engine.Watched;
 import io.bowline.transport.Delivery;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +69,12 @@ public final class InFlightMessage {
 
   /** When the message arrived, by {@link System#nanoTime}; set only if there are metrics. */
   public long arrivalNanos;
+
+  /**
+   * The observation of the failed call or of the dead letter, in whose scope the failure is logged.
+   * It is dropped before a retry, since it holds the exception and a span.
+   */
+  public @Nullable Watched failureObservation;
 
   /** Counts starts and ends of handler calls: odd while one runs. */
   private volatile int callStartAndEndCount;

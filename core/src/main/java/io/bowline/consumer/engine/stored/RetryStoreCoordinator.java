@@ -173,7 +173,8 @@ public final class RetryStoreCoordinator
           new Wait(Optional.empty(), HandlerFailureFormatter.describe(failure)),
           retryDelayIfFull);
     }
-    SafeLogging.run(
+    SafeLogging.runInScope(
+        front.failureObservation,
         () ->
             log.warn(
                 "{} failed permanently, so its key is to be parked in the retry store. Fix the"
