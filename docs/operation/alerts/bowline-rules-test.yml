@@ -209,6 +209,8 @@ tests:
     input_series:
       - series: 'bowline_outbox_oldest_seconds{instance="a",outbox="trades"}'
         values: '1x5 30+60x20'
+      - series: 'bowline_outbox_rows_messages{instance="a",outbox="trades"}'
+        values: '7x25'
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 15m
@@ -560,3 +562,146 @@ tests:
             value: 1
           - labels: 'ALERTS{alertname="BowlinePurgeBehind", alertstate="firing", outbox="trades", severity="ticket"}'
             value: 1
+  - name: BowlineDatabaseUnreachable
+    interval: 1m
+    input_series:
+      - series: 'bowline_outbox_store_unreachable{instance="a",outbox="trades"}'
+        values: '0x5 1x15 0x30'
+      - series: 'bowline_outbox_oldest_seconds{instance="a",outbox="trades"}'
+        values: '0x5 60+60x15 0x30'
+      - series: 'bowline_outbox_rows_messages{instance="a",outbox="trades"}'
+        values: '0x5 NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN 0x30'
+      - series: 'bowline_consumer_store_unreachable{instance="a",group="billing",topic="orders"}'
+        values: '0x5 1x15 0x30'
+      - series: 'bowline_consumer_lanes_total{instance="a",group="billing",topic="orders",change="lost"}'
+        values: '0x5 16x46'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineDatabaseUnreachable", alertstate="firing", outbox="trades", severity="page"}'
+            value: 1
+          - labels: 'ALERTS{alertname="BowlineDatabaseUnreachable", alertstate="firing", group="billing", topic="orders", severity="page"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 23m
+        exp_samples: []
+  - name: a short failover fires no alert
+    interval: 1m
+    input_series:
+      - series: 'bowline_outbox_store_unreachable{instance="a",outbox="trades"}'
+        values: '0x5 1 1 0x10'
+      - series: 'bowline_outbox_oldest_seconds{instance="a",outbox="trades"}'
+        values: '0x5 40 100 0x10'
+      - series: 'bowline_outbox_rows_messages{instance="a",outbox="trades"}'
+        values: '0x5 NaN NaN 0x10'
+      - series: 'bowline_consumer_store_unreachable{instance="a",group="billing",topic="orders"}'
+        values: '0x5 1 1 0x10'
+      - series: 'bowline_consumer_lanes_total{instance="a",group="billing",topic="orders",change="lost"}'
+        values: '0x5 16x12'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 7m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 8m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 12m
+        exp_samples: []
+  - name: an outbox without a relay pages only when a message waits
+    interval: 1m
+    input_series:
+      - series: 'bowline_outbox_oldest_seconds{instance="a",outbox="trades"}'
+        values: '0x15 30+60x20'
+      - series: 'bowline_outbox_rows_messages{instance="b",outbox="trades"}'
+        values: '0x2 stale'
+      - series: 'bowline_outbox_oldest_seconds{instance="a",outbox="never-served"}'
+        values: '0x15 30+60x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineOutboxWithoutRelay", alertstate="firing", outbox="trades", severity="page"}'
+            value: 1
+          - labels: 'ALERTS{alertname="BowlineOutboxWithoutRelay", alertstate="firing", outbox="never-served", severity="page"}'
+            value: 1
+  - name: failed sends of a relay or of a dead letter page no one
+    interval: 1m
+    input_series:
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="rejected",sender="relay"}'
+        values: '0x10 1x20'
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="unknown",sender="relay"}'
+        values: '_x10 1x20'
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="billing.dead-letters",topic="orders",outcome="rejected",sender="direct"}'
+        values: '0x10 1x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples: []
+  - name: the first direct send to a topic pages if it is rejected
+    interval: 1m
+    input_series:
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="rejected",sender="direct"}'
+        values: '_x10 1x20 stale 1x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineSendsRejected", alertstate="firing", source="shop", topic="orders", severity="page"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 25m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 41m
+        exp_samples: []
+  - name: the ticket for dead letters lasts until their replay, also while they cannot be counted
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '1x50'
+      - series: 'bowline_consumer_deadlettered_waiting_messages{instance="a",group="billing",topic="orders"}'
+        values: '1x19 NaN NaN NaN 1x4 0x4 NaN NaN NaN 0x9'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 22m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineDeadLetters", alertstate="firing", group="billing", topic="orders", severity="ticket"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 35m
+        exp_samples: []
+  - name: the letters of another group in a shared topic open no ticket
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '0x20'
+      - series: 'bowline_consumer_deadlettered_waiting_messages{instance="a",group="billing",topic="orders"}'
+        values: '3x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples: []
+  - name: the ticket for shed messages lasts until their replay
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_shed_total{instance="a",group="billing",topic="orders"}'
+        values: '0 9x60'
+      - series: 'bowline_consumer_shed_waiting_messages{instance="a",group="billing",topic="orders"}'
+        values: '0 9x40 0x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineMessagesShed", alertstate="firing", group="billing", topic="orders", severity="ticket"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 45m
+        exp_samples: []

@@ -4,9 +4,15 @@
 groups:
   - name: bowline-producing
     rules:
+      # Only a direct sender has to act: an outbox keeps its message, and a consumer the original of its copy.
+      # The second operand finds a failure among the first sends to a topic, which increase() misses.
       - alert: BowlineSendsUnknown
         expr: |-
-          sum by (source, topic) (increase(bowline_producer_sends_seconds_count{outcome="unknown"}[10m])) > 0
+          sum by (source, topic) (
+            increase(bowline_producer_sends_seconds_count{outcome="unknown", sender!="relay", source!~".+[.](dead-letters|shed|replay)"}[10m]) > 0
+            or (bowline_producer_sends_seconds_count{outcome="unknown", sender!="relay", source!~".+[.](dead-letters|shed|replay)"} > 0
+              unless last_over_time(bowline_producer_sends_seconds_count{outcome="unknown"}[1h] offset 10m))
+          )
         labels:
           severity: page
         annotations:
@@ -15,7 +21,11 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinesendsunknown
       - alert: BowlineSendsRejected
         expr: |-
-          sum by (source, topic) (increase(bowline_producer_sends_seconds_count{outcome="rejected"}[10m])) > 0
+          sum by (source, topic) (
+            increase(bowline_producer_sends_seconds_count{outcome="rejected", sender!="relay", source!~".+[.](dead-letters|shed|replay)"}[10m]) > 0
+            or (bowline_producer_sends_seconds_count{outcome="rejected", sender!="relay", source!~".+[.](dead-letters|shed|replay)"} > 0
+              unless last_over_time(bowline_producer_sends_seconds_count{outcome="rejected"}[1h] offset 10m))
+          )
         labels:
           severity: page
         annotations:
@@ -47,18 +57,34 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinemanyretries
       - alert: BowlineOrderBroken
         expr: |-
-          sum by (source, topic) (increase(bowline_producer_reordered_total[1h])) > 0
+          sum by (source, topic) (increase(bowline_producer_reordered_total[1d])) > 0
         labels:
           severity: ticket
         annotations:
           summary: "A message of {{ $labels.source }} to {{ $labels.topic }} was stored after later ones of its key"
           description: "Consumers may process them out of order. A WARN has the message id."
           runbook: docs/operation/runbooks.md#bowlineorderbroken
+  - name: bowline-databases
+    rules:
+      - alert: BowlineDatabaseUnreachable
+        expr: |-
+          max by (outbox) (bowline_outbox_store_unreachable) > 0
+          or
+          max by (group, topic) (bowline_consumer_store_unreachable) > 0
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: "An instance of {{ $labels.group }}{{ $labels.outbox }} cannot use its database"
+          description: "It sends or processes nothing that needs the database, and continues by itself when that answers. No message is lost."
+          runbook: docs/operation/runbooks.md#bowlinedatabaseunreachable
+  # Every instance reports the age of the oldest message, and only a running relay the number of rows.
   - name: bowline-outbox
     rules:
       - alert: BowlineOutboxOld
         expr: |-
-          max by (outbox) (bowline_outbox_oldest_seconds) > 60
+          max by (outbox) (bowline_outbox_oldest_seconds unless bowline_outbox_store_unreachable > 0) > 60
+            and count by (outbox) (bowline_outbox_rows_messages)
         for: 2m
         labels:
           severity: page
@@ -68,14 +94,17 @@ groups:
           runbook: docs/operation/runbooks.md#bowlineoutboxold
       - alert: BowlineOutboxWithoutRelay
         expr: |-
-          count by (outbox) (max_over_time(bowline_outbox_rows_messages[1d]))
-            unless count by (outbox) (bowline_outbox_rows_messages)
+          (
+            max by (outbox) (bowline_outbox_oldest_seconds unless bowline_outbox_store_unreachable > 0) > 60
+            or (count by (outbox) (max_over_time(bowline_outbox_rows_messages[1d]))
+              unless count by (outbox) (bowline_outbox_oldest_seconds))
+          ) unless count by (outbox) (bowline_outbox_rows_messages)
         for: 5m
         labels:
           severity: page
         annotations:
           summary: "No relay of outbox {{ $labels.outbox }} reports metrics"
-          description: "Committed messages are not sent, and no other metric shows it. They are safe in the database."
+          description: "Committed messages are not sent. They are safe in the database."
           runbook: docs/operation/runbooks.md#bowlineoutboxwithoutrelay
       - alert: BowlineOutboxFilling
         expr: |-
@@ -138,13 +167,25 @@ groups:
           summary: "A consumer of group {{ $labels.group }} on {{ $labels.topic }} has been degraded for 30 minutes"
           description: "It is paused, its circuit is open, or its handler keeps failing. The log has the reason."
           runbook: docs/operation/runbooks.md#bowlineconsumerheldback
+      # Lasts while letters of the last seven days wait, or for a day if their number is unknown.
+      # The subquery keeps the last known number through a restart or an outage of the broker.
       - alert: BowlineDeadLetters
         expr: |-
-          sum by (group, topic) (increase(bowline_consumer_deadlettered_total[10m])) > 0
+          (
+            sum by (group, topic) (
+              increase(bowline_consumer_deadlettered_total[7d]) > 0
+              or (max_over_time(bowline_consumer_deadlettered_total[7d]) > 0
+                unless last_over_time(bowline_consumer_deadlettered_total[1h] offset 7d))
+            )
+            and max by (group, topic) (last_over_time((bowline_consumer_deadlettered_waiting_messages >= 0)[1h:1m])) > 0
+          ) or (
+            sum by (group, topic) (increase(bowline_consumer_deadlettered_total[1d])) > 0
+            unless max by (group, topic) (last_over_time((bowline_consumer_deadlettered_waiting_messages >= 0)[1h:1m]))
+          )
         labels:
           severity: ticket
         annotations:
-          summary: "Group {{ $labels.group }} dead-letters messages of {{ $labels.topic }}"
+          summary: "Group {{ $labels.group }} has dead-lettered messages of {{ $labels.topic }}"
           description: "They failed permanently, and are in the dead-letter topic. Their headers have the reason."
           runbook: docs/operation/runbooks.md#bowlinedeadletters
       - alert: BowlineHandlersFail
@@ -161,6 +202,8 @@ groups:
       - alert: BowlineLanesMove
         expr: |-
           sum by (group, topic) (increase(bowline_consumer_lanes_total{change!="assigned"}[15m])) > 10
+            unless max by (group, topic) (max_over_time(bowline_consumer_store_unreachable[20m])) > 0
+        for: 1m
         labels:
           severity: ticket
         annotations:
@@ -180,7 +223,7 @@ groups:
           runbook: docs/operation/runbooks.md#bowlineacknowledgementslost
       - alert: BowlineEffectsDoubtful
         expr: |-
-          sum by (group, topic) (increase(bowline_consumer_duplicates_total{seen="doubtful"}[1h])) > 0
+          sum by (group, topic) (increase(bowline_consumer_duplicates_total{seen="doubtful"}[1d])) > 0
         labels:
           severity: ticket
         annotations:
@@ -230,7 +273,7 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinemessagesmissing
       - alert: BowlineStrayNumbers
         expr: |-
-          sum by (group, topic, seen) (increase(bowline_consumer_numbers_total{seen=~"zombie|other lane"}[1h])) > 0
+          sum by (group, topic, seen) (increase(bowline_consumer_numbers_total{seen=~"zombie|other lane"}[1d])) > 0
         labels:
           severity: ticket
         annotations:
@@ -239,7 +282,7 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinestraynumbers
       - alert: BowlineStampsGarbled
         expr: |-
-          sum by (group, topic) (increase(bowline_consumer_stamps_garbled_total[1h])) > 0
+          sum by (group, topic) (increase(bowline_consumer_stamps_garbled_total[1d])) > 0
         labels:
           severity: ticket
         annotations:
@@ -248,7 +291,7 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinestampsgarbled
       - alert: BowlineStampsMismatched
         expr: |-
-          sum by (group, topic) (increase(bowline_consumer_stamps_mismatched_total[1h])) > 0
+          sum by (group, topic) (increase(bowline_consumer_stamps_mismatched_total[1d])) > 0
         labels:
           severity: ticket
         annotations:
@@ -294,12 +337,22 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinememoryfull
       - alert: BowlineMessagesShed
         expr: |-
-          sum by (group, topic) (increase(bowline_consumer_shed_total[10m])) > 0
+          (
+            sum by (group, topic) (
+              increase(bowline_consumer_shed_total[7d]) > 0
+              or (max_over_time(bowline_consumer_shed_total[7d]) > 0
+                unless last_over_time(bowline_consumer_shed_total[1h] offset 7d))
+            )
+            and max by (group, topic) (last_over_time((bowline_consumer_shed_waiting_messages >= 0)[1h:1m])) > 0
+          ) or (
+            sum by (group, topic) (increase(bowline_consumer_shed_total[1d])) > 0
+            unless max by (group, topic) (last_over_time((bowline_consumer_shed_waiting_messages >= 0)[1h:1m]))
+          )
         labels:
           severity: ticket
         annotations:
-          summary: "Group {{ $labels.group }} sheds messages of {{ $labels.topic }}"
-          description: "The backlog is high. Messages that can wait are diverted to another topic, until you replay them."
+          summary: "Group {{ $labels.group }} has shed messages of {{ $labels.topic }}"
+          description: "The backlog was high. Messages that can wait were diverted to another topic, and stay there until you replay them."
           runbook: docs/operation/runbooks.md#bowlinemessagesshed
   - name: bowline-broker
     rules:

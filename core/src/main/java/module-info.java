@@ -69,7 +69,8 @@ module io.bowline.core {
       io.bowline.redis;
   exports io.bowline.outbox.engine.store to
       io.bowline.jdbc,
-      io.bowline.mongodb;
+      io.bowline.mongodb,
+      io.bowline.spring;
   exports io.bowline.retrystore.engine to
       io.bowline.jdbc,
       io.bowline.spring;

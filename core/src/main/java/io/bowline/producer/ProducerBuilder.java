@@ -375,7 +375,7 @@ public final class ProducerBuilder {
             sentLogSettings,
             outboxAssignsKeyNumbers ? null : sequences,
             outboxAssignsKeyNumbers,
-            watermarkInterval.isZero()));
+            true));
   }
 
   private SendEngine openEngine(ProducerSettings settings) {

@@ -9,9 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.handling.DedupeFailed;
 import io.bowline.engine.HandlerCallContext;
+import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;
+import io.bowline.transport.Connected;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport.Sent;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -272,6 +276,25 @@ class ConsumerDedupeTest {
       assertEquals(List.of(true, false), skipped);
     } finally {
       consumer.close();
+    }
+  }
+
+  @Test
+  void aStoreThatFailsShowsInTheMetricsUntilItWorks() throws InterruptedException {
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    Connected measured = fixture.broker.connected().telemetry(Telemetry.NONE.meters(registry));
+    ReliableConsumer consumer =
+        new ConsumerBuilder(measured, "orders", "billing").dedupe(store).start(message -> {});
+    try (consumer) {
+      Gauge unreachable = registry.get("bowline.consumer.store.unreachable").gauge();
+      assertEquals(0, unreachable.value());
+      store.fails = "claim";
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      member.deliver("a", "a1");
+      Await.until("the outage shows", () -> unreachable.value() == 1);
+      store.fails = "";
+      awaitAccepted(member, "a1");
+      assertEquals(0, unreachable.value());
     }
   }
 }

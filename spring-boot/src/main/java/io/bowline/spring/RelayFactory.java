@@ -11,7 +11,6 @@ import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 
 /** Creates relays with the settings of the service. */
@@ -42,8 +41,11 @@ record RelayFactory(
           return builder.label(label);
         },
         requireTables,
-        properties.isRelayEnabled()
-            ? Optional.empty()
-            : Optional.of(new OutboxBacklogMonitor(outbox, properties.warnAfter())));
+        new OutboxBacklogMonitor(
+            outbox,
+            label,
+            !properties.isRelayEnabled(),
+            properties.warnAfter(),
+            meters::getIfUnique));
   }
 }

@@ -91,7 +91,9 @@ final class ArchitectureTest {
                   "io.bowline.mongodb..",
                   "io.bowline.redis..",
                   "io.bowline.cli..")),
-          Map.entry("io.bowline.outbox", List.of("io.bowline.jdbc..", "io.bowline.mongodb..")),
+          Map.entry(
+              "io.bowline.outbox",
+              List.of("io.bowline.jdbc..", "io.bowline.mongodb..", "io.bowline.spring..")),
           Map.entry("io.bowline.producer", List.of("io.bowline.outbox..")),
           Map.entry("io.bowline.consumer", List.of(ROOT)),
           Map.entry(

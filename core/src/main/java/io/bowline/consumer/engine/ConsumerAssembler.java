@@ -46,6 +46,7 @@ import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
+import io.bowline.engine.ReplayGroups;
 import io.bowline.move.engine.ConsumerBrokerChangeHold;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.producer.ProducerBuilder;
@@ -62,6 +63,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -143,6 +145,9 @@ public final class ConsumerAssembler {
     LoadShedder shed = createLoadShedder(threads, checks);
     BacklogMonitor backlog = createBacklogMonitor(gate, shed);
     meters.registerLagGauge(backlog::backlogMessages);
+    registerReplayGauges(meters, backlog);
+    meters.registerStoreUnreachableGauge(() -> stores.healthReason().isPresent());
+    meters.registerStoreUnreachableGauge(monitor::isBlockedByStore);
     RedeliveryTracker earlier = new RedeliveryTracker();
     AttemptCounter attempts = createAttemptCounter();
     HandlerCallHooks hooks =
@@ -366,6 +371,28 @@ public final class ConsumerAssembler {
         settings.subscription().maxUnsettled(), memory::currentLimitBytes);
     meters.registerHealthGauges(monitor::health);
     return meters;
+  }
+
+  private void registerReplayGauges(ConsumerMeters meters, BacklogMonitor backlog) {
+    ConsumerSettings.SheddingSettings shedding = settings.shedding();
+    meters.registerGroupWideGauge(
+        "bowline.consumer.deadlettered.waiting",
+        "messages",
+        "Dead letters that wait for a replay",
+        watchReplayBacklog(meters, backlog, settings.deadLetterTopic()));
+    meters.registerGroupWideGauge(
+        "bowline.consumer.shed.waiting",
+        "messages",
+        "Shed messages that wait for a replay",
+        watchReplayBacklog(meters, backlog, shedding == null ? null : shedding.parkingTopic()));
+  }
+
+  private DoubleSupplier watchReplayBacklog(
+      ConsumerMeters meters, BacklogMonitor backlog, @Nullable String topic) {
+    return topic == null || !meters.isEnabled()
+        ? () -> Double.NaN
+        : backlog.watchReplayBacklog(
+            () -> broker.transport().admin().backlog(topic, ReplayGroups.of(settings.group())));
   }
 
   private BacklogMonitor createBacklogMonitor(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.LastMeasurement;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.UnreadableTable;
 import io.bowline.outbox.OutboxRelay;
@@ -34,8 +35,8 @@ final class DueMessageReleaser {
   private final LongSupplier nanoClock;
   private final OncePerMinute warningLimiter = new OncePerMinute();
   private long nextCountNanos;
-  private volatile long scheduledCount;
-  private volatile Duration oldestOverdueBy = Duration.ZERO;
+  private final LastMeasurement<Long> scheduledCount;
+  private final LastMeasurement<Duration> oldestOverdueBy;
   private volatile @Nullable String failureReason;
 
   DueMessageReleaser(String outboxLabel, OutboxStore store, LongSupplier nanoClock) {
@@ -43,6 +44,8 @@ final class DueMessageReleaser {
     this.store = store;
     this.nanoClock = nanoClock;
     this.nextCountNanos = nanoClock.getAsLong();
+    this.scheduledCount = new LastMeasurement<>(0L, nanoClock);
+    this.oldestOverdueBy = new LastMeasurement<>(Duration.ZERO, nanoClock);
   }
 
   /**
@@ -52,8 +55,8 @@ final class DueMessageReleaser {
   boolean releaseDueScheduledBatch() {
     boolean released = false;
     try {
-      oldestOverdueBy = store.overdue();
-      released = !oldestOverdueBy.isZero() && store.releaseDue() > 0;
+      oldestOverdueBy.set(store.overdue());
+      released = !oldestOverdueBy.value().isZero() && store.releaseDue() > 0;
       recountIfDue();
       failureReason = null;
     } catch (RuntimeException | Error thrown) {
@@ -77,16 +80,16 @@ final class DueMessageReleaser {
     long now = nanoClock.getAsLong();
     if (now - nextCountNanos >= 0) {
       nextCountNanos = now + COUNT_INTERVAL_NANOS; // a failed count also waits this long
-      scheduledCount = store.countScheduled(MAX_COUNTED_MESSAGES);
+      scheduledCount.set(store.countScheduled(MAX_COUNTED_MESSAGES));
     }
   }
 
-  long scheduledCount() {
-    return scheduledCount;
+  double scheduledCount() {
+    return scheduledCount.currentOrNaN(Long::doubleValue);
   }
 
-  Duration oldestOverdueBy() {
-    return oldestOverdueBy;
+  double overdueSeconds() {
+    return oldestOverdueBy.currentOrNaN(late -> late.toMillis() / 1_000.0);
   }
 
   /** The problems of scheduled messages for the relay's health: a failure or a late release. */
@@ -96,7 +99,7 @@ final class DueMessageReleaser {
     if (failed != null) {
       reasons.add(failed);
     }
-    Duration late = oldestOverdueBy;
+    Duration late = oldestOverdueBy.value();
     if (late.compareTo(warnAfter) > 0) {
       reasons.add(
           "A scheduled message is overdue by "

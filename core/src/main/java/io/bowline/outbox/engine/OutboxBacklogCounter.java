@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.LastMeasurement;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Pending;
@@ -27,23 +28,22 @@ final class OutboxBacklogCounter {
   private final OutboxStore store;
   private final LongSupplier nanoClock;
   private long nextFullCountNanos;
-  private volatile long countedAtNanos;
-  private volatile Pending lastCount = new Pending(0, Duration.ZERO, 0);
+  private final LastMeasurement<Pending> lastCount;
 
   OutboxBacklogCounter(OutboxStore store, LongSupplier nanoClock) {
     this.store = store;
     this.nanoClock = nanoClock;
     this.nextFullCountNanos = nanoClock.getAsLong();
-    this.countedAtNanos = nextFullCountNanos;
+    this.lastCount = new LastMeasurement<>(new Pending(0, Duration.ZERO, 0), nanoClock);
   }
 
-  Pending lastCount() {
+  LastMeasurement<Pending> lastCount() {
     return lastCount;
   }
 
   /** The problem for the relay's health if the last count is outdated; otherwise empty. */
   Optional<String> healthProblem() {
-    return nanoClock.getAsLong() - countedAtNanos > OUTDATED_AFTER.toNanos()
+    return lastCount.age().compareTo(OUTDATED_AFTER) > 0
         ? Optional.of(
             "The store has not counted the waiting messages for over a minute: check that it"
                 + " answers")
@@ -51,9 +51,8 @@ final class OutboxBacklogCounter {
   }
 
   Pending refreshCount() {
-    lastCount = countInStore();
-    countedAtNanos = nanoClock.getAsLong();
-    return lastCount;
+    lastCount.set(countInStore());
+    return lastCount.value();
   }
 
   private Pending countInStore() {
@@ -68,9 +67,9 @@ final class OutboxBacklogCounter {
       nextFullCountNanos = now;
     }
     return new Pending(
-        estimateTotal(first.rows(), lastCount.rows()),
+        estimateTotal(first.rows(), lastCount.value().rows()),
         first.oldest(),
-        (int) estimateTotal(first.parked(), lastCount.parked()));
+        (int) estimateTotal(first.parked(), lastCount.value().parked()));
   }
 
   private static long estimateTotal(long partialCount, long previousTotal) {

@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.engine.AtRisk;
+import io.bowline.engine.LastMeasurement;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
 import io.bowline.engine.Purging;
@@ -32,6 +33,7 @@ import io.bowline.outbox.engine.sending.RelayBrokerReachability;
 import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
 import io.bowline.outbox.engine.sending.RelaySendStall;
 import io.bowline.outbox.engine.sending.UnroutableKeyRetrier;
+import io.bowline.outbox.engine.store.OutboxAgeMeters;
 import io.bowline.outbox.engine.store.RelayStore;
 import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.engine.RelayProducer;
@@ -93,6 +95,7 @@ public final class RelayEngine implements AutoCloseable {
   private final ExecutorService readerExecutor;
   private final ThreadPoolExecutor senderPool;
   private final OutboxMeters meters;
+  private final OutboxAgeMeters ageMeters;
   private final RelayBrokerChangeHold brokerChangeHold;
   private final RelayStore relayStore;
   private final OutboxReadScheduler readScheduler;
@@ -136,6 +139,8 @@ public final class RelayEngine implements AutoCloseable {
     this.unroutableKeyRetrier = new UnroutableKeyRetrier(outboxLabel, store, this::canProbeRoutes);
     this.readerExecutor = machine.pool(1, threadFactoryFor("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), outboxLabel);
+    this.ageMeters =
+        new OutboxAgeMeters(settings.registry(), outboxLabel, backlogCounter.lastCount());
     this.senderPool =
         machine.pool(
             MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, closedPool) -> late.run());
@@ -242,15 +247,11 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void start() {
-    meters.registerGauge("rows", "messages", () -> backlogCounter.lastCount().rows());
-    meters.registerGauge(
-        "oldest", "seconds", () -> backlogCounter.lastCount().oldest().toMillis() / 1_000.0);
-    meters.registerGauge("keys.parked", "keys", () -> backlogCounter.lastCount().parked());
+    LastMeasurement<Pending> count = backlogCounter.lastCount();
+    meters.registerGauge("rows", "messages", () -> count.currentOrNaN(Pending::rows));
+    meters.registerGauge("keys.parked", "keys", () -> count.currentOrNaN(Pending::parked));
     meters.registerGauge("scheduled", "messages", scheduledMessageReleaser::scheduledCount);
-    meters.registerGauge(
-        "overdue",
-        "seconds",
-        () -> scheduledMessageReleaser.oldestOverdueBy().toMillis() / 1_000.0);
+    meters.registerGauge("overdue", "seconds", scheduledMessageReleaser::overdueSeconds);
     meters.registerGauge("on.hold", null, () -> brokerChangeHold.isOnHold() ? 1 : 0);
     appendListener = store.listen(this::onRowsAppended);
     meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(appendListener));
@@ -371,7 +372,7 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   public OutboxHealth health() {
-    Pending pending = backlogCounter.lastCount();
+    Pending pending = backlogCounter.lastCount().value();
     if (closed.get()) {
       return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
     }
@@ -487,6 +488,7 @@ public final class RelayEngine implements AutoCloseable {
     awaitPoolShutdown(readerExecutor, end);
     awaitPoolShutdown(periodicStoreCallPool, end);
     meters.close();
+    ageMeters.close();
     log.info("Relay {} of outbox {} closed", relayId, outboxLabel);
     return all;
   }

@@ -100,7 +100,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     this.broker = broker;
     clock = broker.machine().clock();
     threads = new SendThreads(broker.machine(), settings.source());
-    meters = new SendMeters(broker.telemetry(), settings.source());
+    meters = new SendMeters(broker.telemetry(), settings.source(), settings.belongsToRelay());
     long bytes = settings.window().bytes();
     MemoryBudget budget = broker.state().memory();
     MemoryBudget.MemoryQuota memory =

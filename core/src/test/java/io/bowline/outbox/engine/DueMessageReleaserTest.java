@@ -61,6 +61,17 @@ final class DueMessageReleaserTest {
   }
 
   @Test
+  void gaugesAreUnknownWhileTheStoreDoesNotAnswer() {
+    assertEquals(Double.NaN, releases.scheduledCount());
+    assertFalse(releases.releaseDueScheduledBatch());
+    assertEquals(0, releases.scheduledCount());
+    assertEquals(0, releases.overdueSeconds());
+    now += MINUTE.toNanos();
+    assertEquals(Double.NaN, releases.scheduledCount());
+    assertEquals(Double.NaN, releases.overdueSeconds());
+  }
+
+  @Test
   void aFailedReleaseIsReportedUntilOneSucceeds() {
     overdue = MINUTE;
     fails = true;

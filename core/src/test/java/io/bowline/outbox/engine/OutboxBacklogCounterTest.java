@@ -3,10 +3,15 @@ package io.bowline.outbox.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.engine.LastMeasurement;
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Pending;
+import io.bowline.outbox.engine.store.OutboxAgeMeters;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 final class OutboxBacklogCounterTest {
@@ -67,5 +72,27 @@ final class OutboxBacklogCounterTest {
     next(1_000_000, 1, 50_000);
     assertEquals(new Pending(0, Duration.ZERO, 0), next(0, 0, 0));
     assertEquals(70_000, next(70_000, 1, 0).rows());
+  }
+
+  @Test
+  void anOutboxThatCannotBeReadAgesUntilTheNextCount() {
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    OutboxAgeMeters meters = new OutboxAgeMeters(registry, "trades", counts.lastCount());
+    Supplier<List<Double>> gauges =
+        () ->
+            List.of(
+                registry.get("bowline.outbox.oldest").gauge().value(),
+                registry.get("bowline.outbox.store.unreachable").gauge().value(),
+                counts.lastCount().currentOrNaN(Pending::rows));
+    assertEquals(List.of(0.0, 0.0, Double.NaN), gauges.get());
+    next(7, 2, 0);
+    now += LastMeasurement.MAX_AGE.toNanos();
+    assertEquals(List.of(2.0, 0.0, 7.0), gauges.get(), "a short failover changes nothing");
+    now += Duration.ofSeconds(50).toNanos();
+    assertEquals(List.of(82.0, 1.0, Double.NaN), gauges.get());
+    next(0, 0, 0);
+    assertEquals(List.of(0.0, 0.0, 0.0), gauges.get());
+    meters.close();
+    assertEquals(List.of(), registry.getMeters());
   }
 }

@@ -7,9 +7,12 @@ import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Backlog;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +34,7 @@ public final class BacklogMonitor {
   private final @Nullable LoadShedder loadShedder;
   private final SteadyClock clock;
   private final AtomicBoolean started = new AtomicBoolean();
+  private final List<ReplayBacklog> replayBacklogs = new CopyOnWriteArrayList<>();
   private volatile double backlogMessages = Double.NaN;
   private volatile BacklogView latestView =
       BacklogView.unknown(
@@ -62,6 +66,13 @@ public final class BacklogMonitor {
   /** The size of the backlog at the last check; not a number if unknown. */
   public double backlogMessages() {
     return backlogMessages;
+  }
+
+  /** Adds the backlog of a replay group to each check, and returns its size, or NaN if unknown. */
+  public DoubleSupplier watchReplayBacklog(Supplier<Backlog> query) {
+    ReplayBacklog added = new ReplayBacklog(query);
+    replayBacklogs.add(added);
+    return () -> Double.isNaN(backlogMessages) ? Double.NaN : added.messages;
   }
 
   /** The group's backlog as of the last check. */
@@ -132,6 +143,7 @@ public final class BacklogMonitor {
     }
     if (closing.getCount() > 0) {
       updateShedderAndAlarm(latestView, seen);
+      replayBacklogs.forEach(ReplayBacklog::measure);
     }
   }
 
@@ -163,5 +175,24 @@ public final class BacklogMonitor {
     }
     failureLogged = true;
     log.debug("{}: the backlog is unknown", backlogQuery.consumerName, failure);
+  }
+
+  private final class ReplayBacklog {
+    private final Supplier<Backlog> query;
+    private volatile double messages = Double.NaN;
+
+    ReplayBacklog(Supplier<Backlog> query) {
+      this.query = query;
+    }
+
+    /** A broker that has just failed to answer is not asked, since that delays the next check. */
+    void measure() {
+      try {
+        messages = Double.isNaN(backlogMessages) ? Double.NaN : query.get().messages();
+      } catch (RuntimeException | Error failure) { // a consumer needs no permission for this
+        messages = Double.NaN;
+        log.debug("{}: the backlog of its replay is unknown", backlogQuery.consumerName, failure);
+      }
+    }
   }
 }

@@ -180,6 +180,13 @@ public final class ConsumerHealthMonitor {
     }
   }
 
+  /** Whether messages wait because the last call could not use its dedupe or attempt store. */
+  public boolean isBlockedByStore() {
+    return consecutiveFailures.get() > 0
+        && lastFailure.failedStoreName != null
+        && heldMessageCount > 0;
+  }
+
   /** A message is dead-lettered without a call, since its key is parked. */
   public void countParkedKeyMessage() {
     consecutiveParkedKeyMessages.incrementAndGet();

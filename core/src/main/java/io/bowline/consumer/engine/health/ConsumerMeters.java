@@ -161,6 +161,14 @@ public final class ConsumerMeters implements AutoCloseable {
         () -> isOnHold.getAsBoolean() ? 1 : 0);
   }
 
+  /** Registers a gauge that is 1 while any of the conditions given to this method holds. */
+  public void registerStoreUnreachableGauge(BooleanSupplier isUnreachable) {
+    String what = "Whether the consumer cannot use one of its stores";
+    meters.addMaxGauge(
+        MeterSet.gaugeId("bowline.consumer.store.unreachable", null, what, tags),
+        () -> isUnreachable.getAsBoolean() ? 1 : 0);
+  }
+
   /** Registers a gauge for the parked keys. */
   public void registerParkedKeysGauge(DoubleSupplier keys) {
     meters.addSumGauge(

@@ -10,6 +10,7 @@ import io.bowline.engine.Durations;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues;
+import io.bowline.retrystore.StoredKeys.Summary;
 import io.bowline.transport.Connected;
 import io.bowline.transport.SubscriptionSpec;
 import java.time.Duration;
@@ -132,26 +133,27 @@ public final class RetryStoreAssembler {
         "bowline.retrystore.messages",
         "messages",
         "Messages in the retry store",
-        () -> state.summary().messages());
+        () -> state.currentOrNaN(Summary::messages));
     meters.registerGroupWideGauge(
         "bowline.retrystore.keys",
         "keys",
         "Keys in the retry store, parked or not",
-        () -> state.summary().keys());
+        () -> state.currentOrNaN(Summary::keys));
     meters.registerGroupWideGauge(
         "bowline.retrystore.parked.keys",
         "keys",
         "Keys that are parked in the retry store",
-        () -> state.summary().parked());
+        () -> state.currentOrNaN(Summary::parked));
     meters.registerGroupWideGauge(
         "bowline.retrystore.age",
         "seconds",
         "Age of the oldest message in the retry store",
-        () -> state.summary().oldest().toMillis() / 1e3);
+        () -> state.currentOrNaN(all -> all.oldest().toMillis() / 1e3));
     meters.registerGroupWideGauge(
         "bowline.retrystore.overdue",
         "seconds",
         "How long the most overdue key has been due",
-        () -> state.summary().overdue().toMillis() / 1e3);
+        () -> state.currentOrNaN(all -> all.overdue().toMillis() / 1e3));
+    meters.registerStoreUnreachableGauge(state::isUnreachable);
   }
 }

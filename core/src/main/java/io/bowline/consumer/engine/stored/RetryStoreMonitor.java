@@ -3,6 +3,7 @@ package io.bowline.consumer.engine.stored;
 
 import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.engine.Durations;
+import io.bowline.engine.LastMeasurement;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
 import io.bowline.retry.SteadyClock;
@@ -13,6 +14,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,6 +74,16 @@ public final class RetryStoreMonitor {
   /** The last known counts of keys and messages in the retry store. */
   public Summary summary() {
     return summary;
+  }
+
+  /** A part of the last counts; NaN while the store is unreachable. */
+  double currentOrNaN(ToDoubleFunction<Summary> part) {
+    return isUnreachable() ? Double.NaN : part.applyAsDouble(summary);
+  }
+
+  /** Whether the store has not answered for so long that its counts are outdated. */
+  boolean isUnreachable() {
+    return clock.nanos() - LastMeasurement.MAX_AGE.toNanos() > unansweredSinceNanos;
   }
 
   /** The operator's view of the store. */

@@ -25,10 +25,12 @@ public final class SendMeters implements AutoCloseable {
 
   private final Map<String, TopicSendMeters> metersByTopic = new ConcurrentHashMap<>();
   private final Tags tags;
+  private final String sender;
   private final MeterSet meters;
   private final Timer windowWaitTimer;
 
-  public SendMeters(Telemetry telemetry, String source) {
+  public SendMeters(Telemetry telemetry, String source, boolean belongsToRelay) {
+    this.sender = belongsToRelay ? "relay" : "direct";
     this.tags = Tags.of("source", source);
     this.meters = new MeterSet(telemetry.meters().orElse(null));
     this.windowWaitTimer =
@@ -105,7 +107,7 @@ public final class SendMeters implements AutoCloseable {
             ? topic
             : OTHER_TOPICS_TAG;
     return metersByTopic.computeIfAbsent(
-        name, first -> new TopicSendMeters(meters, tags.and("topic", first)));
+        name, first -> new TopicSendMeters(meters, tags.and("topic", first), sender));
   }
 
   /** Removes the meters from the registry. */

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 /** The metrics of one producer for one topic. Thread-safe; allocates nothing. */
 public final class TopicSendMeters {
   /** Meters that record nothing, for a producer without a registry. */
-  static final TopicSendMeters NONE = new TopicSendMeters(new MeterSet(null), Tags.empty());
+  static final TopicSendMeters NONE = new TopicSendMeters(new MeterSet(null), Tags.empty(), "");
 
   private final Timer confirmedSends;
   private final Timer rejectedSends;
@@ -22,10 +22,11 @@ public final class TopicSendMeters {
   private final Counter waitsBehindSameKey;
   private final Counter laneChangesRiskingOrder;
 
-  TopicSendMeters(MeterSet meters, Tags tags) {
-    confirmedSends = sendTimer(meters, tags, Outcome.CONFIRMED);
-    rejectedSends = sendTimer(meters, tags, Outcome.REJECTED);
-    unknownSends = sendTimer(meters, tags, Outcome.UNKNOWN);
+  TopicSendMeters(MeterSet meters, Tags tags, String sender) {
+    Tags ofSends = tags.and("sender", sender);
+    confirmedSends = sendTimer(meters, ofSends, Outcome.CONFIRMED);
+    rejectedSends = sendTimer(meters, ofSends, Outcome.REJECTED);
+    unknownSends = sendTimer(meters, ofSends, Outcome.UNKNOWN);
     retries = meters.counter("bowline.producer.retries", "Tries of sends after the first", tags);
     reorderedMessages =
         meters.counter(

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param sequences assigns the numbers of keys; null if no store is asked for them
  * @param messagesComeNumbered whether each message comes with the number of its key, as from an
  *     outbox
- * @param sendsOnlyOutboxRows whether it belongs to a relay, and writes no watermarks
+ * @param belongsToRelay whether an outbox keeps its messages until they are confirmed
  */
 public record ProducerSettings(
     String source,
@@ -40,7 +40,7 @@ public record ProducerSettings(
     @Nullable SentLogSettings sentLogSettings,
     @Nullable KeySequences sequences,
     boolean messagesComeNumbered,
-    boolean sendsOnlyOutboxRows) {
+    boolean belongsToRelay) {
 
   /** A log of what was sent, and how often it is written. */
   public record SentLogSettings(SentLog log, Duration writeInterval) {}
@@ -51,5 +51,10 @@ public record ProducerSettings(
    */
   public long lastAttemptWithinNanos() {
     return SteadyClock.nanos(deadline.minus(confirmTimeout));
+  }
+
+  /** Whether the producer belongs to a relay, and writes no watermarks. */
+  public boolean sendsOnlyOutboxRows() {
+    return belongsToRelay && watermarkInterval.isZero();
   }
 }

@@ -241,4 +241,17 @@ class ConsumerMetersTest {
     assertEquals(0, call.startNanos);
     none.close();
   }
+
+  @Test
+  void waitingDeadLettersAreCountedWhileTheBrokerAnswers() {
+    String waiting = "bowline.consumer.deadlettered.waiting";
+    broker.backlog(() -> Backlog.ofAll("dead", "billing.replay", 3, Quality.AT_MOST));
+    Await.until("they are counted", () -> gauge(waiting) == 3);
+    assertEquals(Double.NaN, gauge("bowline.consumer.shed.waiting"));
+    broker.backlog(
+        () -> {
+          throw new IllegalStateException("no answer");
+        });
+    Await.until("their number is unknown", () -> Double.isNaN(gauge(waiting)));
+  }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class SendMetersTest {
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final Telemetry telemetry = Telemetry.NONE.meters(registry);
-  private final SendMeters meters = new SendMeters(telemetry, "shop");
+  private final SendMeters meters = new SendMeters(telemetry, "shop", false);
 
   private Timer sends(String topic, String outcome) {
     return registry
@@ -97,7 +97,7 @@ final class SendMetersTest {
 
   @Test
   void producersOfOneSourceAddUp() {
-    SendMeters other = new SendMeters(telemetry, "shop");
+    SendMeters other = new SendMeters(telemetry, "shop", false);
     meters.registerInFlightGauges(() -> 2, () -> 20);
     other.registerInFlightGauges(() -> 3, () -> 30);
     meters.metersOfTopic("orders").recordSend(Outcome.CONFIRMED, 1);
@@ -122,7 +122,7 @@ final class SendMetersTest {
 
   @Test
   void withoutARegistryNothingIsKept() {
-    SendMeters none = new SendMeters(Telemetry.NONE, "shop");
+    SendMeters none = new SendMeters(Telemetry.NONE, "shop", false);
     assertFalse(none.isEnabled());
     none.registerInFlightGauges(() -> 1, () -> 1);
     none.registerWindowGauges(1, () -> 1);
@@ -132,5 +132,23 @@ final class SendMetersTest {
     none.metersOfTopic("orders").countRetry();
     none.metersOfTopic("orders").countReordering();
     none.close();
+  }
+
+  @Test
+  void theSendsOfARelayAreCountedApartFromDirectOnesOfTheSameSource() {
+    try (SendMeters ofRelay = new SendMeters(telemetry, "shop", true)) {
+      ofRelay.metersOfTopic("orders").recordSend(Outcome.REJECTED, 1);
+      meters.metersOfTopic("orders").recordSend(Outcome.CONFIRMED, 1);
+      assertEquals(1, countRejected("relay"));
+      assertEquals(0, countRejected("direct"));
+    }
+  }
+
+  private long countRejected(String sender) {
+    return registry
+        .get("bowline.producer.sends")
+        .tags("outcome", "rejected", "sender", sender)
+        .timer()
+        .count();
   }
 }

@@ -31,7 +31,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
   private final Function<Bowline, OutboxRelayBuilder> builderFactory;
 
   private final Runnable requireTables;
-  private final Optional<OutboxBacklogMonitor> backlogCheck;
+  private final OutboxBacklogMonitor backlogCheck;
   private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
 
   public RelayLifecycle(
@@ -39,7 +39,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
       ApplicationBrokerRegistry brokers,
       Function<Bowline, OutboxRelayBuilder> builderFactory,
       Runnable requireTables,
-      Optional<OutboxBacklogMonitor> backlogCheck) {
+      OutboxBacklogMonitor backlogCheck) {
     super(LIFECYCLE_PHASE);
     this.outboxLabel = outboxLabel;
     this.brokers = brokers;
@@ -66,14 +66,13 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   /** The check that runs instead of the relay, if the relay is turned off. */
   public Optional<OutboxBacklogMonitor> backlogCheck() {
-    return backlogCheck;
+    return Optional.of(backlogCheck).filter(OutboxBacklogMonitor::isRelayOff);
   }
 
   @Override
   void onStart() {
-    if (backlogCheck.isPresent()) {
+    if (backlogCheck.isRelayOff()) {
       log.info("Outbox {}: the relay is turned off, so other instances must send", outboxLabel);
-      backlogCheck.get().start();
     } else if (brokers.hasBroker()) {
       var unused = brokers.configuredBroker().map(builderFactory); // a wrong value ends the start
 
@@ -84,6 +83,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
     } else {
       log.warn("Outbox {}: {}", outboxLabel, NO_BROKER_MESSAGE);
     }
+    backlogCheck.watchUntil(() -> relay.flatMap(LateStart::startedResource).isPresent());
   }
 
   @Override
@@ -93,7 +93,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   /** Closes the relay, which may go on sending for this long. */
   public void closeWithin(Duration timeout) {
-    backlogCheck.ifPresent(OutboxBacklogMonitor::stop);
+    backlogCheck.stop();
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
     ending.ifPresent(one -> closeRelay(one, timeout));
