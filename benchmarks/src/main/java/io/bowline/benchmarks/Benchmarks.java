@@ -9,6 +9,7 @@ import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.measure.BenchmarkOptions.BenchmarkKind;
 import io.bowline.benchmarks.outbox.OutboxBenchmarkRunner;
 import io.bowline.benchmarks.quiet.IdleConsumerScenario;
+import io.bowline.benchmarks.search.TextSearchScenario;
 import io.bowline.benchmarks.send.HighLatencyBurstScenario;
 import io.bowline.benchmarks.send.ProducerBenchmarkRunner;
 import io.bowline.benchmarks.spring.ShopScenario;
@@ -85,6 +86,9 @@ public final class Benchmarks {
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.LETTERS)) {
       SummaryScenario.run(options, out);
+    }
+    if (options.benchmarkKinds().contains(BenchmarkKind.SEARCH)) {
+      TextSearchScenario.run(options, out);
     }
   }
 }

@@ -9,6 +9,7 @@ import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.TravellingOrders;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.servers.Servers;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,11 @@ final class CommandLineRocketIT {
   void aMessageIsFoundWhereverItIs() throws Exception {
     try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
       orders.travel().areAllFound();
+      Result newest = orders.find("--text=Größe", "--last=1", "--json");
+      List<String> places = TravellingOrders.places(newest);
+      assertTrue(
+          places.contains("new WAITING") && !places.contains("paid APPLIED"), newest::toString);
+      assertTrue(newest.err().contains("older messages"), newest::toString);
     }
   }
 }

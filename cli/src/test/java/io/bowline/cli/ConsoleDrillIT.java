@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import io.bowline.cli.access.TravellingOrders;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.engine.servers.ServerWorkspace;
@@ -17,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
@@ -25,7 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An incident with three causes, resolved in the console by a real browser. */
+/** Incidents that a real browser resolves in the console. */
 @Tag("long")
 final class ConsoleDrillIT {
   private static final Path SCREENSHOTS = Path.of("target", "screenshots");
@@ -38,9 +40,56 @@ final class ConsoleDrillIT {
     String address = Servers.kafka().address();
     try (ServerWorkspace folder = ServerWorkspace.create("console")) {
       Browser browser = new Browser(folder);
-      incident.drill(address, () -> resolve(browser, startConsole(folder, address)));
+      incident.drill(
+          address,
+          () ->
+              resolve(
+                  browser,
+                  startConsole(
+                      folder, address, incident.topic, "--dead-letters=" + incident.dead)));
       assertEquals(List.of(), browser.errors());
       assertEquals(Set.of("Cookie: null", "Referer: null"), sentToAnotherPort(browser));
+    }
+  }
+
+  @Test
+  void theSearchFindsAnOrderInEachPlaceAndLeadsToItsRepair() throws Exception {
+    String address = Servers.kafka().address();
+    try (ServerWorkspace folder = ServerWorkspace.create("search");
+        TravellingOrders orders = new TravellingOrders(address, Servers.postgres().address())) {
+      orders.travel();
+      List<String> groups = orders.bowline.admin().groups(orders.topic);
+      Browser browser = new Browser(folder);
+      browser.open(
+          startConsole(
+              folder,
+              address,
+              orders.topic,
+              "--dead-letters=" + orders.dead,
+              "--store=" + orders.store));
+      browser.type("//input[@name='q']", "Größe");
+      browser.click("//button[.='Search']");
+      browser.await("//summary[.='What was checked']");
+      Map.of(
+              "reminder", "scheduled",
+              "unsent", "in the outbox",
+              "new", "waiting",
+              "late", "in the retry store",
+              "bad-kept", "dead letter",
+              "paid", "applied")
+          .forEach(
+              (id, place) ->
+                  browser.await(
+                      "//section[.//h2/span='%s'][.//pre='%s']//li//span[.='%s']"
+                          .formatted(id, TravellingOrders.body(id), place)));
+      assertEquals(0, browser.count("//pre//b | //*[.='Not checked']"), browser::text);
+      assertEquals(groups, orders.bowline.admin().groups(orders.topic));
+      browser.screenshot(SCREENSHOTS.resolve("search.png"));
+
+      browser.click("//a[.='Open the letter']");
+      browser.click("//button[.='Replay']");
+      confirm(browser, "Replay", "1 message", "replayed");
+      assertEquals(List.of(), browser.errors());
     }
   }
 
@@ -69,14 +118,11 @@ final class ConsoleDrillIT {
     }
   }
 
-  private String startConsole(ServerWorkspace folder, String address) {
+  private static String startConsole(ServerWorkspace folder, String... arguments) {
     String[] words =
         Shell.patient(
-            "console",
-            address,
-            incident.topic,
-            "--dead-letters=" + incident.dead,
-            "--allow-changes");
+            Stream.concat(Stream.of("console", "--allow-changes"), Stream.of(arguments))
+                .toArray(String[]::new));
     ServerProcess console =
         folder.newProcess(
             "console",

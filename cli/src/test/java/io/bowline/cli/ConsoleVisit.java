@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -105,6 +107,14 @@ public final class ConsoleVisit implements AutoCloseable {
   /** Submits a form, and returns the page that follows. */
   public Answer submit(String target, String form) {
     Answer answer = send("POST " + target, form, cookie, origin);
+    assertEquals(303, answer.status(), answer::text);
+    return open(answer.header("Location").substring(root.length()));
+  }
+
+  /** Starts a search, and returns its result. */
+  public Answer search(String term, String... furtherParameters) {
+    String query = "q=" + URLEncoder.encode(term, UTF_8) + String.join("", furtherParameters);
+    Answer answer = send("GET /search/start?" + query, "", cookie);
     assertEquals(303, answer.status(), answer::text);
     return open(answer.header("Location").substring(root.length()));
   }

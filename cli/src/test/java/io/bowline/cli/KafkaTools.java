@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.testkit.Patience;
 import java.nio.file.Path;
@@ -36,6 +38,18 @@ public final class KafkaTools {
     try (var plain =
         new KafkaProducer<>(hosts(address), new ByteArraySerializer(), new ByteArraySerializer())) {
       plain.send(new ProducerRecord<>(topic, partition, key, new byte[1])).get();
+    }
+  }
+
+  /** Sends one record to a partition for each timestamp, with that timestamp in its body. */
+  public static void sendAt(String address, String topic, int partition, long... timestamps)
+      throws Exception {
+    try (var plain =
+        new KafkaProducer<>(hosts(address), new ByteArraySerializer(), new ByteArraySerializer())) {
+      for (long time : timestamps) {
+        byte[] body = ("at " + time).getBytes(UTF_8);
+        plain.send(new ProducerRecord<>(topic, partition, time, null, body)).get();
+      }
     }
   }
 

@@ -38,6 +38,16 @@ public interface BacklogCursor extends AutoCloseable {
         Verdict.REFUSED, "This transport cannot read acknowledged messages");
   }
 
+  /**
+   * Leaves out older messages, but keeps at least the newest {@code count} of the topic. A
+   * transport that cannot compare the ages of lanes keeps that many of each lane, and by default
+   * nothing is left out. {@link #size} shows what remains. Call it after {@link #rewind}, and
+   * before {@link #next}.
+   *
+   * @throws TransportException if the broker did not answer
+   */
+  default void skipToNewest(long count) {}
+
   /** How many messages the cursor returns at most. */
   long size();
 

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSchema;
@@ -19,6 +22,7 @@ import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.transport.TopicSpec;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -30,9 +34,9 @@ import javax.sql.DataSource;
 
 /**
  * An incident for the console: a growing backlog, dead letters of three causes, a parked and a
- * waiting key, a parked outbox message, and a gap. The services keep running, so that replays and
- * corrections take effect. {@code ./demo console} runs it, always on a new Kafka, since it deletes
- * records.
+ * waiting key, a parked outbox message, an outbox without a relay, a gap, and an order to search
+ * for. The services keep running, so that replays and corrections take effect. {@code ./demo
+ * console} runs it, always on a new Kafka, since it deletes records.
  */
 public final class BeanIncident {
   private static final String TOPIC = "beans.deduct";
@@ -40,6 +44,7 @@ public final class BeanIncident {
   private static final String SOURCE = "trade-service";
   private static final String MAILER_GROUP = "mailer";
   private static final String ANALYTICS_GROUP = "analytics";
+  private static final String LOYALTY_GROUP = "loyalty";
   private static final int LANES = 4;
   private static final int USERS = 40;
   private static final int INITIAL_ORDERS_PER_USER = 6;
@@ -62,7 +67,10 @@ public final class BeanIncident {
     this.bowline = bowline;
     this.database = database;
     this.outbox =
-        JdbcOutbox.in(database, "trades").keySequences(SOURCE).keepSent(Duration.ofHours(1));
+        JdbcOutbox.in(database, "trades")
+            .keySequences(SOURCE)
+            .keepSent(Duration.ofHours(1))
+            .scheduling();
   }
 
   /** The argument is the path of the program {@code bowline}. Runs until the console ends. */
@@ -71,7 +79,7 @@ public final class BeanIncident {
       System.err.println("Usage: demo console");
       System.exit(2);
     }
-    System.out.println("Starting Kafka, a database and four services …");
+    System.out.println("Starting Kafka, a database and five services …");
     String address = LocalKafka.startNew().address();
     int status;
     try (BeanDatabase place = BeanDatabase.openOrStart(null);
@@ -106,11 +114,17 @@ public final class BeanIncident {
     OutboxRelay.of(outbox, bowline.producer(SOURCE)).start();
     deleteUnreadOrdersAtBroker();
 
-    bowline.admin().ensure(spec.groups(BeanService.GROUP, MAILER_GROUP, ANALYTICS_GROUP));
+    bowline
+        .admin()
+        .ensure(spec.groups(BeanService.GROUP, MAILER_GROUP, ANALYTICS_GROUP, LOYALTY_GROUP));
     placeOrderRounds(INITIAL_ORDERS_PER_USER);
     appendToOutbox(
         List.of(newMessage(3, "a hundred beans"), newMessage(18, "x".repeat(TOO_LARGE_BYTES))));
+    placeOrderToSearchFor();
     ReliableConsumer beans = startBeanService();
+    bowline
+        .consumer(TOPIC, LOYALTY_GROUP)
+        .start(JdbcInbox.in(database, LOYALTY_GROUP).open().handler((order, connection) -> {}));
     bowline.consumer(TOPIC, ANALYTICS_GROUP).rateLimit(2).start(order -> {});
     bowline
         .consumer(TOPIC, MAILER_GROUP)
@@ -130,8 +144,28 @@ public final class BeanIncident {
         The broker has lost 3 orders of user-7: resend the gap from the outbox.
         The bean service has parked user-3, and waits with user-12.
         An order of user-18 is too large for the broker, and analytics falls behind.
+        The outbox of refunds has no relay. Search for order-4711 to see where an order is.
         Ctrl-C ends everything.\
         """);
+  }
+
+  /**
+   * Places an order that each group treats differently, with a refund that no relay sends and a
+   * repetition that is scheduled.
+   */
+  private void placeOrderToSearchFor() throws Exception {
+    Message order = nextOrder(12);
+    String text = new String(order.body(), UTF_8) + " order-4711";
+    appendToOutbox(List.of(order.text(text)));
+    JdbcOutbox refunds = JdbcOutbox.in(database, "refunds");
+    refunds.inTransaction(
+        connection -> refunds.append(connection, order.text(text + " is refunded")));
+    outbox.inTransaction(
+        connection ->
+            outbox.schedule(
+                connection,
+                order.text(text + " is repeated"),
+                Instant.now().plus(Duration.ofDays(7))));
   }
 
   /** Deletes orders while the bean service is stopped, as a short retention would. */

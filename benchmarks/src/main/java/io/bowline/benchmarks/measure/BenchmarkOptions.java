@@ -53,7 +53,9 @@ public record BenchmarkOptions(
     /** Whole Spring Boot services, on PostgreSQL and Kafka. */
     SPRING,
     /** The summary of many dead letters on Kafka. */
-    LETTERS
+    LETTERS,
+    /** The search for a message by text on Kafka. */
+    SEARCH
   }
 
   private static final List<String> ALL_BROKERS = List.of("kafka", "rabbitmq", "rocketmq");
@@ -61,7 +63,7 @@ public record BenchmarkOptions(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|uneven|quiet|retries|effects|outbox|spring|letters] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|uneven|quiet|retries|effects|outbox|spring|letters|search] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n]
       benchmarks/run jmh [what JMH takes]\
@@ -96,7 +98,8 @@ public record BenchmarkOptions(
             "effects",
             "outbox",
             "spring",
-            "letters" ->
+            "letters",
+            "search" ->
             sides = Set.of(BenchmarkKind.valueOf(option.toUpperCase(Locale.ROOT)));
         case "all" -> brokers = ALL_BROKERS;
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);

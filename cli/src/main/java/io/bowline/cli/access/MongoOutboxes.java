@@ -3,6 +3,7 @@ package io.bowline.cli.access;
 
 import com.mongodb.client.MongoClient;
 import io.bowline.cli.repair.Outboxes;
+import io.bowline.engine.RelayRegistration;
 import io.bowline.jdbc.OutboxLedger;
 import io.bowline.mongodb.MongoOutbox;
 import java.util.List;
@@ -24,6 +25,11 @@ record MongoOutboxes(MongoClient client, String database) implements Outboxes {
   public MongoOutbox open(String name, @Nullable String source) {
     MongoOutbox outbox = MongoOutbox.in(client, database, name);
     return source == null ? outbox : outbox.keySequences(source);
+  }
+
+  @Override
+  public List<RelayRegistration> relays(String outboxName) {
+    return open(outboxName, null).relays();
   }
 
   @Override

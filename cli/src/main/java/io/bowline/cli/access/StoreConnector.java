@@ -104,7 +104,7 @@ public final class StoreConnector implements Store {
     return database();
   }
 
-  /** The address of a Redis, with the password. */
+  @Override
   public String redisAddress() {
     return withPassword(SettingTextCleaner.cleanAddress(address), true);
   }

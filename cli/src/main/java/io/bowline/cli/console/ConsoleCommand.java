@@ -32,7 +32,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "console",
     description = {
-      "Serves a web page with backlogs, dead letters, keys, outboxes, gaps and the audit.",
+      "Serves a web page with a search, backlogs, dead letters, keys, outboxes, gaps and the"
+          + " audit.",
       "Prints its link, and runs until Ctrl-C. Changes nothing without --allow-changes."
     },
     footer = {

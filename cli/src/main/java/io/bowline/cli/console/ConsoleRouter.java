@@ -22,10 +22,17 @@ final class ConsoleRouter implements AutoCloseable {
           Map.entry("/gaps", "Gaps"),
           Map.entry("/audit", "Audit"));
 
+  private static final String START_SEARCH_PATH = "/search/start";
+
   private final HtmlTemplates templates = new HtmlTemplates();
   private final Map<String, Function<PageContext, PageView>> pagesByPath = new HashMap<>();
   private final Map<String, Function<HttpRequestParameters, ChangePlan.Request>>
       changeActionsByPath = new HashMap<>();
+
+  /** The steps that start or end a search. They change no message, and return the next page. */
+  private final Map<String, Function<PageContext, ConsoleLink>> searchStepsByPath = new HashMap<>();
+
+  private final SearchPages search;
   private final String rootPath;
   private final PageFormatter formatter;
   private final LazyBrokerConnection broker;
@@ -78,6 +85,12 @@ final class ConsoleRouter implements AutoCloseable {
     changeActionsByPath.put("/gaps/resend", gaps::resendRequest);
     changeActionsByPath.put("/gaps/dismiss", gaps::dismissRequest);
 
+    search = new SearchPages(dead, stores, monitor, settings.named());
+    pagesByPath.put("/search", search::view);
+    searchStepsByPath.put(START_SEARCH_PATH, search::start);
+    searchStepsByPath.put("/search/join", search::repeatAsMember);
+    searchStepsByPath.put("/search/cancel", search::cancel);
+
     AuditPage audit = new AuditPage(broker, monitor);
     pagesByPath.put("/audit", audit::view);
     pagesByPath.put(
@@ -116,8 +129,13 @@ final class ConsoleRouter implements AutoCloseable {
     PageView view;
     try {
       boolean changing = path.equals("/confirm") || changeActionsByPath.containsKey(path);
-      if (!method.equals(changing ? "POST" : "GET")) {
+      Function<PageContext, ConsoleLink> searchStep = searchStepsByPath.get(path);
+      boolean posted = changing || (searchStep != null && !path.equals(START_SEARCH_PATH));
+      if (!method.equals(posted ? "POST" : "GET")) {
         throw new Refusal(405, "Pages are read by GET, and changes are made by POST.");
+      }
+      if (searchStep != null) {
+        return ConsoleResponse.redirect(rootPath, searchStep.apply(page));
       }
       Optional<ConsoleResponse> direct =
           changing
@@ -191,6 +209,7 @@ final class ConsoleRouter implements AutoCloseable {
   @Override
   public void close() {
     monitor.close();
+    search.close();
     Optional.ofNullable(changeWorkflow).ifPresent(OperatorChangeWorkflow::close);
     stores.close();
     broker.close();

@@ -50,11 +50,19 @@ final class DeadLetterGroupFinder {
   private final Set<ConsoleTopicGroup> foundGroups = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
   private final Map<ConsoleTopicGroup, Boolean> browsableByGroup = new ConcurrentHashMap<>();
 
-  /** The groups with their dead-letter topics, and why some may be missing. */
-  record Result(List<ConsoleTopicGroup> groups, List<String> omissions) {}
+  /**
+   * The groups with their dead-letter topics, and why some may be missing.
+   *
+   * @param originsByTopic for each topic that was read to its end, the topics of its dead letters
+   */
+  record Result(
+      List<ConsoleTopicGroup> groups,
+      List<String> omissions,
+      Map<String, Set<String>> originsByTopic) {}
 
-  /** The size of a topic, and the oldest message of each lane. */
-  private record TopicFingerprint(long size, Map<Integer, Received.Origin> oldestByLane) {
+  /** The size of a topic, the oldest message of each lane, and the topics of its dead letters. */
+  private record TopicFingerprint(
+      long size, Map<Integer, Received.Origin> oldestByLane, Set<String> origins) {
     /**
      * Whether the topic still has the recorded size and oldest messages. An equal size shows that
      * no message was added only if none was removed.
@@ -79,10 +87,13 @@ final class DeadLetterGroupFinder {
     List<String> omissions = new ArrayList<>();
     long end = System.nanoTime() + SEARCH_TIMEOUT.toNanos();
     foundGroups.removeIf(group -> !topology.topics().contains(group.topic()));
+    Map<String, Set<String>> origins = new HashMap<>();
     for (String topic : topology.topics()) {
       if (!nonDeadLetterTopics.containsKey(topic) && !trySearchTopic(admin, topic, end)) {
         omissions.add(
             "Topic %s was not searched to its end: open a missing group by name.".formatted(topic));
+      } else if (lastFingerprintsByTopic.containsKey(topic)) {
+        origins.put(topic, lastFingerprintsByTopic.get(topic).origins);
       }
     }
     Set<ConsoleTopicGroup> all = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
@@ -94,7 +105,7 @@ final class DeadLetterGroupFinder {
     groups.stream()
         .filter(group -> !canReadWithoutDelivery(group))
         .forEach(group -> probeBrowsability(admin, group));
-    return new Result(groups, omissions);
+    return new Result(groups, omissions, origins);
   }
 
   private boolean trySearchTopic(BrokerAdmin admin, String topic, long deadlineNanos) {
@@ -103,7 +114,7 @@ final class DeadLetterGroupFinder {
       if (cursor == null || (before != null && before.isUnchanged(cursor))) {
         return true;
       }
-      TopicFingerprint now = new TopicFingerprint(cursor.size(), new HashMap<>());
+      TopicFingerprint now = new TopicFingerprint(cursor.size(), new HashMap<>(), new TreeSet<>());
       End read =
           BacklogCursorReader.read(
               cursor,
@@ -139,6 +150,10 @@ final class DeadLetterGroupFinder {
         return true;
       }
       String group = record.headers().get(DeadLetterHeaders.GROUP);
+      String origin = record.headers().getOrDefault(DeadLetterHeaders.TOPIC, "");
+      if (!origin.isBlank() && fingerprint.origins.size() <= ConsoleTopology.MAX_ENTRIES) {
+        fingerprint.origins.add(origin);
+      }
       if (group != null) {
         letters.set(true);
         if (!group.isBlank() && foundGroups.size() <= ConsoleTopology.MAX_ENTRIES) {

@@ -2,12 +2,16 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.repair.Operator;
+import io.bowline.cli.repair.OutboxRelays;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.text.Spans;
+import io.bowline.engine.RelayRegistration;
 import io.bowline.engine.UnreadableTable;
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.OutboxKeys;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
@@ -17,6 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +49,25 @@ final class OutboxPages {
       String name,
       Pending pending,
       List<Parked> parked,
-      @Nullable ScheduledSummary scheduled) {}
+      @Nullable ScheduledSummary scheduled,
+      OutboxRelays relays,
+      int lanes) {
+    /** Whether messages wait, or are due, and no relay runs. */
+    boolean isStalled() {
+      return relays.noneRuns()
+          && (pending.rows() > 0 || (scheduled != null && !scheduled.overdue.isZero()));
+    }
+
+    /** Returns why messages may not be sent in time, for an outbox that is not stalled. */
+    Optional<String> doubt() {
+      if (!relays.anyRuns() && (pending.rows() > 0 || (scheduled != null && scheduled.count > 0))) {
+        return Optional.of(relays.noneRuns() ? "no relay" : "relays not known");
+      }
+      return Optional.of(pending.oldest())
+          .filter(age -> age.compareTo(OutboxRelayBuilder.DEFAULT_WARN_AFTER) >= 0)
+          .map(age -> "waiting for " + Spans.shown(age));
+    }
+  }
 
   /** A summary of the scheduled messages of an outbox. */
   record ScheduledSummary(long count, Duration overdue, List<Scheduled> firstMessages) {}
@@ -74,7 +98,14 @@ final class OutboxPages {
 
   private static List<OutboxSnapshot> readOutboxesOfStore(ConsoleStores.CachedStore store) {
     Outboxes outboxes = store.store().outboxes();
-    return outboxes.names(MAX_OUTBOXES_SHOWN).stream()
+    Set<String> names = new TreeSet<>(outboxes.names(MAX_OUTBOXES_SHOWN));
+    if (store.isSql()) { // an outbox without a relay may have nothing but scheduled messages
+      unlessTableIsMissing(
+              () -> OutboxKeys.schedulingOutboxes(store.store().database(), MAX_OUTBOXES_SHOWN))
+          .ifPresent(names::addAll);
+    }
+    return names.stream()
+        .limit(MAX_OUTBOXES_SHOWN)
         .map(name -> outboxes.open(name, null))
         .map(
             one ->
@@ -83,19 +114,28 @@ final class OutboxPages {
                     one.name(),
                     one.pending(),
                     one.parked(MAX_PARKED_KEYS_SHOWN),
-                    one instanceof JdbcOutbox sql ? readScheduled(sql.scheduling()) : null))
+                    one instanceof JdbcOutbox sql ? readScheduled(sql.scheduling()) : null,
+                    OutboxRelays.read(outboxes, one.name()),
+                    one.lanes()))
         .toList();
   }
 
   private static @Nullable ScheduledSummary readScheduled(JdbcOutbox outbox) {
+    return unlessTableIsMissing(
+            () ->
+                new ScheduledSummary(
+                    outbox.countScheduled(MAX_SCHEDULED_COUNTED),
+                    outbox.overdue(),
+                    outbox.scheduled(MAX_SCHEDULED_SHOWN)))
+        .orElse(null);
+  }
+
+  private static <T> Optional<T> unlessTableIsMissing(Supplier<T> query) {
     try {
-      return new ScheduledSummary(
-          outbox.countScheduled(MAX_SCHEDULED_COUNTED),
-          outbox.overdue(),
-          outbox.scheduled(MAX_SCHEDULED_SHOWN));
+      return Optional.of(query.get());
     } catch (UnreadableTable failure) {
       if (failure.isMissing()) {
-        return null;
+        return Optional.empty();
       }
       throw failure;
     }
@@ -106,10 +146,18 @@ final class OutboxPages {
     List<OutboxSnapshot> all = readAllOutboxes(page);
     long parked = all.stream().mapToLong(one -> one.pending.parked()).sum();
     long waiting = all.stream().mapToLong(one -> one.pending.rows()).sum();
+    String unsent = PageFormatter.formatNumber(waiting) + " unsent";
+    if (all.stream().anyMatch(OutboxSnapshot::isStalled)) {
+      String detail = parked == 0 ? "" : ", " + PageFormatter.formatNumber(parked) + " parked";
+      return OverviewTile.of("Outbox", "/outbox", "No relay", unsent + detail, "bad");
+    }
+    Optional<String> doubt = all.stream().flatMap(one -> one.doubt().stream()).findFirst();
+    if (parked == 0 && doubt.isPresent()) {
+      return OverviewTile.of("Outbox", "/outbox", unsent, doubt.get(), "warn");
+    }
     return all.isEmpty()
         ? tile.unknownCountModel("Parked in outbox", "/outbox", "no outbox")
-        : tile.problemCountModel(
-            "Parked in outbox", "/outbox", parked, PageFormatter.formatNumber(waiting) + " unsent");
+        : tile.problemCountModel("Parked in outbox", "/outbox", parked, unsent);
   }
 
   PageView indexView(PageContext page) {
@@ -134,6 +182,12 @@ final class OutboxPages {
             + PageFormatter.formatCount(pending.rows(), "message"),
         "oldest",
         pending.oldest().toSeconds() == 0 ? null : Spans.shown(pending.oldest()),
+        "stalled",
+        outbox.isStalled(),
+        "doubt",
+        outbox.isStalled() ? null : outbox.doubt().orElse(null),
+        "relays",
+        relaysModel(page, outbox),
         "any",
         !outbox.parked.isEmpty(),
         "cut",
@@ -148,6 +202,45 @@ final class OutboxPages {
         outbox.scheduled == null || outbox.scheduled.count == 0
             ? null
             : scheduledModel(outbox.scheduled));
+  }
+
+  private static Map<String, Object> relaysModel(PageContext page, OutboxSnapshot outbox) {
+    OutboxRelays relays = outbox.relays;
+    int free = outbox.lanes - relays.leasedLanes();
+    return PageView.model(
+        "unread",
+            relays.unchecked().stream().map(one -> page.formatter.formatLine(one.why())).toList(),
+        "none", relays.noneRuns(),
+        "free", relays.anyRuns() && free > 0 ? free + " of " + outbox.lanes : null,
+        "listed", !relays.all().isEmpty(),
+        "rows", relays.all().stream().map(OutboxPages::relayRow).toList());
+  }
+
+  /**
+   * Builds the row of a relay. The store records only when its lease ends, so the time of its last
+   * renewal is estimated with the default lease.
+   */
+  private static Map<String, Object> relayRow(RelayRegistration relay) {
+    Duration silence = OutboxRelayBuilder.DEFAULT_LEASE.minus(relay.leaseLeft());
+    return PageView.model(
+        "id", PageFormatter.formatName(relay.id()),
+        "running", relay.isRunning(),
+        "lease", Spans.shown(relay.leaseLeft().abs()),
+        "seen", Spans.shown(silence.isNegative() ? Duration.ZERO : silence),
+        "lanes", formatRanges(relay.lanes()));
+  }
+
+  /** Formats ascending numbers as ranges: {@code 0–7, 12}. */
+  private static String formatRanges(List<Integer> numbers) {
+    StringBuilder text = new StringBuilder();
+    for (int number : numbers) {
+      if (!numbers.contains(number - 1)) {
+        text.append(text.isEmpty() ? "" : ", ").append(number);
+      } else if (!numbers.contains(number + 1)) {
+        text.append('–').append(number);
+      }
+    }
+    return text.toString();
   }
 
   private static Map<String, Object> scheduledModel(ScheduledSummary scheduled) {
@@ -183,15 +276,14 @@ final class OutboxPages {
         "held", key.held(),
         "since", PageFormatter.timeModel(key.since()),
         "reason", page.formatter.formatLine(key.reason()),
-        "link", linkToKey("/outbox/key", store, outbox, key));
+        "link", linkToKey("/outbox/key", store.index(), outbox, key.token()));
   }
 
-  private static ConsoleLink linkToKey(
-      String path, ConsoleStores.CachedStore store, String outbox, Parked key) {
+  static ConsoleLink linkToKey(String path, int store, String outbox, String keyToken) {
     return new ConsoleLink(path)
-        .withParameter("store", store.index())
+        .withParameter("store", store)
         .withParameter("outbox", outbox)
-        .withParameter("parked", key.token());
+        .withParameter("parked", keyToken);
   }
 
   private OutboxRepair openRepair(HttpRequestParameters parameters) {
@@ -231,7 +323,8 @@ final class OutboxPages {
       Parked key) {
     OutboxRepair.Messages messages = repair.messages(key);
     Function<String, ConsoleLink> action =
-        path -> linkToKey(path, store, name, key).withParameter("id", key.messageId());
+        path ->
+            linkToKey(path, store.index(), name, key.token()).withParameter("id", key.messageId());
     List<Map<String, Object>> first = new ArrayList<>();
     for (Message message : messages.first().stream().limit(MAX_MESSAGES_SHOWN).toList()) {
       Map<String, Object> model = page.formatter.messageModel(message.headers(), message.body());

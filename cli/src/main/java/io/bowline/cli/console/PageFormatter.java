@@ -97,6 +97,17 @@ final class PageFormatter {
         secretMasker.apply(address).replaceFirst("//.*@", "//").replaceFirst("[?;].*", ""));
   }
 
+  /** Returns the values that show a body, split at the first occurrence of a searched text. */
+  Map<String, Object> markedBodyModel(BodyText body, String searched) {
+    String text = secretMasker.apply(body.shown());
+    int at = body.isText() ? text.indexOf(searched) : -1;
+    return PageView.model(
+        "bodyKind", body.description(),
+        "before", at < 0 ? text : text.substring(0, at),
+        "match", at < 0 ? null : searched,
+        "after", at < 0 ? null : text.substring(at + searched.length()));
+  }
+
   /** Returns the values with which the template {@code message} shows headers and a body. */
   Map<String, Object> messageModel(Map<String, String> headers, byte[] fullBody) {
     BodyText body = BodyText.of(fullBody, MAX_BODY_BYTES);

@@ -142,12 +142,12 @@ final class RetryKeyPages {
         "attempts", key.attempts(),
         "since", PageFormatter.timeModel(key.since()),
         "reason", page.formatter.formatLine(key.reason()),
-        "link", key.key().map(name -> linkToKey("/keys/key", store, group, name)).orElse(null));
+        "link",
+            key.key().map(name -> linkToKey("/keys/key", store.index(), group, name)).orElse(null));
   }
 
-  private static ConsoleLink linkToKey(
-      String path, ConsoleStores.CachedStore store, ConsoleTopicGroup group, String key) {
-    return group.link(path).withParameter("store", store.index()).withParameter("key", key);
+  static ConsoleLink linkToKey(String path, int store, ConsoleTopicGroup group, String key) {
+    return group.link(path).withParameter("store", store).withParameter("key", key);
   }
 
   private static StoredKeys openStoredKeys(
@@ -191,16 +191,17 @@ final class RetryKeyPages {
       if (found.isParked() && messages.isEmpty()) {
         model.put(
             "correct",
-            linkToKey("/keys/edit", store, group, key).withParameter("id", message.id()));
+            linkToKey("/keys/edit", store.index(), group, key).withParameter("id", message.id()));
       }
       messages.add(model);
     }
     Map<String, Object> model = keyRow(page, store, group, found);
     model.put("first", messages);
     model.put("more", found.messages() > messages.size());
-    model.put("retry", linkToKey("/keys/retry", store, group, key));
+    model.put("retry", linkToKey("/keys/retry", store.index(), group, key));
     model.put(
-        "skip", linkToKey("/keys/skip", store, group, key).withParameter("id", found.messageId()));
+        "skip",
+        linkToKey("/keys/skip", store.index(), group, key).withParameter("id", found.messageId()));
     return model;
   }
 

@@ -38,6 +38,11 @@ public interface Store {
   /** Opens a SQL database, without using it yet. */
   DataSource database();
 
+  /** The address of a Redis, with its password. */
+  default String redisAddress() {
+    return address();
+  }
+
   /** Runs a query on the gap store at this address. */
   <T> T gaps(Function<GapStore, T> query);
 }

@@ -2,6 +2,7 @@
 package io.bowline.cli.find;
 
 import io.bowline.Bowline;
+import io.bowline.cli.find.MessageSearchState.Fit;
 import io.bowline.cli.find.MessageSearchState.MessageLocation;
 import io.bowline.cli.find.MessageSearchState.State;
 import io.bowline.engine.LogSafeText;
@@ -12,14 +13,16 @@ import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.BacklogCursor;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
-/** The part of {@code bowline find} that reads one dead-letter topic. */
+/** The part of a search that reads one dead-letter topic. */
 final class DeadLetterSearch {
   private static final int MAX_REASON_CHARS = 200;
 
@@ -42,6 +45,7 @@ final class DeadLetterSearch {
 
   private boolean canBrowseTopic = true;
   private boolean exceededLimit;
+  private long otherMatchCount;
 
   /** Identifies a dead letter, also among the copies that replays have written back. */
   private record LetterIdentity(String id, String group, int replays, String failedAt) {}
@@ -103,9 +107,33 @@ final class DeadLetterSearch {
     }
     try (BacklogCursor cursor = opened.get()) {
       cursor.rewind(null);
-      scan.read(deadLetterTopic, cursor, letter -> recordIfMatching(letter, ""));
+      scan.read(deadLetterTopic, cursor, this::recordRetained);
     }
     return true;
+  }
+
+  /** Records a dead letter, or in a search by text also what another client has put there. */
+  private void recordRetained(Received message) {
+    Map<String, String> headers = message.headers();
+    if (headers.containsKey(DeadLetterHeaders.GROUP)
+        && headers.containsKey(DeadLetterHeaders.TOPIC)) {
+      recordIfMatching(message, "");
+    } else if (findings.request.criteria().text() != null && findings.fit(message) != Fit.NONE) {
+      if (++otherMatchCount > findings.request.maxMatches()) {
+        exceededLimit = true;
+        return;
+      }
+      findings.add(
+          new MessageLocation(
+              State.STORED,
+              message.id(),
+              message.key(),
+              null,
+              null,
+              deadLetterTopic + ", without the headers of a dead letter",
+              "",
+              findings.detailsOf(message, message.timestamp())));
+    }
   }
 
   private boolean readUnsettledLetters(String group, boolean mayJoinReplayGroup) {
@@ -117,19 +145,25 @@ final class DeadLetterSearch {
           bowline.admin(),
           deadLetterTopic,
           reader,
-          ". --join reads them, which counts as a delivery");
+          () -> ". " + findings.recordBound(SearchControl.Bound.DELIVERY));
       return true;
     }
+    Supplier<DeadLetterSummary> reading =
+        () ->
+            bowline
+                .replay(deadLetterTopic, group)
+                .where(letter -> findings.fit(letter) != Fit.NONE)
+                .onProgress(now -> scan.showProgress(deadLetterTopic, now.done(), now.total()))
+                .read(
+                    scan.timeLeft(),
+                    letter -> recordIfMatching(letter, group).ifPresent(unsettledLetters::add));
     DeadLetterSummary read =
-        bowline
-            .replay(deadLetterTopic, group)
-            .where(findings::matches)
-            .onProgress(now -> scan.showProgress(deadLetterTopic, now.done(), now.total()))
-            .read(
-                scan.timeLeft(),
-                letter -> recordIfMatching(letter, group).ifPresent(unsettledLetters::add));
+        cursor.isPresent()
+            ? reading.get()
+            : findings.control.readAsMember(deadLetterTopic, group, reading);
     read.losses().forEach(loss -> findings.recordLoss(deadLetterTopic, group, loss));
     if (!read.complete()) {
+      scan.failIfCancelled();
       throw read.end() == End.TIMEOUT
           ? scan.timeoutFailure()
           : new IllegalStateException(read.trouble());
@@ -141,15 +175,18 @@ final class DeadLetterSearch {
   private Optional<LetterIdentity> recordIfMatching(Received letter, String defaultGroup) {
     Map<String, String> headers = letter.headers();
     String group = headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup);
+    Fit fit = findings.fit(letter);
     if (group.isBlank()
-        || !findings.searchedTopic.equals(headers.get(DeadLetterHeaders.TOPIC))
-        || !findings.matches(letter)) {
+        || !findings.request.topic().equals(headers.get(DeadLetterHeaders.TOPIC))
+        || fit == Fit.NONE) {
       return Optional.empty();
     }
     String at = headers.getOrDefault(DeadLetterHeaders.AT, "");
     LetterIdentity failure =
         new LetterIdentity(letter.id(), group, DeadLetterHeaderReader.replayCount(letter), at);
-    if (matchingLetters.size() >= findings.maxMatchesPerLocation
+    // Matches by text must leave room for those by id or key.
+    int shares = fit == Fit.EXACT && findings.request.criteria().anyOf() ? 2 : 1;
+    if (matchingLetters.size() >= shares * findings.request.maxMatches()
         && !matchingLetters.containsKey(failure)) {
       exceededLimit = true;
       return Optional.empty();
@@ -158,6 +195,8 @@ final class DeadLetterSearch {
         LogSafeText.truncateAndEscape(
             headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS);
     findings.addHeaderIds(letter.id(), MessageSearchState.candidateIdsFromHeaders(letter));
+    findings.follow(letter.id());
+    Optional<Instant> failedAt = DeadLetterHeaderReader.deadLetteredAt(letter);
     matchingLetters.put(
         failure,
         new MessageLocation(
@@ -165,9 +204,10 @@ final class DeadLetterSearch {
             letter.id(),
             letter.key(),
             group,
-            DeadLetterHeaderReader.deadLetteredAt(letter).orElse(null),
+            failedAt.orElse(null),
             deadLetterTopic,
-            reason));
+            reason,
+            findings.detailsOf(letter, failedAt)));
     return Optional.of(failure);
   }
 

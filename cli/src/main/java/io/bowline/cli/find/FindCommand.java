@@ -7,39 +7,37 @@ import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.find.MessageSearchState.MessageLocation;
 import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CommandStopSignal;
 import io.bowline.cli.terminal.EscapedArgumentOption;
+import io.bowline.cli.terminal.MessageView;
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.TextTable;
-import io.bowline.cli.terminal.Unreachable;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.BodyText;
+import io.bowline.cli.text.Spans;
 import io.bowline.engine.Names;
-import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code bowline find} shows where a message is now. It searches in the order in which messages
- * travel, so that one which moves on meanwhile is seen in two places rather than in none.
- */
+/** {@code bowline find} shows where a message is now. */
 @Command(
     name = "find",
     description = {
-      "Shows where a message, or each message of a key, is now: at the broker and in stores.",
-      "Changes nothing, and creates no group."
+      "Finds messages by id, key or text, and shows where they are: at the broker and in stores.",
+      "Changes nothing, and creates no group. Ctrl-C shows what was found so far."
     },
     footer = {
       "",
@@ -51,14 +49,18 @@ import picocli.CommandLine.Parameters;
       "find the record of a group with an idHeader by --id HEADER=VALUE.",
       "Exit status 1 if nothing was found or something was not checked.",
       "JSON: topic, complete, places[] with id, key, state, group, at, where, reason; checked[];",
-      "unchecked[] with what, why.",
+      "unchecked[] with what, why. With --bodies a place has body, encoding, bytes, cut.",
       "",
       "  bowline find kafka://localhost:9092 beans.deduct --id 019a…",
+      "  bowline find kafka://localhost:9092 beans.deduct --text order-4711 --bodies",
       "  bowline find kafka://localhost:9092 beans.deduct --key u7 --store"
           + " jdbc:postgresql://db/beans"
     })
 public final class FindCommand extends Subcommand.BrokerCommand {
   private static final int MAX_LIMIT = 1_000;
+
+  /** The most bytes of bodies that are kept from one topic or table: 16 MiB. */
+  private static final int MAX_BODY_BYTES_PER_PLACE = 16 << 20;
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
@@ -71,6 +73,33 @@ public final class FindCommand extends Subcommand.BrokerCommand {
       paramLabel = "KEY",
       description = "The key; on Kafka only its lane is read.")
   private @Nullable String key;
+
+  @Option(
+      names = "--text",
+      paramLabel = "TEXT",
+      description = "A piece of the body, compared exactly, in UTF-8.")
+  private @Nullable String text;
+
+  @Option(
+      names = "--last",
+      paramLabel = "N",
+      description =
+          "Reads at least the newest N messages of the topic; by default "
+              + SearchRequest.DEFAULT_NEWEST
+              + " with --text, and otherwise all.")
+  private @Nullable Long last;
+
+  @Option(names = "--bodies", description = "Also shows the bodies that are still stored.")
+  private boolean showBodies;
+
+  @Option(
+      names = "--bytes",
+      paramLabel = "N",
+      description =
+          "Shows up to N bytes of a body, "
+              + MessageView.DEFAULT_SHOWN_BODY_BYTES
+              + " by default. N times --limit may be 16 MiB.")
+  private @Nullable Integer bodyBytes;
 
   @Mixin private final EscapedArgumentOption escapes = new EscapedArgumentOption();
 
@@ -125,133 +154,102 @@ public final class FindCommand extends Subcommand.BrokerCommand {
 
   @Override
   public Integer call() {
-    MessageSearchState findings = WrongUsage.wrapIllegalArgument(this::createSearchState);
-    List<StoreConnector> logins =
+    SearchRequest request = WrongUsage.wrapIllegalArgument(this::createRequest);
+    List<StoreConnector> stores =
         WrongUsage.wrapIllegalArgument(
             () -> storeOptions.createConnectors(terminal, brokerOptions.timeout()));
-    List<StoreSearch> searches =
-        IntStream.range(0, logins.size())
-            .mapToObj(
-                i ->
-                    StoreSearch.of(
-                        findings,
-                        logins.size() == 1 ? "the store" : "store " + (i + 1),
-                        logins.get(i)))
-            .toList();
-    searches.forEach(StoreSearch::searchUnsent);
-    Set<String> known = new TreeSet<>(groups);
-    boolean topicWasRead = false;
-    try (Bowline bowline = tryConnect(findings)) {
-      if (bowline == null) {
-        searches.forEach(StoreSearch::searchRetryStore);
-      } else {
-        TopicSearch messages = new TopicSearch(bowline.admin(), findings);
-        messages.readPositions(groups);
-        searches.forEach(StoreSearch::searchRetryStore);
-        readTopics(bowline, messages, findings);
-        known.addAll(messages.groups());
-        topicWasRead = messages.isTopicFullyRead();
+    try (CommandStopSignal stop = CommandStopSignal.listenForCtrlC()) {
+      MessageSearchState findings = search(request, stores, stop);
+      if (stores.isEmpty() && findings.sortedLocations().isEmpty()) {
+        findings.recordUnchecked("outboxes, retry stores and inboxes", "give --store");
       }
+      output.printResult(toJson(findings), () -> printMessageLocations(findings));
+      output.printUnchecked(findings.uncheckedParts());
+      return findings.exitStatus();
     }
-    searchInboxesAndDedupeStores(findings, searches, known, topicWasRead);
-    if (searches.isEmpty() && findings.sortedLocations().isEmpty()) {
-      findings.recordUnchecked("outboxes, retry stores and inboxes", "give --store");
-    }
-    output.printResult(toJson(findings), () -> printMessageLocations(findings));
-    output.printUnchecked(findings.uncheckedParts());
-    return findings.exitStatus();
   }
 
-  private MessageSearchState createSearchState() {
-    if (id == null && key == null) {
-      throw new WrongUsage("Give --id, --key or both");
+  private MessageSearchState search(
+      SearchRequest request, List<StoreConnector> stores, CommandStopSignal stop) {
+    List<Bowline> connections = new ArrayList<>();
+    try (ProgressLine progress = new ProgressLine(terminal, output)) {
+      MessageSearch search =
+          new MessageSearch(request, new TerminalControl(progress, stop, readTimeout));
+      for (int i = 0; i < stores.size(); i++) {
+        search.addStore(stores.size() == 1 ? "the store" : "store " + (i + 1), stores.get(i));
+      }
+      return search.run(
+          () -> {
+            connections.add(brokerOptions.connect());
+            return connections.get(0);
+          });
+    } finally {
+      connections.forEach(Bowline::close);
+    }
+  }
+
+  private record TerminalControl(ProgressLine progress, CommandStopSignal stop, Duration timeLimit)
+      implements SearchControl {
+    @Override
+    public void showProgress(String topic, long done, long total) {
+      progress.show("searching " + CommandOutput.escapeControls(topic), done, total);
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return stop.isRequested();
+    }
+
+    @Override
+    public String remedy(Bound bound) {
+      return switch (bound) {
+        case MATCHES -> "raise --limit";
+        case RANGE -> "raise --last";
+        case TIME -> "allow more with --within, now " + Spans.shown(timeLimit);
+        case DELIVERY -> "--join reads them, which counts as a delivery";
+      };
+    }
+  }
+
+  private SearchRequest createRequest() {
+    if (id == null && key == null && text == null) {
+      throw new WrongUsage("Give --id, --key or --text, or several of them");
+    }
+    if (text != null && text.isEmpty()) {
+      throw new WrongUsage("--text must not be empty");
     }
     if (noDeadLetters && (joinReplayGroup || !namedDeadLetterTopics.isEmpty())) {
       throw new WrongUsage("--no-dead-letters excludes --dead-letters and --join");
     }
+    if (bodyBytes != null && !showBodies) {
+      throw new WrongUsage("--bytes needs --bodies");
+    }
+    int bytes =
+        bodyBytes == null ? Integer.parseInt(MessageView.DEFAULT_SHOWN_BODY_BYTES) : bodyBytes;
+    long newest =
+        Objects.requireNonNullElse(
+            last, text == null ? Long.MAX_VALUE : SearchRequest.DEFAULT_NEWEST);
     WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT);
+    WrongUsage.requireWithin("--last", newest, 1, Long.MAX_VALUE);
+    WrongUsage.requireWithin("--bytes", bytes, 0, MAX_BODY_BYTES_PER_PLACE / limit);
     groups.forEach(group -> Names.required("group", group));
-    return new MessageSearchState(
+    return new SearchRequest(
         Names.required("topic", topic),
-        id == null ? null : Names.required("message id", escapes.unescape(id)),
-        key == null ? null : escapes.unescape(key),
-        limit);
-  }
-
-  /**
-   * Connects to the broker, or records the failure and returns null, so that the stores are
-   * searched even while the broker is down.
-   */
-  private @Nullable Bowline tryConnect(MessageSearchState findings) {
-    try {
-      return brokerOptions.connect();
-    } catch (Unreachable away) {
-      findings.recordFailure("the broker", away);
-      return null;
-    }
-  }
-
-  /**
-   * Reads the dead letters and then the topic. The topic is last, so that it has the copy of each
-   * letter that was seen to be replayed.
-   */
-  private void readTopics(Bowline bowline, TopicSearch messages, MessageSearchState findings) {
-    try (ProgressLine progress = new ProgressLine(terminal, output)) {
-      TimeLimitedTopicReader scan = new TimeLimitedTopicReader(progress, readTimeout);
-      List<DeadLetterSearch> letters =
-          deadLetterTopics(bowline, findings).stream()
-              .map(dead -> new DeadLetterSearch(bowline, findings, scan, dead))
-              .toList();
-      letters.forEach(search -> search.read(messages.groups(), joinReplayGroup));
-      messages.readMessages(scan, allLanes);
-      letters.forEach(search -> search.addLettersToFindings(messages));
-    }
-  }
-
-  private List<String> deadLetterTopics(Bowline bowline, MessageSearchState findings) {
-    if (noDeadLetters || !namedDeadLetterTopics.isEmpty()) {
-      return namedDeadLetterTopics.stream().distinct().toList();
-    }
-    Pattern usual =
-        Pattern.compile(Pattern.quote(topic) + "(?i)[._-]+(dead([._-]?letters?)?|dlq|dlt)");
-    String why = "no topic is named like " + topic + ".dead";
-    try {
-      List<String> found =
-          bowline.admin().topics().stream().filter(usual.asMatchPredicate()).toList();
-      if (!found.isEmpty()) {
-        return found;
-      }
-    } catch (TransportException unlisted) {
-      why = String.valueOf(unlisted.getMessage());
-    }
-    findings.recordUnchecked("dead letters", why + ". Give --dead-letters or --no-dead-letters");
-    return List.of();
-  }
-
-  /**
-   * Asks the inboxes and dedupe stores which groups have processed the messages. These stores can
-   * be read only by group and message id.
-   */
-  private void searchInboxesAndDedupeStores(
-      MessageSearchState findings,
-      List<StoreSearch> searches,
-      Set<String> knownGroups,
-      boolean topicWasRead) {
-    findings.sortedLocations().stream()
-        .map(MessageLocation::group)
-        .filter(Objects::nonNull)
-        .forEach(knownGroups::add);
-    Set<String> ids = findings.idsToLookUpInStores();
-    searches.forEach(search -> search.searchProcessedIds(knownGroups, ids));
-    if (!searches.isEmpty() && knownGroups.isEmpty() && !ids.isEmpty()) {
-      findings.recordUnchecked(
-          "inboxes and dedupe stores", "no group of the topic is known. Give --group");
-    }
-    if (!searches.isEmpty() && id == null && !topicWasRead) {
-      findings.recordUnchecked(
-          "other applied messages of the key",
-          "stores record them by id, and the topic was not read: give --id");
-    }
+        new SearchRequest.Criteria(
+            id == null ? null : Names.required("message id", escapes.unescape(id)),
+            key == null ? null : escapes.unescape(key),
+            text == null ? null : escapes.unescape(text),
+            false),
+        groups,
+        noDeadLetters || !namedDeadLetterTopics.isEmpty()
+            ? namedDeadLetterTopics.stream().distinct().toList()
+            : null,
+        joinReplayGroup,
+        allLanes,
+        limit,
+        newest,
+        readTimeout,
+        showBodies ? OptionalInt.of(bytes) : OptionalInt.empty());
   }
 
   private void printMessageLocations(MessageSearchState findings) {
@@ -272,6 +270,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
           findings.uncheckedParts().isEmpty() ? "Not found" : "Not found in what was checked");
     } else {
       output.print(table);
+      printBodies(places);
     }
     output.print(
         "Checked: "
@@ -288,6 +287,22 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     }
   }
 
+  /** Prints each body once, and several for a message only if a correction has changed it. */
+  private void printBodies(List<MessageLocation> places) {
+    Set<List<Object>> printed = new HashSet<>();
+    for (MessageLocation place : places) {
+      BodyText body = place.details().body();
+      if (body != null && printed.add(List.of(place.id(), body))) {
+        output.print("");
+        output.print("%s, %s (%s)".formatted(place.id(), place.location(), body.description()));
+        body.shown().lines().forEach(line -> output.print("  " + line.replace("\t", "  ")));
+      }
+    }
+    if (!printed.isEmpty()) {
+      output.print("");
+    }
+  }
+
   private Map<String, @Nullable Object> toJson(MessageSearchState findings) {
     return CommandOutput.fields(
         "topic", topic,
@@ -298,13 +313,19 @@ public final class FindCommand extends Subcommand.BrokerCommand {
   }
 
   private Map<String, @Nullable Object> toJson(MessageLocation place) {
-    return CommandOutput.fields(
-        "id", place.id(),
-        "key", place.key().orElse(null),
-        "state", place.state().name(),
-        "group", place.group(),
-        "at", place.at() == null ? null : place.at().toString(),
-        "where", place.location(),
-        "reason", output.hideSecrets(place.reason()));
+    Map<String, @Nullable Object> fields =
+        CommandOutput.fields(
+            "id", place.id(),
+            "key", place.key().orElse(null),
+            "state", place.state().name(),
+            "group", place.group(),
+            "at", place.at() == null ? null : place.at().toString(),
+            "where", place.location(),
+            "reason", output.hideSecrets(place.reason()));
+    BodyText body = place.details().body();
+    if (body != null) {
+      fields.putAll(body.toJson());
+    }
+    return fields;
   }
 }

@@ -5,13 +5,17 @@ import io.bowline.cli.terminal.CommandExceptionHandler;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.BodyText;
+import io.bowline.engine.BodySearchText;
 import io.bowline.engine.Plural;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DeadLetterHeaderReader;
 import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.transport.Loss;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -24,10 +28,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code bowline find} looks for, what it has found, and where it has looked. */
-final class MessageSearchState {
+/** What a search of one topic looks for, what it has found, and where it has looked. */
+public final class MessageSearchState {
   /** Where a message is, in the order in which it travels. */
-  enum State {
+  public enum State {
     SCHEDULED,
     OUTBOX,
     OUTBOX_PARKED,
@@ -50,31 +54,64 @@ final class MessageSearchState {
    * @param group null before it has reached a group
    * @param at when it is due, if it is scheduled or retrying; otherwise when it came there
    */
-  record MessageLocation(
+  public record MessageLocation(
       State state,
       String id,
       Optional<String> key,
       @Nullable String group,
       @Nullable Instant at,
       String location,
-      String reason) {
+      String reason,
+      Details details) {
     MessageLocation withKey(@Nullable String messageKey) {
       return new MessageLocation(
-          state, id, Optional.ofNullable(messageKey), group, at, location, reason);
+          state, id, Optional.ofNullable(messageKey), group, at, location, reason, details);
     }
 
     /** Returns this location with a later state, which the message entered at an unknown time. */
     MessageLocation withState(State newState) {
-      return new MessageLocation(newState, id, key, group, null, location, reason);
+      return new MessageLocation(newState, id, key, group, null, location, reason, details);
     }
   }
 
-  final String searchedTopic;
-  final @Nullable String searchedId;
-  final @Nullable String searchedKey;
+  /**
+   * What is known of a location besides its row in the table of {@code bowline find}.
+   *
+   * @param since when the message came there, if that is known
+   * @param replays how often this copy had been replayed; 0 in a store, which does not record it
+   * @param body null unless bodies were asked for, and this place stores one
+   * @param store the index of the store; -1 at the broker
+   * @param outbox the name of the outbox; empty elsewhere
+   * @param keyToken the token of the key in that outbox
+   */
+  public record Details(
+      @Nullable Instant since,
+      int replays,
+      @Nullable BodyText body,
+      int store,
+      String outbox,
+      String keyToken) {}
 
-  /** The most matching messages that are kept from one topic or table. */
-  final int maxMatchesPerLocation;
+  /** How well a message fits the search, the worst first. */
+  enum Fit {
+    NONE,
+    /** The text is in its body. */
+    TEXT,
+    /** It is a copy of a message that was found in another place. */
+    FOUND_ELSEWHERE,
+    /** It has the id or the key. */
+    EXACT
+  }
+
+  /** The reason for a part that was not searched because the operator ended the search. */
+  public static final String CANCELLED = "the search was cancelled";
+
+  final SearchRequest request;
+  final SearchControl control;
+  private final @Nullable BodySearchText searchedText;
+
+  /** The ids of the messages found so far. Their copies match even if a correction changed them. */
+  private final Set<String> followedIds = new HashSet<>();
 
   private final List<MessageLocation> foundLocations = new ArrayList<>();
   private final List<String> checkedParts = new ArrayList<>();
@@ -83,22 +120,63 @@ final class MessageSearchState {
   /** By message id: the ids under which a group with an {@code idHeader} would record it. */
   private final Map<String, Set<String>> headerIdsByMessageId = new LinkedHashMap<>();
 
+  private final Set<SearchControl.Bound> reachedBounds = EnumSet.noneOf(SearchControl.Bound.class);
   private int failureExitStatus = ExitStatus.OK;
 
-  MessageSearchState(
-      String searchedTopic,
-      @Nullable String searchedId,
-      @Nullable String searchedKey,
-      int maxMatchesPerLocation) {
-    this.searchedTopic = searchedTopic;
-    this.searchedId = searchedId;
-    this.searchedKey = searchedKey;
-    this.maxMatchesPerLocation = maxMatchesPerLocation;
+  MessageSearchState(SearchRequest request, SearchControl control) {
+    this.request = request;
+    this.control = control;
+    String text = request.criteria().text();
+    this.searchedText = text == null ? null : new BodySearchText(text);
   }
 
-  boolean matches(Received message) {
-    return (searchedKey == null || message.key().filter(searchedKey::equals).isPresent())
-        && (searchedId == null || message.id().equals(searchedId));
+  Fit fit(Received message) {
+    SearchRequest.Criteria wanted = request.criteria();
+    boolean hasKey = wanted.key() == null || message.key().equals(Optional.of(wanted.key()));
+    if (!hasKey && !wanted.anyOf()) {
+      return Fit.NONE;
+    }
+    boolean hasId = wanted.id() == null || message.id().equals(wanted.id());
+    if (wanted.anyOf() ? hasKey || hasId : hasId && searchedText == null) {
+      return Fit.EXACT;
+    }
+    if (!hasId && !wanted.anyOf()) {
+      return Fit.NONE;
+    }
+    if (!followedIds.isEmpty() && followedIds.contains(message.id())) {
+      return Fit.FOUND_ELSEWHERE;
+    }
+    return hasText(message) ? Fit.TEXT : Fit.NONE;
+  }
+
+  /** Whether the body has the text that is searched for; true if there is none. */
+  boolean hasText(Received message) {
+    return searchedText == null || searchedText.isIn(message.body());
+  }
+
+  /** Lets later places match the copies of a message by its id. */
+  void follow(String messageId) {
+    followedIds.add(messageId);
+  }
+
+  /** Returns the part of a body that is kept; null if no bodies are wanted. */
+  @Nullable BodyText shorten(byte[] body) {
+    return request.bodyBytes().isEmpty() ? null : BodyText.of(body, request.bodyBytes().getAsInt());
+  }
+
+  /** Describes a message at the broker. */
+  Details detailsOf(Received message, Optional<Instant> since) {
+    return new Details(
+        since.orElse(null),
+        DeadLetterHeaderReader.replayCount(message),
+        shorten(message.body()),
+        -1,
+        "",
+        "");
+  }
+
+  boolean contains(MessageLocation place) {
+    return foundLocations.contains(place);
   }
 
   void add(MessageLocation place) {
@@ -106,12 +184,13 @@ final class MessageSearchState {
       addProcessedRecord(place);
     } else {
       foundLocations.add(place);
+      follow(place.id);
     }
   }
 
   /** Adds the record of an inbox or dedupe store, for each message that has its id. */
   private void addProcessedRecord(MessageLocation record) {
-    if (messageIds().contains(record.id)) {
+    if (record.id.equals(request.criteria().id()) || messageIds().contains(record.id)) {
       foundLocations.add(record);
     }
     headerIdsByMessageId.forEach(
@@ -126,7 +205,8 @@ final class MessageSearchState {
                     record.group,
                     record.at,
                     record.location,
-                    reason));
+                    reason,
+                    record.details));
           }
         });
   }
@@ -151,7 +231,7 @@ final class MessageSearchState {
    * Whether the headers of any wanted message were not read, so that the id under which a store
    * recorded it may be unknown.
    */
-  boolean hasMessageWithUnreadHeaders() {
+  public boolean hasMessageWithUnreadHeaders() {
     return !headerIdsByMessageId.keySet().containsAll(messageIds());
   }
 
@@ -162,9 +242,13 @@ final class MessageSearchState {
    * @return whether it found the thing and searched it completely
    */
   boolean trySearchPart(String partName, BooleanSupplier search) {
+    if (control.isCancelled()) {
+      recordUnchecked(partName, CANCELLED);
+      return false;
+    }
     try {
       boolean exists = search.getAsBoolean();
-      if (exists) {
+      if (exists && !checkedParts.contains(partName)) {
         checkedParts.add(partName);
       }
       return exists;
@@ -200,25 +284,26 @@ final class MessageSearchState {
   void recordLimitExceeded(String partName, String firstOrNewest) {
     recordUnchecked(
         partName,
-        "only the %s %s shown: raise --limit"
+        "only the %s %s shown: %s"
             .formatted(
-                firstOrNewest, Plural.of(maxMatchesPerLocation, "message is", "messages are")));
+                firstOrNewest,
+                Plural.of(request.maxMatches(), "message is", "messages are"),
+                recordBound(SearchControl.Bound.MATCHES)));
   }
 
   /** The ids under which stores may have recorded the messages. */
   Set<String> idsToLookUpInStores() {
     Set<String> ids = new LinkedHashSet<>(messageIds());
+    Optional.ofNullable(request.criteria().id()).ifPresent(ids::add);
     headerIdsByMessageId.values().forEach(ids::addAll);
     return ids;
   }
 
-  /**
-   * Returns the message id that is searched for, or in a search by key the ids that were found so
-   * far.
-   */
+  /** Returns the message id that is searched for, or else the ids that were found so far. */
   private Set<String> messageIds() {
     Set<String> ids = new LinkedHashSet<>();
     foundLocations.forEach(place -> ids.add(place.id));
+    String searchedId = request.criteria().requiredId();
     return searchedId == null ? ids : Set.of(searchedId);
   }
 
@@ -226,7 +311,7 @@ final class MessageSearchState {
    * Returns where each message was found, grouped by message. Messages that are in the topic come
    * first, in the topic's order.
    */
-  List<MessageLocation> sortedLocations() {
+  public List<MessageLocation> sortedLocations() {
     Set<State> inTopic = Set.of(State.STORED, State.WAITING, State.ACKNOWLEDGED);
     Map<String, Integer> ranks = new LinkedHashMap<>();
     foundLocations.stream()
@@ -244,12 +329,23 @@ final class MessageSearchState {
         .toList();
   }
 
-  List<String> checkedParts() {
+  public List<String> checkedParts() {
     return checkedParts;
   }
 
-  List<SkippedCheck> uncheckedParts() {
+  public List<SkippedCheck> uncheckedParts() {
     return uncheckedParts;
+  }
+
+  /** Whether this bound has left something out. */
+  public boolean reached(SearchControl.Bound bound) {
+    return reachedBounds.contains(bound);
+  }
+
+  /** Notes that a bound has left something out, and returns how the operator can go beyond it. */
+  String recordBound(SearchControl.Bound bound) {
+    reachedBounds.add(bound);
+    return control.remedy(bound);
   }
 
   int exitStatus() {

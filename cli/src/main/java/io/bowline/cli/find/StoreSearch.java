@@ -1,41 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
-import io.bowline.cli.access.StoreConnector;
+import io.bowline.cli.console.Store;
+import io.bowline.cli.find.MessageSearchState.Details;
 import io.bowline.cli.find.MessageSearchState.MessageLocation;
 import io.bowline.cli.find.MessageSearchState.State;
+import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.JdbcMessageSearch.Found;
+import io.bowline.jdbc.JdbcMessageSearch.Match;
+import io.bowline.jdbc.JdbcMessageSearch.Place;
+import io.bowline.jdbc.JdbcMessageSearch.Query;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisDedupeStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The part of {@code bowline find} that reads one store. */
+/** The part of a search that reads one store. */
 abstract class StoreSearch {
   final MessageSearchState findings;
 
-  /** Names the store by its position among the arguments, since its address may contain secrets. */
+  /** Names the store without its address, which may contain secrets. */
   final String storeLabel;
 
-  private StoreSearch(MessageSearchState findings, String storeLabel) {
+  final int storeIndex;
+
+  private StoreSearch(MessageSearchState findings, int storeIndex, String storeLabel) {
     this.findings = findings;
+    this.storeIndex = storeIndex;
     this.storeLabel = storeLabel;
   }
 
-  static StoreSearch of(MessageSearchState findings, String name, StoreConnector store) {
+  static StoreSearch of(MessageSearchState findings, int index, String name, Store store) {
     return switch (store.kind()) {
       case SQL ->
           new SqlSearch(
-              findings, name, JdbcMessageSearch.in(store.database(), findings.searchedTopic));
-      case MONGODB -> new MongoSearch(findings, name);
-      case REDIS -> new RedisSearch(findings, name, store.redisAddress());
+              findings,
+              index,
+              name,
+              JdbcMessageSearch.in(store.database(), findings.request.topic()));
+      case MONGODB -> new MongoSearch(findings, index, name);
+      case REDIS -> new RedisSearch(findings, index, name, store.redisAddress());
     };
   }
 
@@ -45,6 +56,9 @@ abstract class StoreSearch {
   /** Searches the retry store. */
   void searchRetryStore() {}
 
+  /** Searches the retry store for further messages, whatever their bodies are. */
+  void searchRetryStoreByIds(List<String> ids) {}
+
   /** Looks up whether groups have processed the messages that were found. */
   abstract void searchProcessedIds(Set<String> groups, Set<String> ids);
 
@@ -53,66 +67,98 @@ abstract class StoreSearch {
     private boolean mayHaveBowlineTables;
     private boolean unreachable;
 
-    SqlSearch(MessageSearchState findings, String name, JdbcMessageSearch search) {
-      super(findings, name);
+    SqlSearch(MessageSearchState findings, int index, String name, JdbcMessageSearch search) {
+      super(findings, index, name);
       this.search = search;
     }
 
     @Override
     void searchUnsent() {
-      searchUpToLimit(
-          "scheduled messages",
-          most -> search.scheduled(findings.searchedId, findings.searchedKey, most));
-      searchUpToLimit(
-          "outboxes", most -> search.outbox(findings.searchedId, findings.searchedKey, most));
+      List<Criteria> wanted = findings.request.criteria().alternatives();
+      searchMessages("scheduled messages", Place.SCHEDULED, wanted);
+      searchMessages("outboxes", Place.OUTBOX, wanted);
     }
 
     @Override
     void searchRetryStore() {
-      searchUpToLimit(
-          "retry store", most -> search.retries(findings.searchedId, findings.searchedKey, most));
+      searchMessages("retry store", Place.RETRYING, findings.request.criteria().alternatives());
+    }
+
+    @Override
+    void searchRetryStoreByIds(List<String> ids) {
+      String key = findings.request.criteria().requiredKey();
+      if (!ids.isEmpty()) {
+        searchMessages(
+            "retry store",
+            Place.RETRYING,
+            ids.stream().map(id -> new Criteria(id, key, null, false)).toList());
+      }
     }
 
     @Override
     void searchProcessedIds(Set<String> groups, Set<String> ids) {
-      searchTable("inbox", Integer.MAX_VALUE, () -> search.inbox(groups, ids));
-      searchTable("dedupe store", Integer.MAX_VALUE, () -> search.dedupe(groups, ids));
-      if (!mayHaveBowlineTables) {
+      searchRecords("inbox", () -> search.inbox(groups, ids));
+      searchRecords("dedupe store", () -> search.dedupe(groups, ids));
+      if (!mayHaveBowlineTables && !findings.control.isCancelled()) {
         findings.recordUnchecked(storeLabel, "it has none of Bowline's tables: check its address");
       }
     }
 
-    private void searchUpToLimit(
-        String tableLabel, Function<Integer, Optional<List<Found>>> query) {
+    private void searchMessages(String tableLabel, Place table, List<Criteria> alternatives) {
+      int limit = findings.request.maxMatches();
+      boolean withBodies = findings.request.bodyBytes().isPresent();
       searchTable(
           tableLabel,
-          findings.maxMatchesPerLocation,
-          () -> query.apply(findings.maxMatchesPerLocation + 1));
+          where -> {
+            boolean exceeded = false;
+            for (Criteria one : alternatives) {
+              Query query = new Query(one.id(), one.key(), one.text(), withBodies, limit + 1);
+              Optional<List<MessageLocation>> found =
+                  runQuery(() -> search.search(table, query, match -> toPlace(match, where)));
+              if (found.isEmpty()) {
+                return false;
+              }
+              exceeded |= found.get().size() > limit;
+              found.get().stream()
+                  .limit(limit)
+                  .filter(place -> !findings.contains(place))
+                  .toList()
+                  .forEach(findings::add);
+            }
+            if (exceeded) {
+              findings.recordLimitExceeded(where, "first");
+            }
+            return true;
+          });
     }
 
-    private void searchTable(
-        String tableLabel, int maxMessages, Supplier<Optional<List<Found>>> query) {
-      String where = tableLabel + " in " + storeLabel;
-      if (unreachable) {
-        findings.recordUnchecked(where, "the database was not reached");
-        return;
-      }
-      findings.trySearchPart(
-          where,
-          () -> {
+    private void searchRecords(String tableLabel, Supplier<Optional<List<Found>>> query) {
+      searchTable(
+          tableLabel,
+          where -> {
             Optional<List<Found>> found = runQuery(query);
-            List<Found> all = found.orElse(List.of());
-            all.stream().limit(maxMessages).forEach(one -> findings.add(toPlace(one, where)));
-            if (all.size() > maxMessages) {
-              findings.recordLimitExceeded(where, "first");
+            for (Found one : found.orElse(List.of())) {
+              findings.add(toPlace(new Match(one, one.at(), "", Optional.empty()), where));
             }
             return found.isPresent();
           });
     }
 
-    private Optional<List<Found>> runQuery(Supplier<Optional<List<Found>>> query) {
+    /**
+     * @param searchAt takes the name of the place, and returns whether the table exists
+     */
+    private void searchTable(String tableLabel, Predicate<String> searchAt) {
+      String where = tableLabel + " in " + storeLabel;
+      if (unreachable) {
+        findings.recordUnchecked(where, "the database was not reached");
+      } else {
+        findings.trySearchPart(where, () -> searchAt.test(where));
+      }
+    }
+
+    private <T> Optional<T> runQuery(Supplier<Optional<T>> query) {
       try {
-        Optional<List<Found>> found = query.get();
+        Optional<T> found = query.get();
         mayHaveBowlineTables |= found.isPresent();
         return found;
       } catch (RuntimeException failed) {
@@ -122,25 +168,31 @@ abstract class StoreSearch {
       }
     }
 
-    private MessageLocation toPlace(Found found, String location) {
+    private MessageLocation toPlace(Match match, String location) {
+      Found found = match.found();
       State state = State.valueOf(found.place().name());
-      return state.compareTo(State.STORED) < 0
-          ? new MessageLocation(
-              state,
-              found.id(),
-              found.key(),
-              null,
-              found.at(),
-              "outbox " + found.holder() + " in " + storeLabel,
-              found.reason())
-          : new MessageLocation(
-              state, found.id(), found.key(), found.holder(), found.at(), location, found.reason());
+      boolean unsent = state.compareTo(State.STORED) < 0;
+      return new MessageLocation(
+          state,
+          found.id(),
+          found.key(),
+          unsent ? null : found.holder(),
+          found.at(),
+          unsent ? "outbox " + found.holder() + " in " + storeLabel : location,
+          found.reason(),
+          new Details(
+              match.storedAt(),
+              0,
+              match.body().map(findings::shorten).orElse(null),
+              storeIndex,
+              unsent ? found.holder() : "",
+              match.keyToken()));
     }
   }
 
   private static final class MongoSearch extends StoreSearch {
-    MongoSearch(MessageSearchState findings, String name) {
-      super(findings, name);
+    MongoSearch(MessageSearchState findings, int index, String name) {
+      super(findings, index, name);
     }
 
     @Override
@@ -153,14 +205,15 @@ abstract class StoreSearch {
   private static final class RedisSearch extends StoreSearch {
     private final String address;
 
-    RedisSearch(MessageSearchState findings, String name, String address) {
-      super(findings, name);
+    RedisSearch(MessageSearchState findings, int index, String name, String address) {
+      super(findings, index, name);
       this.address = address;
     }
 
     @Override
     void searchProcessedIds(Set<String> groups, Set<String> ids) {
       String where = "dedupe store in " + storeLabel;
+      Details details = new Details(null, 0, null, storeIndex, "", "");
       findings.trySearchPart(
           where,
           () -> {
@@ -169,12 +222,19 @@ abstract class StoreSearch {
               RedisDedupeStore store = RedisDedupeStore.in(redis);
               for (String group : groups) {
                 ids.stream()
-                    .filter(id -> store.isDone(new DedupeKey(findings.searchedTopic, group, id)))
+                    .filter(id -> store.isDone(new DedupeKey(findings.request.topic(), group, id)))
                     .forEach(
                         id ->
                             findings.add(
                                 new MessageLocation(
-                                    State.APPLIED, id, Optional.empty(), group, null, where, "")));
+                                    State.APPLIED,
+                                    id,
+                                    Optional.empty(),
+                                    group,
+                                    null,
+                                    where,
+                                    "",
+                                    details)));
               }
               return true;
             }

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
-import io.bowline.cli.terminal.CommandOutput;
-import io.bowline.cli.terminal.ProgressLine;
-import io.bowline.cli.text.Spans;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
 import io.bowline.replay.ReplayReport.End;
@@ -11,17 +8,18 @@ import io.bowline.replay.engine.BacklogCursorReader;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Delivery;
 import java.time.Duration;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Reads topics to their end, within one time limit for all. Confined to one thread. */
 final class TimeLimitedTopicReader {
-  private final ProgressLine progress;
+  private final SearchControl control;
   private final Duration timeLimit;
   private final long startNanos = System.nanoTime();
 
-  TimeLimitedTopicReader(ProgressLine progress, Duration timeLimit) {
-    this.progress = progress;
+  TimeLimitedTopicReader(SearchControl control, Duration timeLimit) {
+    this.control = control;
     this.timeLimit = timeLimit;
   }
 
@@ -30,8 +28,16 @@ final class TimeLimitedTopicReader {
     return left.isNegative() ? Duration.ZERO : left;
   }
 
+  /** Reports the progress of a read, and ends it by an exception if the search is cancelled. */
   void showProgress(String topic, long done, long total) {
-    progress.show("searching " + CommandOutput.escapeControls(topic), done, total);
+    control.showProgress(topic, done, total);
+    failIfCancelled();
+  }
+
+  void failIfCancelled() {
+    if (control.isCancelled()) {
+      throw new CancellationException(MessageSearchState.CANCELLED);
+    }
   }
 
   /** Passes each message to a visitor, and fails if the time ends first. */
@@ -56,7 +62,6 @@ final class TimeLimitedTopicReader {
   }
 
   IllegalStateException timeoutFailure() {
-    return new IllegalStateException(
-        "the time ended; allow more with --within, now " + Spans.shown(timeLimit));
+    return new IllegalStateException("the time ended; " + control.remedy(SearchControl.Bound.TIME));
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
+import io.bowline.cli.find.MessageSearchState.Details;
+import io.bowline.cli.find.MessageSearchState.Fit;
 import io.bowline.cli.find.MessageSearchState.MessageLocation;
 import io.bowline.cli.find.MessageSearchState.State;
 import io.bowline.cli.topics.TailCommand;
@@ -9,21 +11,24 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
-import io.bowline.message.engine.DeadLetterHeaderReader;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TopicSpec;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
-/** The part of {@code bowline find} that reads the topic and the positions of its groups. */
+/** The part of a search that reads the topic and the positions of its groups. */
 final class TopicSearch {
 
   private final BrokerAdmin admin;
@@ -32,23 +37,18 @@ final class TopicSearch {
   private final Set<String> groups = new TreeSet<>();
   private final Map<String, Predicate<Origin>> unacknowledgedByGroup = new TreeMap<>();
 
-  /**
-   * The newest messages that match the search. They are sorted by lane first, since keys move to
-   * higher lanes when a topic grows.
-   */
-  private final NavigableSet<MatchedMessage> newestMatches =
-      new TreeSet<>(
-          Comparator.<MatchedMessage>comparingInt(copy -> copy.origin.lane())
-              .thenComparing(MatchedMessage::matchIndex));
+  /** The messages that fit the search best, and of these the newest; the worst is first. */
+  private final NavigableSet<MatchedMessage> newestMatches;
 
   private long matchCount;
-  private boolean topicFullyRead;
+  private long skippedCount;
+  private boolean topicWasRead;
 
   /**
-   * A message of the topic that matches the search, kept without its body.
+   * A message of the topic that matches the search.
    *
    * @param matchIndex counts the matches as they are read
-   * @param replays how often it was replayed
+   * @param corrected whether it is a replay whose body no longer has the searched text
    * @param source of its producer, which is the reading group for a replay
    * @param onlyForOneGroup whether it was replayed to one group only
    */
@@ -57,7 +57,9 @@ final class TopicSearch {
       String id,
       Optional<String> key,
       Origin origin,
-      int replays,
+      Fit fit,
+      boolean corrected,
+      Details details,
       String source,
       boolean onlyForOneGroup,
       boolean onlyForOtherGroups,
@@ -70,7 +72,26 @@ final class TopicSearch {
   TopicSearch(BrokerAdmin admin, MessageSearchState findings) {
     this.admin = admin;
     this.findings = findings;
-    this.topic = findings.searchedTopic;
+    this.topic = findings.request.topic();
+    this.newestMatches =
+        new TreeSet<>(Comparator.comparing(MatchedMessage::fit).thenComparing(oldestFirst()));
+  }
+
+  /**
+   * Orders the messages of one key by lane first, since keys move to higher lanes when a topic
+   * grows. Only timestamps can order those of different keys.
+   */
+  private Comparator<MatchedMessage> oldestFirst() {
+    Comparator<MatchedMessage> byLane =
+        Comparator.<MatchedMessage>comparingInt(copy -> copy.origin.lane())
+            .thenComparing(MatchedMessage::matchIndex);
+    SearchRequest.Criteria wanted = findings.request.criteria();
+    return wanted.text() == null || wanted.requiredKey() != null
+        ? byLane
+        : Comparator.comparing(
+                (MatchedMessage copy) ->
+                    Objects.requireNonNullElse(copy.details.since(), Instant.MIN))
+            .thenComparing(byLane);
   }
 
   Set<String> groups() {
@@ -101,7 +122,7 @@ final class TopicSearch {
     }
     Optional<BacklogCursor> opened = admin.browse(topic, group);
     if (opened.isEmpty()) {
-      requireEmptyBacklog(admin, topic, group, "");
+      requireEmptyBacklog(admin, topic, group, () -> "");
     } else {
       try (BacklogCursor cursor = opened.get()) {
         unacknowledgedByGroup.put(group, cursor.unacknowledged());
@@ -115,7 +136,8 @@ final class TopicSearch {
    * Fails unless the group's backlog is empty. On a broker that cannot be browsed, nothing else
    * shows that the wanted message does not wait for the group.
    */
-  static void requireEmptyBacklog(BrokerAdmin admin, String topic, String group, String advice) {
+  static void requireEmptyBacklog(
+      BrokerAdmin admin, String topic, String group, Supplier<String> advice) {
     long messages = admin.backlog(topic, group).messages();
     if (messages > 0 || admin.holdsUncounted(topic, group)) {
       throw new IllegalStateException(
@@ -125,15 +147,15 @@ final class TopicSearch {
                       ? Plural.of(messages, "message waits", "messages wait")
                       : "a running member may hold messages",
                   group,
-                  advice));
+                  advice.get()));
     }
   }
 
   /** Reads what the broker retains of the topic. */
-  void readMessages(TimeLimitedTopicReader scan, boolean allLanes) {
+  void readMessages(TimeLimitedTopicReader scan) {
     Optional<String> reader = unacknowledgedByGroup.keySet().stream().findFirst();
-    String key = allLanes ? null : findings.searchedKey;
-    topicFullyRead =
+    String key = findings.request.allLanes() ? null : findings.request.criteria().requiredKey();
+    topicWasRead =
         findings.trySearchPart(
             key == null ? "topic " + topic : "the key's lanes of topic " + topic,
             () -> {
@@ -148,35 +170,66 @@ final class TopicSearch {
               }
               try (BacklogCursor cursor = opened.get()) {
                 cursor.rewind(key);
+                skipToNewest(cursor);
                 scan.read(topic, cursor, this::recordIfMatching);
               }
               return true;
             });
-    if (matchCount > findings.maxMatchesPerLocation) {
-      findings.recordLimitExceeded("topic " + topic, "newest");
+    if (skippedCount > 0) {
+      findings.recordUnchecked(
+          String.format(Locale.ROOT, "up to %,d older messages of topic %s", skippedCount, topic),
+          String.format(
+              Locale.ROOT,
+              "the search is limited to the newest %,d: %s",
+              findings.request.newest(),
+              findings.recordBound(SearchControl.Bound.RANGE)));
     }
-    newestMatches.forEach(this::addMatchToFindings);
+    if (matchCount > findings.request.maxMatches()) {
+      boolean ranked =
+          newestMatches.stream().anyMatch(copy -> copy.fit != newestMatches.first().fit);
+      findings.recordLimitExceeded("topic " + topic, ranked ? "best" : "newest");
+    }
+    newestMatches.stream().sorted(oldestFirst()).forEach(this::addMatchToFindings);
   }
 
-  /** Whether all messages that the topic retains were read. */
-  boolean isTopicFullyRead() {
-    return topicFullyRead;
+  private void skipToNewest(BacklogCursor cursor) {
+    long retained = cursor.size();
+    if (retained > findings.request.newest()) {
+      cursor.skipToNewest(findings.request.newest());
+      skippedCount = retained - cursor.size();
+    }
+  }
+
+  /** Whether the requested range of the topic was read to its end. */
+  boolean wasTopicRead() {
+    return topicWasRead;
+  }
+
+  /** The ids of the replays that a search by text finds only through their dead letters. */
+  List<String> idsOfCorrectedReplays() {
+    return newestMatches.stream()
+        .filter(MatchedMessage::corrected)
+        .map(MatchedMessage::id)
+        .toList();
   }
 
   private void recordIfMatching(Received message) {
-    if (findings.matches(message)) {
+    Fit fit = findings.fit(message);
+    if (fit != Fit.NONE) {
       newestMatches.add(
           new MatchedMessage(
               ++matchCount,
               message.id(),
               message.key(),
               message.origin(),
-              DeadLetterHeaderReader.replayCount(message),
+              fit,
+              fit == Fit.FOUND_ELSEWHERE && !findings.hasText(message),
+              findings.detailsOf(message, message.timestamp()),
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR),
               MessageSearchState.candidateIdsFromHeaders(message)));
-      if (matchCount > findings.maxMatchesPerLocation) {
+      if (matchCount > findings.request.maxMatches()) {
         newestMatches.pollFirst();
       }
     }
@@ -187,15 +240,21 @@ final class TopicSearch {
     String where =
         "lane %d, position %s%s"
             .formatted(
-                copy.origin.lane(), copy.origin.position(), copy.replays > 0 ? ", a replay" : "");
+                copy.origin.lane(),
+                copy.origin.position(),
+                copy.details.replays() > 0 ? ", a replay" : "");
     if (unacknowledgedByGroup.isEmpty()) {
-      findings.add(new MessageLocation(State.STORED, copy.id, copy.key, null, null, where, ""));
+      findings.add(
+          new MessageLocation(
+              State.STORED, copy.id, copy.key, null, null, where, "", copy.details));
     }
     unacknowledgedByGroup.forEach(
         (group, waits) -> {
           if (copy.isReplayOf(group) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
             State state = waits.test(copy.origin) ? State.WAITING : State.ACKNOWLEDGED;
-            findings.add(new MessageLocation(state, copy.id, copy.key, group, null, where, ""));
+            findings.add(
+                new MessageLocation(
+                    state, copy.id, copy.key, group, null, where, "", copy.details));
           }
         });
   }
@@ -208,10 +267,13 @@ final class TopicSearch {
    */
   State stateOfRemovedLetter(String id, String group, int replays) {
     List<MatchedMessage> same = newestMatches.stream().filter(copy -> copy.id.equals(id)).toList();
-    if (same.stream().anyMatch(copy -> copy.isReplayOf(group) && copy.replays == replays + 1)) {
+    if (same.stream()
+        .anyMatch(copy -> copy.isReplayOf(group) && copy.details.replays() == replays + 1)) {
       return State.REPLAYED;
     }
-    return topicFullyRead && same.stream().anyMatch(copy -> copy.replays == replays)
+    return topicWasRead
+            && skippedCount == 0
+            && same.stream().anyMatch(copy -> copy.details.replays() == replays)
         ? State.DISCARDED
         : State.REPLAYED_OR_DISCARDED;
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The command that finds out where a message is. */
+/** The search that finds out where a message is, and its command. */
 @NullMarked
 package io.bowline.cli.find;
 

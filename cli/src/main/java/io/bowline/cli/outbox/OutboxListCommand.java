@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
+import io.bowline.cli.repair.OutboxRelays;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
@@ -9,6 +10,8 @@ import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.Plural;
+import io.bowline.engine.RelayRegistration;
+import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
@@ -30,7 +33,7 @@ import picocli.CommandLine.Option;
       "Exit status 1 if something is parked, because the broker rejected it, and if there is no",
       "outbox of this name.",
       "JSON: outbox, known, messages, oldestSeconds, parked, parkedSeconds, keys[] with",
-      "token, topic, key, messageId, held, since, reason.",
+      "token, topic, key, messageId, held, since, reason; relays[] with id, running, lanes[].",
       "",
       "  bowline outbox list jdbc:postgresql://db/beans --store-user me trades"
     })
@@ -53,17 +56,25 @@ public final class OutboxListCommand extends OutboxCommand {
     Pending pending = outbox.pending();
     List<Parked> parked = outbox.parked(limit);
     boolean known = store.outboxes().has(storedName());
+    OutboxRelays relays = OutboxRelays.read(store.outboxes(), storedName());
     if (output.isJson()) {
-      output.printJsonDocument(toJson(known, pending, parked));
+      Map<String, @Nullable Object> fields = toJson(known, pending, parked);
+      fields.put(
+          "relays",
+          relays.unchecked().isEmpty()
+              ? relays.all().stream().map(OutboxListCommand::toJson).toList()
+              : null);
+      output.printJsonDocument(fields);
     } else if (known) {
-      printOutbox(pending, parked);
+      printOutbox(pending, parked, relays);
     } else {
       output.print(OutboxRepair.unknown(outboxName));
     }
+    output.printUnchecked(relays.unchecked());
     return ExitStatus.of(known && pending.parked() == 0);
   }
 
-  private void printOutbox(Pending pending, List<Parked> parked) {
+  private void printOutbox(Pending pending, List<Parked> parked, OutboxRelays relays) {
     if (!parked.isEmpty()) {
       TextTable table = new TextTable("TOKEN", "TOPIC", "KEY", "MESSAGE", "SINCE", "REASON");
       parked.forEach(
@@ -93,9 +104,17 @@ public final class OutboxListCommand extends OutboxCommand {
     if (parked.size() < pending.parked()) {
       line += "; --limit lists more";
     }
-    CommandOutput.Colour colour =
-        pending.parked() > 0 ? CommandOutput.Colour.RED : CommandOutput.Colour.GREEN;
-    output.print(colour, line);
+    boolean waits = pending.rows() > 0;
+    if (waits && relays.noneRuns()) {
+      output.print(CommandOutput.Colour.RED, line + "; no relay is running");
+    } else if (pending.parked() > 0) {
+      output.print(CommandOutput.Colour.RED, line);
+    } else {
+      boolean moves =
+          relays.anyRuns() && pending.oldest().compareTo(OutboxRelayBuilder.DEFAULT_WARN_AFTER) < 0;
+      output.print(
+          waits && !moves ? CommandOutput.Colour.YELLOW : CommandOutput.Colour.GREEN, line);
+    }
   }
 
   /**
@@ -129,6 +148,11 @@ public final class OutboxListCommand extends OutboxCommand {
         Spans.seconds(longestParkedTime(parked)),
         "keys",
         parked.stream().map(OutboxListCommand::toJson).toList());
+  }
+
+  private static Map<String, @Nullable Object> toJson(RelayRegistration relay) {
+    return CommandOutput.fields(
+        "id", relay.id(), "running", relay.isRunning(), "lanes", relay.lanes());
   }
 
   private static Map<String, @Nullable Object> toJson(Parked parkedKey) {

@@ -3,6 +3,7 @@ package io.bowline.cli.outbox;
 
 import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
 
+import io.bowline.cli.repair.OutboxRelays;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
@@ -56,6 +57,12 @@ public final class ScheduledListCommand extends OutboxCommand {
     Duration overdue = outbox.overdue();
     boolean known = count > 0 || store.outboxes().has(storedName());
     boolean fine = known && overdue.compareTo(MAX_TOLERATED_OVERDUE) <= 0;
+    OutboxRelays relays = OutboxRelays.read(store.outboxes(), storedName());
+    String summary =
+        formatSummary(count, overdue)
+            + (count > 0 && relays.noneRuns() ? "; no relay is running" : "");
+    CommandOutput.Colour colourIfFine =
+        count == 0 || relays.anyRuns() ? CommandOutput.Colour.GREEN : CommandOutput.Colour.YELLOW;
     output.printResult(
         CommandOutput.fields(
             "outbox",
@@ -71,8 +78,9 @@ public final class ScheduledListCommand extends OutboxCommand {
         () ->
             printScheduled(
                 first,
-                known ? formatSummary(count, overdue) : OutboxRepair.unknown(outboxName),
-                fine));
+                known ? summary : OutboxRepair.unknown(outboxName),
+                fine ? colourIfFine : CommandOutput.Colour.RED));
+    output.printUnchecked(relays.unchecked());
     return ExitStatus.of(fine);
   }
 
@@ -85,7 +93,8 @@ public final class ScheduledListCommand extends OutboxCommand {
             overdue.isZero() ? "" : "; the first is overdue by " + Spans.shown(overdue));
   }
 
-  private void printScheduled(List<Scheduled> earliestMessages, String summary, boolean fine) {
+  private void printScheduled(
+      List<Scheduled> earliestMessages, String summary, CommandOutput.Colour colour) {
     if (!earliestMessages.isEmpty()) {
       TextTable table = new TextTable("DUE", "MESSAGE", "TOPIC", "KEY");
       earliestMessages.forEach(
@@ -97,7 +106,7 @@ public final class ScheduledListCommand extends OutboxCommand {
                   Optional.of(one.key()).filter(key -> !key.isEmpty())));
       output.print(table);
     }
-    output.print(fine ? CommandOutput.Colour.GREEN : CommandOutput.Colour.RED, summary);
+    output.print(colour, summary);
   }
 
   private static Map<String, @Nullable Object> toJson(Scheduled message) {

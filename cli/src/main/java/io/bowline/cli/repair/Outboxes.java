@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
+import io.bowline.engine.RelayRegistration;
 import io.bowline.jdbc.OutboxLedger;
 import io.bowline.outbox.OutboxStore;
 import java.util.List;
@@ -23,6 +24,9 @@ public interface Outboxes {
    * @param source of its key numbers; null for none
    */
   OutboxStore open(String name, @Nullable String source);
+
+  /** The relays that are registered for an outbox, in any order. */
+  List<RelayRegistration> relays(String outboxName);
 
   /** The token under which a key is listed while it is parked. */
   String parkedKeyToken(String outboxName, String topic, String key);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
+import io.bowline.engine.RelayRegistration;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxKeys;
 import io.bowline.jdbc.OutboxLedger;
@@ -24,6 +25,11 @@ public record SqlOutboxes(DataSource database) implements Outboxes {
   public JdbcOutbox open(String name, @Nullable String source) {
     JdbcOutbox outbox = JdbcOutbox.in(database, name);
     return source == null ? outbox : outbox.keySequences(source);
+  }
+
+  @Override
+  public List<RelayRegistration> relays(String outboxName) {
+    return OutboxKeys.in(database, outboxName).relays();
   }
 
   @Override

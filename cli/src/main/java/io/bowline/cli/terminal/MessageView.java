@@ -117,10 +117,7 @@ public final class MessageView {
         CommandOutput.fields("id", id, "key", key, "topic", topic);
     fields.putAll(locationFields);
     fields.put("headers", headers);
-    fields.put("body", body.shown());
-    fields.put("encoding", body.isText() ? "utf-8" : "hex");
-    fields.put("bytes", body.size());
-    fields.put("cut", body.isCut());
+    fields.putAll(body.toJson());
     return fields;
   }
 }

@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -53,6 +55,16 @@ public record BodyText(String shown, boolean isText, int shownBytes, int size) {
   /** Whether the body is longer than what is shown. */
   public boolean isCut() {
     return shownBytes < size;
+  }
+
+  /** The fields of a body in the JSON output. */
+  public Map<String, Object> toJson() {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("body", shown);
+    fields.put("encoding", isText ? "utf-8" : "hex");
+    fields.put("bytes", size);
+    fields.put("cut", isCut());
+    return fields;
   }
 
   /** Says what is shown: {@code text, 9000 bytes, the first 4096}. */

@@ -10,7 +10,8 @@ const offline = document.getElementById('offline');
 function isInUse() {
   const edited = [...main.querySelectorAll('input, textarea')].some(
     (field) => field.value !== field.defaultValue);
-  const chosen = [...main.querySelectorAll('select')].some((list) => list.selectedIndex > 0);
+  const chosen = [...main.querySelectorAll('select')].some((list) => list.selectedIndex
+    !== Math.max(0, [...list.options].findIndex((option) => option.defaultSelected)));
   return edited || chosen || main.matches(':active') || !getSelection().isCollapsed
     || document.activeElement.matches('textarea, select');
 }

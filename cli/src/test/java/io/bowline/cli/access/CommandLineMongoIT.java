@@ -22,6 +22,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -162,6 +163,10 @@ final class CommandLineMongoIT {
       console.open("/gaps", "17 to 19");
       var key = console.open(console.open("/outbox", "too large").target("/outbox/key"), "100");
       console.confirm(console.submit(key.target("/outbox/retry"), "")).says("The key is released");
+      console.open("/outbox", "No relay is running");
+      plain.beat("first", Duration.ofHours(1));
+      plain.take("first", 3, Duration.ofHours(1));
+      console.open("/outbox", "first running 0–2");
     }
     assertEquals(List.of(), plain.parked(1));
   }

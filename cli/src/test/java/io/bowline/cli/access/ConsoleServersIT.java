@@ -90,6 +90,31 @@ final class ConsoleServersIT {
     }
   }
 
+  @Test
+  void aSearchOnRabbitMqReadsNoQueueUnlessAsked() throws Exception {
+    String address = Servers.rabbitmq().address();
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2());
+        ConsoleVisit console =
+            new ConsoleVisit(
+                Map.of(),
+                Shell.patient(
+                    address,
+                    orders.topic,
+                    "--group=" + orders.billing,
+                    "--dead-letters=" + orders.dead,
+                    "--store=" + orders.store))) {
+      orders.travel();
+      Answer unread =
+          console
+              .search("Größe bad-kept")
+              .says("2 messages wait", "counts as a delivery", "Not found in what was checked");
+      console
+          .submit(unread.target("/search/join"), "")
+          .says("2 messages wait", "dead letter no such user", "1 message found");
+      console.search("paid").says("applied", "None of these places stores the body");
+    }
+  }
+
   private Message letter(String group, String id) {
     return Message.to(name + "-dead")
         .id(id)

@@ -308,7 +308,7 @@ final class ConsoleTest {
 
       console.confirm(question.says(verb + " 1 message?")).says("Done");
 
-      console.open("/outbox").says("no parked keys");
+      assertFalse(console.open("/outbox").says("trades").text().contains("Parked key"));
       assertEquals(left, outbox.pending().rows());
       assertEquals(1, log.all().size());
     }

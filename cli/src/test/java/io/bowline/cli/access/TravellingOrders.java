@@ -2,6 +2,7 @@
 package io.bowline.cli.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
@@ -57,9 +58,15 @@ public final class TravellingOrders implements AutoCloseable {
     return "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
   }
 
+  /** The body of the order with this id, with markup and a letter that takes two bytes. */
+  public static String body(String id) {
+    return "<b>Größe " + id + "</b>";
+  }
+
   public void send(String key, String... ids) {
     try (ReliableProducer shop = bowline.producer("shop").open()) {
-      Stream.of(ids).forEach(id -> shop.send(Message.to(topic).key(key).id(id).text(id)).join());
+      Stream.of(ids)
+          .forEach(id -> shop.send(Message.to(topic).key(key).id(id).text(body(id))).join());
     }
   }
 
@@ -110,12 +117,17 @@ public final class TravellingOrders implements AutoCloseable {
     Patience.until("the new ones are counted", () -> backlog(topic, billing) == 2);
     Message order = Message.to(topic).key("anna");
     JdbcOutbox outbox = JdbcOutbox.in(database, "shop").scheduling();
-    outbox.inTransaction(connection -> outbox.append(connection, order.id("unsent")));
+    outbox.inTransaction(
+        connection -> outbox.append(connection, order.id("unsent").text(body("unsent"))));
     outbox.inTransaction(
         connection ->
-            outbox.schedule(connection, order.id("reminder"), Instant.now().plusSeconds(86_400)));
+            outbox.schedule(
+                connection,
+                order.id("reminder").text(body("reminder")),
+                Instant.now().plusSeconds(86_400)));
     JdbcOutbox held = JdbcOutbox.in(database, "held");
-    held.inTransaction(connection -> held.append(connection, order.id("parked")));
+    held.inTransaction(
+        connection -> held.append(connection, order.id("parked").text(body("parked"))));
     OutboxKeys.in(database, "held").park(topic, "anna", "under review");
     return this;
   }
@@ -178,6 +190,16 @@ public final class TravellingOrders implements AutoCloseable {
     assertEquals(ExitStatus.OK, byKey.status(), byKey::toString);
     assertEquals(
         List.of("late ACKNOWLEDGED", "late RETRYING"), places(find("--id=late", "--json")));
+    List<String> ofAnna = new ArrayList<>(places(find("--text=Größe", "--json")));
+    assertTrue(ofAnna.removeIf(place -> place.startsWith("other ")), ofAnna::toString);
+    assertEquals(Set.copyOf(places(byKey)), Set.copyOf(ofAnna));
+    for (JsonNode place : find("--key=anna", "--bodies", "--json").json().get("places")) {
+      boolean stored = !place.get("state").asText().equals("APPLIED");
+      assertEquals(stored ? body(place.get("id").asText()) : "", place.path("body").asText());
+    }
+    assertEquals(List.of("unsent OUTBOX"), places(find("--text=e unsent", "--json")));
+    assertEquals(List.of(), places(find("--text=GRÖßE", "--json")));
+    assertEquals(List.of(), places(find("--text=anna", "--json")), "a key is no part of the body");
     assertEquals(groups, bowline.admin().groups(topic));
     assertEquals(2, backlog(topic, billing));
   }

@@ -3,11 +3,11 @@ package io.bowline.cli.find;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.access.TravellingOrders;
 import io.bowline.cli.find.MessageSearchState.MessageLocation;
-import io.bowline.cli.terminal.CommandOutput;
-import io.bowline.cli.terminal.ProgressLine;
-import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.SkippedCheck;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
@@ -15,15 +15,12 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Loss;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;
-import java.io.InputStream;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -48,6 +45,29 @@ final class TopicSearchTest {
         }
       };
 
+  private final CancellingControl control = new CancellingControl();
+
+  /** Cancels the search once it has read a number of messages. */
+  private static final class CancellingControl implements SearchControl {
+    long cancelAfter = Long.MAX_VALUE;
+    long read;
+
+    @Override
+    public void showProgress(String topic, long done, long total) {
+      read = topic.endsWith("-dead") ? read : done;
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return read >= cancelAfter;
+    }
+
+    @Override
+    public String remedy(Bound bound) {
+      return bound.name();
+    }
+  }
+
   @AfterEach
   void close() {
     orders.close();
@@ -63,14 +83,50 @@ final class TopicSearchTest {
     assertEquals(List.of("second", "third"), found(orders.sendWhileGrowing(), 2));
   }
 
+  @Test
+  void aCancelledSearchKeepsItsMatchesAndNamesTheRest() {
+    orders.send("anna", "first", "second", "third");
+    control.cancelAfter = 2;
+    MessageSearch search = new MessageSearch(request("anna", 10), control);
+    search.addStore(
+        "the store",
+        new StoreConnector(orders.store, Optional.empty(), Optional.empty(), Patience.connect()));
+
+    MessageSearchState findings = search.run(() -> orders.bowline);
+
+    assertEquals(
+        List.of("first", "second"),
+        findings.sortedLocations().stream().map(MessageLocation::id).toList());
+    assertEquals(
+        List.of(
+            "the key's lanes of topic " + orders.topic,
+            "inbox in the store",
+            "dedupe store in the store"),
+        findings.uncheckedParts().stream()
+            .filter(part -> part.why().equals(MessageSearchState.CANCELLED))
+            .map(SkippedCheck::what)
+            .toList());
+  }
+
   private List<String> found(String key, int limit) {
-    PrintWriter unread = new PrintWriter(Writer.nullWriter());
-    Terminal terminal = Terminal.of(unread, unread, InputStream.nullInputStream(), false, Map.of());
-    ProgressLine progress = new ProgressLine(terminal, new CommandOutput(terminal));
-    MessageSearchState findings = new MessageSearchState(orders.topic, null, key, limit);
+    MessageSearchState findings = new MessageSearchState(request(key, limit), control);
     new TopicSearch(admin, findings)
-        .readMessages(new TimeLimitedTopicReader(progress, Duration.ofDays(1)), false);
+        .readMessages(new TimeLimitedTopicReader(control, Patience.limit()));
     return findings.sortedLocations().stream().map(MessageLocation::id).toList();
+  }
+
+  private SearchRequest request(String key, int limit) {
+    return new SearchRequest(
+        orders.topic,
+        new SearchRequest.Criteria(null, key, null, false),
+        List.of(),
+        List.of(),
+        false,
+        false,
+        limit,
+        Long.MAX_VALUE,
+        Patience.limit(),
+        OptionalInt.empty());
   }
 
   private record HighestLaneFirst(BacklogCursor cursor) implements BacklogCursor {

@@ -142,6 +142,20 @@ final class CommandLineKafkaIT {
     }
   }
 
+  @Test
+  void aSearchByTextReadsTheNewestMessagesOfUnevenLanes() throws Exception {
+    long old = System.currentTimeMillis() - 60_000;
+    KafkaTools.sendAt(address, topic, 0, old + 1, old + 2, old + 3, old + 7);
+    KafkaTools.sendAt(address, topic, 1, old, old + 4, old + 5, old + 6);
+    Result found =
+        Shell.run(patient("find", address, topic, "--text=at ", "--last=4", "--bodies", "--json"));
+    assertEquals(
+        Stream.of(4, 5, 6, 7).map(later -> "at " + (old + later)).toList(),
+        found.json().findValuesAsText("body"),
+        found::toString);
+    assertTrue(found.err().contains("NOT CHECKED: up to 4 older messages"), found::toString);
+  }
+
   private static String keyOfFirstLane() {
     return Stream.iterate("a", one -> one + "a")
         .filter(one -> Lanes.of(one, 2) == 0)

@@ -3,6 +3,7 @@ package io.bowline.cli.terminal;
 
 import static io.bowline.cli.access.TravellingOrders.h2;
 import static io.bowline.cli.access.TravellingOrders.places;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,11 +16,13 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.jdbc.JdbcDedupeStore;
 import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -191,10 +194,50 @@ final class FindCommandTest {
   }
 
   @Test
+  void aSearchByTextNamesTheOlderMessagesThatItLeftOut() {
+    orders.send("anna", "a", "b", "c");
+    Result newest = orders.find("--text=Größe", "--last=2", "--json");
+    assertEquals(List.of("b WAITING", "c WAITING"), places(newest));
+    isIncomplete(ExitStatus.PROBLEMS_FOUND, "up to 1 older messages", newest);
+    assertEquals(ExitStatus.OK, orders.find("--text=Größe", "--last=3").status());
+    assertEquals(List.of(), places(orders.find("--text=Größe", "--key=bert", "--json")));
+  }
+
+  @Test
+  void bodiesAreShownOnlyOnRequestAndStayText() {
+    try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
+      shop.send(Message.to(orders.topic).id("text").text("order 4711\n\u202eof anna")).join();
+      shop.send(Message.to(orders.topic).id("binary").text("\u001b[2J4711")).join();
+    }
+    assertFalse(orders.find("--text=4711").out().contains("order 4711"));
+    assertFalse(orders.find("--text=4711", "--json").out().contains("order 4711"));
+    String shown = orders.find("--text=4711", "--bodies").out();
+    assertTrue(shown.contains("  order 4711\n") && shown.contains("  1b5b324a34373131\n"), shown);
+    assertFalse(shown.contains("\u001b"), shown);
+    Result cut = orders.find("--id=text", "--bodies", "--bytes=5", "--json");
+    assertEquals("order", cut.json().at("/places/0/body").asText());
+    assertTrue(cut.json().at("/places/0/cut").asBoolean());
+  }
+
+  @Test
+  void aTextIsFoundInALargeBinaryBodyOfAnOutbox() throws Exception {
+    byte[] body = new byte[2 << 20];
+    Arrays.fill(body, (byte) 0xe2);
+    System.arraycopy("Größe".getBytes(UTF_8), 0, body, body.length - 100, 7);
+    JdbcOutbox outbox = JdbcOutbox.in(orders.database, "shop");
+    outbox.inTransaction(one -> outbox.append(one, Message.to(orders.topic).id("a").body(body)));
+    assertEquals(List.of("a OUTBOX"), places(orders.find("--text=Größe", "--json")));
+  }
+
+  @Test
   void unclearArgumentsAreRefused() {
     Stream.of(
             orders.find(),
             orders.find("--id= "),
+            orders.find("--text="),
+            orders.find("--text=a", "--last=0"),
+            orders.find("--text=a", "--bytes=9"),
+            orders.find("--text=a", "--bodies", "--bytes=999999"),
             orders.find("--id=a", "--limit=0"),
             orders.find("--id=a", "--store=nonsense"),
             orders.find("--id=a", "--store-user=me", "--store-user=you"),

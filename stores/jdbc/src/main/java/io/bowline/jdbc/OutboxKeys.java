@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
+import io.bowline.engine.RelayRegistration;
 import io.bowline.engine.StoredNameCheck;
 import io.bowline.jdbc.engine.outbox.OutboxLeaseRows;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
@@ -56,6 +57,19 @@ public final class OutboxKeys {
   }
 
   /**
+   * Lists the first names of the outboxes that have scheduled messages.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  public static List<String> schedulingOutboxes(DataSource database, int maxNames) {
+    return new JdbcTransactionRunner(database, OutboxTables.SCHEDULED)
+        .run(
+            "Listing the outboxes with scheduled messages",
+            t -> OutboxSearch.listOutboxNames(t, List.of(OutboxTables.SCHEDULED), maxNames));
+  }
+
+  /**
    * Parks a key: relays read none of its messages, including later ones, until it is unparked.
    * Messages that a relay has read before are still sent. If that relay ends at the same moment,
    * such a message may be sent again after the unparking.
@@ -87,6 +101,19 @@ public final class OutboxKeys {
             new OutboxLeaseRows(t, outboxName).hasLanes()
                 || new OutboxRows(t, outboxName).countUpTo(1) > 0
                 || !new ParkedKeyRows(t, outboxName).listParked(1).isEmpty());
+  }
+
+  /**
+   * Lists the relays that are registered for the outbox.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  @SuppressWarnings("exports")
+  public List<RelayRegistration> relays() {
+    return transactions.run(
+        "Reading the relays of outbox " + outboxName,
+        t -> new OutboxLeaseRows(t, outboxName).listRelays());
   }
 
   /** The token under which a key is listed while it is parked. Does not use the database. */

@@ -8,6 +8,7 @@ import com.mongodb.client.model.Filters;
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
+import io.bowline.engine.RelayRegistration;
 import io.bowline.engine.StoredNameCheck;
 import io.bowline.engine.Threads;
 import io.bowline.message.Message;
@@ -415,6 +416,16 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Override
   public Standing beat(String relay, Duration lease) {
     return laneLeases.renewLeases(relay, lease);
+  }
+
+  /**
+   * Lists the relays that are registered for this outbox.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  public List<RelayRegistration> relays() {
+    return laneLeases.listRelays();
   }
 
   /**

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages that a group had not accepted at one moment. Confined to one thread. */
 final class MemoryBacklogCursor implements BacklogCursor {
-  private final List<StoredMessage> retainedMessages = new ArrayList<>();
+  private final List<List<StoredMessage>> retainedByLane = new ArrayList<>();
   private final Set<LaneOffset> acceptedPositions = new HashSet<>();
   private List<StoredMessage> messagesToRead;
   private int nextIndex;
@@ -26,12 +26,13 @@ final class MemoryBacklogCursor implements BacklogCursor {
   MemoryBacklogCursor(List<LaneLog> logs, MemoryConsumerGroup group) {
     messagesToRead = group.lanes.stream().flatMap(GroupLaneQueue::unacceptedMessages).toList();
     for (GroupLaneQueue lane : group.lanes) {
+      retainedByLane.add(new ArrayList<>());
       logs.get(lane.laneNumber).forEach(stored -> addToSnapshot(stored, lane));
     }
   }
 
   private void addToSnapshot(StoredMessage stored, GroupLaneQueue lane) {
-    retainedMessages.add(stored);
+    retainedByLane.get(retainedByLane.size() - 1).add(stored);
     if (!lane.isUnaccepted(stored.offset())) {
       acceptedPositions.add(new LaneOffset(lane.laneNumber, stored.offset()));
     }
@@ -45,7 +46,15 @@ final class MemoryBacklogCursor implements BacklogCursor {
 
   @Override
   public void rewind(@Nullable String key) {
-    messagesToRead = retainedMessages;
+    messagesToRead = retainedByLane.stream().flatMap(List::stream).toList();
+  }
+
+  @Override
+  public void skipToNewest(long count) {
+    messagesToRead =
+        retainedByLane.stream()
+            .flatMap(lane -> lane.stream().skip(Math.max(0, lane.size() - count)))
+            .toList();
   }
 
   @Override

@@ -24,6 +24,7 @@ import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /** Reads ranges of offsets with a consumer that has no group. Confined to one thread. */
 final class KafkaBacklogCursor implements BacklogCursor {
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+
+  /** The upper end of a search by time, in milliseconds since 1970: the year 2109. */
+  private static final long LATEST_TIMESTAMP = 1L << 42;
 
   /**
    * The offsets of a partition.
@@ -79,8 +83,7 @@ final class KafkaBacklogCursor implements BacklogCursor {
     filled.forEach(range -> endOffsets.put(range.partition, range.end));
     consumer.assign(Set.copyOf(endOffsets.keySet()));
     filled.forEach(range -> consumer.seek(range.partition, startOffsetOf.applyAsLong(range)));
-    totalOffsetCount =
-        filled.stream().mapToLong(range -> range.end - startOffsetOf.applyAsLong(range)).sum();
+    totalOffsetCount = countFrom(filled, startOffsetOf);
   }
 
   @Override
@@ -106,6 +109,49 @@ final class KafkaBacklogCursor implements BacklogCursor {
     assignAndSeek(
         all.stream().filter(range -> lanes.contains(range.partition.partition())).toList(),
         OffsetRange::oldest);
+  }
+
+  /**
+   * Bisects the time from which on the partitions together have this many records, since traffic
+   * may be spread unevenly. No partition needs more than that number, whatever its timestamps are.
+   */
+  @Override
+  public void skipToNewest(long count) {
+    List<OffsetRange> ranges =
+        unreadRanges.ranges.stream().filter(one -> endOffsets.containsKey(one.partition)).toList();
+    ToLongFunction<OffsetRange> start = range -> Math.max(range.oldest, range.end - count);
+    long kept = countFrom(ranges, start);
+    long early = 0;
+    long late = LATEST_TIMESTAMP;
+    try {
+      while (late - early > 1 && kept - count > count / 100) {
+        long middle = (early + late) / 2;
+        Map<TopicPartition, Long> times = new HashMap<>();
+        ranges.forEach(range -> times.put(range.partition, middle));
+        Map<TopicPartition, OffsetAndTimestamp> firsts =
+            consumer.offsetsForTimes(times, positionTimeout);
+        ToLongFunction<OffsetRange> later =
+            range -> {
+              OffsetAndTimestamp first = firsts.get(range.partition);
+              return first == null ? range.end : Math.max(first.offset(), range.end - count);
+            };
+        if (countFrom(ranges, later) >= count) {
+          early = middle;
+          start = later;
+          kept = countFrom(ranges, later);
+        } else {
+          late = middle;
+        }
+      }
+    } catch (KafkaException e) {
+      throw KafkaErrorClassifier.toTransportException(
+          FailurePhase.POLLED, "Finding the newest records of topic " + unreadRanges.topic, e);
+    }
+    assignAndSeek(ranges, start);
+  }
+
+  private static long countFrom(List<OffsetRange> ranges, ToLongFunction<OffsetRange> start) {
+    return ranges.stream().mapToLong(one -> Math.max(0, one.end - start.applyAsLong(one))).sum();
   }
 
   @Override

@@ -140,6 +140,15 @@ final class RocketBacklogCursor implements BacklogCursor {
     updateSize();
   }
 
+  @Override
+  public void skipToNewest(long count) {
+    remainingRanges.clear();
+    retainedRanges.forEach(
+        range ->
+            pushRangeIfNotEmpty(range.queue, Math.max(range.from, range.end - count), range.end));
+    updateSize();
+  }
+
   private void pushRangeIfNotEmpty(GroupQueueClient queue, long from, long end) {
     if (from < end) {
       remainingRanges.addFirst(new OffsetRange(queue, from, end));

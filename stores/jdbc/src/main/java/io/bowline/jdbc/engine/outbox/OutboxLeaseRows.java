@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.engine.RelayRegistration;
 import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
@@ -271,6 +272,25 @@ public final class OutboxLeaseRows {
       lanes = readLanes();
     }
     return lanes;
+  }
+
+  /** Lists the registered relays with their lanes, including relays whose lease has expired. */
+  public List<RelayRegistration> listRelays() throws SQLException {
+    LeaseSnapshot found = readLanesAndRelays(transaction::forEachRow);
+    List<RelayRegistration> relays = new ArrayList<>();
+    found.expiryMillisByRelay.forEach(
+        (relay, until) ->
+            relays.add(
+                new RelayRegistration(
+                    relay,
+                    Duration.ofMillis(until - found.nowMillis),
+                    found.lanes.stream()
+                        .filter(
+                            one -> one.owner.equals(relay) && one.freeAtMillis > found.nowMillis)
+                        .map(LaneLeaseRow::lane)
+                        .sorted()
+                        .toList())));
+    return relays;
   }
 
   /** Whether a relay has ever used this outbox. */

@@ -15,6 +15,7 @@ import com.mongodb.client.model.Sorts;
 import com.mongodb.client.model.UpdateOneModel;
 import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
+import io.bowline.engine.RelayRegistration;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import io.bowline.outbox.LaneLease;
@@ -122,6 +123,32 @@ public final class OutboxLeaseDocuments {
               && lastStanding.equals(
                   new Standing(mine, alive.size(), OutboxMessages.LANE_COUNT - leases.size()));
         });
+  }
+
+  /** Lists the registered relays with their lanes, including relays whose lease has expired. */
+  public List<RelayRegistration> listRelays() {
+    return mongo.runOperation(
+        "Reading the relays of outbox " + outboxName,
+        () -> {
+          Instant now = Instant.ofEpochMilli(mongo.queryNowMillis());
+          List<Document> all = readLanes();
+          return relays
+              .find(eq("outbox", outboxName))
+              .map(relay -> toRegistration(relay, all, now))
+              .into(new ArrayList<>());
+        });
+  }
+
+  private RelayRegistration toRegistration(Document relay, List<Document> allLanes, Instant now) {
+    String id = relay.getString("_id").substring(documentId("").length());
+    return new RelayRegistration(
+        id,
+        Duration.between(now, relay.getDate("aliveUntil").toInstant()),
+        allLanes.stream()
+            .filter(lane -> lane.getString("owner").equals(id))
+            .filter(lane -> lane.getDate("freeAt").toInstant().isAfter(now))
+            .map(lane -> lane.getInteger("lane"))
+            .toList());
   }
 
   /** Registers the relay or renews its registration, and returns when the registration expires. */

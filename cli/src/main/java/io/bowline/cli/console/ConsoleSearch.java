@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.console;
+
+import io.bowline.Bowline;
+import io.bowline.cli.find.MessageSearch;
+import io.bowline.cli.find.MessageSearchState;
+import io.bowline.cli.find.MessageSearchState.MessageLocation;
+import io.bowline.cli.find.SearchControl;
+import io.bowline.cli.find.SearchRequest;
+import io.bowline.cli.terminal.SkippedCheck;
+import io.bowline.cli.topics.TailCommand;
+import io.bowline.jdbc.JdbcMessageSearch;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One search of the console. It chooses the topics and their dead-letter topics, and runs the
+ * search of {@code bowline find} on each. One thread runs it, and any may watch or cancel it.
+ */
+final class ConsoleSearch implements SearchControl {
+  /** The most matches that are kept from one topic or table. */
+  private static final int MAX_MATCHES_PER_PLACE = 25;
+
+  /** No further topic is searched once this many messages are found. */
+  private static final int MAX_MESSAGES = 200;
+
+  /** The most that is kept of a body: 4 KiB. */
+  private static final int MAX_BODY_BYTES = 4 << 10;
+
+  /**
+   * What the operator has asked for.
+   *
+   * @param topic null for all topics of the console
+   * @param newest how many of each topic's newest messages are read
+   * @param join whether dead letters are read even where that counts as a delivery
+   */
+  record Question(String term, @Nullable String topic, long newest, boolean join) {}
+
+  /** How many messages of a topic were read so far; the total is 0 if it is not known. */
+  record Progress(String topic, long done, long total) {}
+
+  /** The finished search of one topic. */
+  record TopicResult(String topic, MessageSearchState findings) {}
+
+  final Question question;
+  final List<TopicResult> results = new CopyOnWriteArrayList<>();
+
+  /** What was not searched, apart from the parts that the results name. */
+  final List<SkippedCheck> unchecked = new CopyOnWriteArrayList<>();
+
+  private final DeadLetterAccess letters;
+  private final ConsoleStores stores;
+  private final ConsoleSettings.Named named;
+  private final long deadlineNanos =
+      System.nanoTime() + DeadLetterAccess.OPERATION_TIMEOUT.toNanos();
+  private volatile @Nullable Progress progress;
+  private volatile int topicCount;
+  private volatile boolean cancelled;
+
+  private ConsoleTopology topology;
+  private @Nullable Bowline connection;
+  private DeadLetterGroupFinder.Result deadLetters =
+      new DeadLetterGroupFinder.Result(List.of(), List.of(), Map.of());
+
+  /**
+   * @param lastKnownTopology is used if the broker does not answer
+   */
+  ConsoleSearch(
+      Question question,
+      DeadLetterAccess letters,
+      ConsoleStores stores,
+      ConsoleSettings.Named named,
+      ConsoleTopology lastKnownTopology) {
+    this.question = question;
+    this.letters = letters;
+    this.stores = stores;
+    this.named = named;
+    this.topology = lastKnownTopology;
+  }
+
+  void run() {
+    listBrokerTopics();
+    if (stores.all().isEmpty()) {
+      skip("outboxes, retry stores and inboxes", "start the console with --store");
+    }
+    List<String> topics = question.topic == null ? chooseTopics() : List.of(question.topic);
+    topicCount = topics.size();
+    long found = 0;
+    for (String topic : topics) {
+      String reasonToEnd = reasonToEnd(found);
+      if (reasonToEnd != null) {
+        skip(
+            "topics " + String.join(", ", topics.subList(results.size(), topics.size())),
+            reasonToEnd);
+        return;
+      }
+      showProgress(topic, 0, 0);
+      MessageSearchState findings = searchTopic(topic);
+      results.add(new TopicResult(topic, findings));
+      found += findings.sortedLocations().stream().map(MessageLocation::id).distinct().count();
+    }
+  }
+
+  private @Nullable String reasonToEnd(long messagesFound) {
+    if (cancelled) {
+      return MessageSearchState.CANCELLED;
+    }
+    if (messagesFound >= MAX_MESSAGES) {
+      return "too many messages match: " + remedy(Bound.MATCHES);
+    }
+    return deadlineNanos - System.nanoTime() < 0 ? "the time ended; " + remedy(Bound.TIME) : null;
+  }
+
+  /** Lists topics, groups and dead letters anew, so that a stale list hides no message. */
+  private void listBrokerTopics() {
+    try {
+      Bowline bowline = letters.broker.getOrConnect();
+      topology = ConsoleTopology.readFromBroker(bowline.admin(), named);
+      deadLetters = letters.groupSearch.findGroupsWithDeadLetters(topology);
+      connection = bowline;
+      topology.omissionWarnings().forEach(why -> skip("some topics or groups", why));
+      deadLetters.omissions().forEach(why -> skip("some dead letters", why));
+    } catch (RuntimeException failed) {
+      skip("the broker", String.valueOf(failed.getMessage()));
+    }
+  }
+
+  /**
+   * Returns the topics of the console, except for dead-letter topics that are read with another
+   * one. Unless the operator has named them, it adds those that only stores or dead letters know.
+   */
+  private List<String> chooseTopics() {
+    Set<String> topics = new TreeSet<>(topology.topics());
+    if (named.topics().isEmpty()) {
+      deadLetters.originsByTopic().values().forEach(topics::addAll);
+      for (ConsoleStores.CachedStore store : stores.all()) {
+        try {
+          if (store.isSql()) {
+            topics.addAll(
+                JdbcMessageSearch.topics(
+                    store.store().database(), ConsoleTopology.MAX_ENTRIES + 1));
+          }
+        } catch (RuntimeException failed) {
+          skip(
+              "topics that only " + store.queryCache().displayAddress() + " knows",
+              String.valueOf(failed.getMessage()));
+        }
+      }
+    }
+    topics.stream()
+        .filter(topic -> !isDeadLetterTopic(topic))
+        .flatMap(topic -> deadLetterTopicsOf(topic).stream())
+        .filter(this::isDeadLetterTopic)
+        .toList()
+        .forEach(topics::remove);
+    List<String> omissions = new ArrayList<>();
+    List<String> chosen = ConsoleTopology.truncateToLimit(topics, "topics", omissions);
+    omissions.forEach(why -> skip("some topics", why));
+    if (chosen.isEmpty()) {
+      skip("messages", "no topic is known: enter one");
+    }
+    return chosen;
+  }
+
+  private boolean isDeadLetterTopic(String topic) {
+    return groupsOf(topic).isEmpty()
+        && deadLetters.groups().stream().anyMatch(group -> group.topic().equals(topic));
+  }
+
+  private List<String> groupsOf(String topic) {
+    return topology.groups().stream()
+        .filter(group -> group.topic().equals(topic))
+        .map(ConsoleTopicGroup::groupName)
+        .filter(group -> !TailCommand.isTailGroup(group))
+        .toList();
+  }
+
+  /**
+   * Returns the topics that may have dead letters of a topic. Where a dead-letter topic could not
+   * be read, its groups decide.
+   */
+  private List<String> deadLetterTopicsOf(String topic) {
+    List<String> groups = groupsOf(topic);
+    return deadLetters.groups().stream()
+        .filter(
+            dead -> {
+              Set<String> origins = deadLetters.originsByTopic().get(dead.topic());
+              return origins == null
+                  ? groups.isEmpty() || groups.contains(dead.groupName())
+                  : origins.contains(topic) || origins.size() > ConsoleTopology.MAX_ENTRIES;
+            })
+        .map(ConsoleTopicGroup::topic)
+        .distinct()
+        .toList();
+  }
+
+  private MessageSearchState searchTopic(String topic) {
+    SearchRequest request =
+        new SearchRequest(
+            topic,
+            SearchRequest.Criteria.anyOf(question.term),
+            named.groups().isEmpty() && connection != null ? List.of() : groupsOf(topic),
+            deadLetterTopicsOf(topic),
+            question.join,
+            true,
+            MAX_MATCHES_PER_PLACE,
+            question.newest,
+            Duration.ofNanos(deadlineNanos - System.nanoTime()),
+            OptionalInt.of(MAX_BODY_BYTES));
+    MessageSearch search = new MessageSearch(request, this);
+    for (ConsoleStores.CachedStore one : stores.all()) {
+      search.addStore(
+          stores.all().size() == 1 ? "the store" : one.queryCache().displayAddress(), one.store());
+    }
+    return search.run(() -> connection);
+  }
+
+  void skip(String what, String why) {
+    unchecked.add(new SkippedCheck(what, why));
+  }
+
+  void cancel() {
+    cancelled = true;
+  }
+
+  /** The progress in the current topic; null while the topics are being listed. */
+  @Nullable Progress progress() {
+    return progress;
+  }
+
+  int topicCount() {
+    return topicCount;
+  }
+
+  @Override
+  public void showProgress(String topic, long done, long total) {
+    progress = new Progress(topic, done, total);
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return cancelled;
+  }
+
+  @Override
+  public String remedy(Bound bound) {
+    return switch (bound) {
+      case MATCHES -> "search for an id, or a longer text";
+      case RANGE -> "choose a longer range";
+      case TIME -> "choose one topic or a shorter range, or use bowline find";
+      case DELIVERY -> "Reading them counts as a delivery";
+    };
+  }
+
+  @Override
+  public <T> T readAsMember(String deadLetterTopic, String group, Supplier<T> read) {
+    ConsoleTopicGroup owner = new ConsoleTopicGroup(deadLetterTopic, group);
+    return letters.runUnderGroupLock(
+        new DeadLetterAccess.LetterFilter(owner, null, null, null), all -> read.get());
+  }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.find;
+
+import java.util.function.Supplier;
+
+/** What a search needs from the command or the page that runs it. */
+public interface SearchControl {
+  /** A bound that can leave a search incomplete. */
+  enum Bound {
+    /** More messages match than are kept. */
+    MATCHES,
+    /** Older messages of the topic were left out. */
+    RANGE,
+    /** The time has ended. */
+    TIME,
+    /** Dead letters were not read, since that counts as a delivery. */
+    DELIVERY
+  }
+
+  /** Receives how many messages of a topic were read so far. It is called very often. */
+  void showProgress(String topic, long done, long total);
+
+  /** Whether the search must end with what it has found. */
+  boolean isCancelled();
+
+  /** Says how the operator can search beyond a bound, to end a sentence. */
+  String remedy(Bound bound);
+
+  /** Runs a read of dead letters that would disturb a replay of the same group. */
+  default <T> T readAsMember(String deadLetterTopic, String group, Supplier<T> read) {
+    return read.get();
+  }
+}

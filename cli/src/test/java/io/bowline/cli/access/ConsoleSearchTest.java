@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.cli.ConsoleVisit;
+import io.bowline.cli.ConsoleVisit.Answer;
+import io.bowline.cli.Shell;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.retry.Retry;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The console's search and its view of relays, on a broker and an H2 in memory. */
+final class ConsoleSearchTest {
+  private static final Pattern STEP = Pattern.compile("class=\"badge\" title=\"[^\"]*\">([^<]*)<");
+
+  private final InMemoryBroker broker = InMemoryBroker.named("search-" + UUID.randomUUID());
+  private final TravellingOrders orders =
+      new TravellingOrders(broker.address(), TravellingOrders.h2());
+  private final JdbcOutbox outbox = JdbcOutbox.in(orders.database, "trades").scheduling();
+  private final ConsoleVisit console =
+      new ConsoleVisit(
+          Map.of(), broker.address(), "--store", orders.store, "--allow-changes", "--timeout=1s");
+
+  @AfterEach
+  void close() {
+    console.close();
+    orders.close();
+  }
+
+  private static List<String> way(Answer result) {
+    return STEP.matcher(result.body()).results().map(step -> step.group(1)).toList();
+  }
+
+  @Test
+  void eachPlaceIsFoundByIdByTextAndByKey() throws Exception {
+    orders.travel();
+    List<String> groups = orders.bowline.admin().groups(orders.topic);
+    Map.of(
+            "reminder", List.of("scheduled"),
+            "unsent", List.of("in the outbox"),
+            "parked", List.of("parked in the outbox"),
+            "new", List.of("at the broker", "waiting"),
+            "late", List.of("at the broker", "in the retry store"),
+            "bad-kept", List.of("at the broker", "dead letter"),
+            "bad-discarded", List.of("at the broker", "failed, then discarded"),
+            "bad-replayed",
+                List.of("at the broker", "failed, then replayed", "at the broker", "waiting"),
+            "paid", List.of("at the broker", "applied"))
+        .forEach(
+            (id, expected) -> {
+              assertEquals(expected, way(console.search(id)), id);
+              assertEquals(expected, way(console.search("Größe " + id + "<")), id);
+            });
+    Answer byKey = console.search(" anna ").says("9 messages found", TravellingOrders.body("late"));
+    assertFalse(byKey.body().contains("<b>") || byKey.text().contains("Not checked"), byKey::text);
+    assertEquals(groups, orders.bowline.admin().groups(orders.topic));
+  }
+
+  @Test
+  void aResultLinksToTheRepairs() throws Exception {
+    orders.travel();
+    Answer result = console.search("anna");
+    console.open(result.target("/outbox/key")).says("under review", "Retry");
+    console.open(result.target("/keys/key")).says("the partner is down", "Skip");
+    console.open(result.target("/dead-letters/letter")).says("bad-kept", "Replay");
+  }
+
+  @Test
+  @SuppressWarnings("try") // the consumer only has to run
+  void aCorrectedMessageIsFollowedFromItsOldText() throws Exception {
+    orders.travel();
+    Answer letter = console.open(console.search("bad-kept").target("/dead-letters/letter"));
+    console.confirm(console.submit(letter.target("/dead-letters/correct"), "body=corrected"));
+    try (ReliableConsumer billing =
+        orders
+            .bowline
+            .consumer(orders.topic, orders.billing)
+            .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
+            .retryStore(JdbcRetryStore.in(orders.database), Duration.ofSeconds(5))
+            .start(order -> {})) {
+      Patience.until(
+          "the replay is stored behind the waiting key",
+          () -> orders.bowline.admin().backlog(orders.topic, orders.billing).messages() == 0);
+    }
+    assertEquals(
+        List.of("at the broker", "failed, then replayed", "at the broker", "in the retry store"),
+        way(console.search("Größe bad-kept").says("corrected")));
+  }
+
+  @Test
+  void notFoundIsSaidOnlyIfEverythingWasChecked() throws Exception {
+    orders.travel();
+    console.search("none").says("Not found No stored message");
+    broker.kill();
+    console.search("none").says("Not checked the broker", "Not found in what was checked");
+    assertEquals(List.of("in the outbox"), way(console.search("Größe unsent")));
+  }
+
+  @Test
+  void aMessageForATopicThatTheBrokerLacksIsFound() throws Exception {
+    outbox.inTransaction(one -> outbox.append(one, Message.to("misspelled").text("order 4711")));
+    assertEquals(List.of("in the outbox"), way(console.search("4711")));
+    console.search("4711", "&topic=" + orders.topic).says("Not found No stored message");
+  }
+
+  @Test
+  void aMessageOfAnotherClientInADeadLetterTopicIsFound() {
+    try (ReliableProducer other = orders.bowline.producer("other").open()) {
+      other.send(Message.to(orders.dead).text("order 4711")).join();
+    }
+    console.search("order 4711").says("1 message found", orders.dead, "at the broker");
+  }
+
+  @Test
+  void matchesByTextDoNotDisplaceAMatchById() {
+    try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
+      Message order = Message.to(orders.topic).key("anna");
+      shop.send(order.id("17").text("the wanted one")).join();
+      shop.sendAll(IntStream.range(0, 30).mapToObj(i -> order.text("17 beans")).toList()).join();
+    }
+    String page = console.search("17").says("Not checked", "25 messages found").text();
+    int wanted = page.indexOf("the wanted one");
+    assertTrue(wanted >= 0 && wanted < page.indexOf("17 beans"), page);
+  }
+
+  @Test
+  void aRunningSearchShowsItsProgressAndCanBeCancelled() {
+    orders.send("anna", "a");
+    try (ConsoleVisit patient = new ConsoleVisit(Map.of(), Shell.patient(broker.address()))) {
+      patient.open("/");
+      broker.pause();
+      String result =
+          patient.send("GET /search/start?q=anna", "", patient.cookie).header("Location");
+      Answer running =
+          patient.sendVerbatim("GET " + result, "", patient.cookie).says("Listing the topics");
+      String cancel = running.target("/search/cancel");
+      assertEquals(405, patient.send("GET " + cancel, "", patient.cookie).status());
+      assertEquals(
+          303, patient.send("POST " + cancel, "", patient.cookie, patient.origin).status());
+      broker.resume();
+      patient
+          .open(cancel.replace("/cancel", ""))
+          .says(orders.topic + " : the search was cancelled", "Not found in what was checked");
+    }
+  }
+
+  @Test
+  void aSearchNeedsTheAccessOfEveryOtherPageAndATerm() {
+    assertEquals(
+        console.send("GET /dead-letters", "").status(),
+        console.send("GET /search/start?q=anna", "").status());
+    for (String query : List.of("q=+", "q=" + "x".repeat(1_001), "topic=a")) {
+      assertEquals(400, console.send("GET /search/start?" + query, "", console.cookie).status());
+    }
+    assertEquals(404, console.send("GET /search?run=1", "", console.cookie).status());
+  }
+
+  @Test
+  void anOutboxWithWaitingMessagesAndNoRelayIsNeverGreen() throws Exception {
+    outbox.inTransaction(one -> outbox.append(one, Message.to(orders.topic).text("1")));
+    outbox.beat("crashed", Duration.ofMillis(1));
+    Answer page = console.open("/outbox", "No relay is running", "crashed silent none about");
+    assertFalse(page.body().replaceFirst("(?s).*<main", "").contains("good"), page::body);
+    console.open("/", "Outbox No relay 1 unsent");
+    String line = new Shell().onTerminal().execute("outbox", "list", orders.store, "trades").out();
+    assertTrue(line.startsWith("\u001b[31m") && line.contains("no relay is running"), line);
+  }
+
+  @Test
+  void aRunningRelayIsShownWithItsLanes() throws Exception {
+    outbox.inTransaction(one -> outbox.append(one, Message.to(orders.topic).text("1")));
+    outbox.beat("first", Duration.ofHours(1));
+    outbox.take("first", 3, Duration.ofHours(1));
+    console.open("/outbox", "first running 0–2 about", "lanes have no relay");
+    Shell.Result listed = Shell.run("outbox", "list", orders.store, "trades", "--json");
+    assertEquals("[0,1,2]", listed.json().at("/relays/0/lanes").toString());
+    assertFalse(Shell.run("outbox", "list", orders.store, "trades").out().contains("no relay"));
+  }
+
+  @Test
+  void anOutboxWithOnlyScheduledMessagesShowsThatItHasNoRelay() throws Exception {
+    Instant due = Instant.parse("2100-01-01T00:00:00Z");
+    outbox.inTransaction(one -> outbox.schedule(one, Message.to(orders.topic).text("1"), due));
+    console.open("/outbox", "trades", "No relay is running");
+    console.open("/", "Outbox 0 unsent no relay");
+    String line =
+        new Shell().onTerminal().execute("outbox", "scheduled", orders.store, "trades").out();
+    assertTrue(line.contains("\u001b[33m") && line.contains("no relay is running"), line);
+  }
+}
