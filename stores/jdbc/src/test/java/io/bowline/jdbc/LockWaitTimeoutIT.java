@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Statements that wait for another open transaction. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
-final class LockWaitIT {
+final class LockWaitTimeoutIT {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final Message MESSAGE = Message.to("orders").key("user-7");
 
@@ -41,7 +41,7 @@ final class LockWaitIT {
   private final String name = "wait-" + UUID.randomUUID();
   private final JdbcOutbox outbox;
 
-  LockWaitIT(TestDatabases kind) throws Exception {
+  LockWaitTimeoutIT(TestDatabases kind) throws Exception {
     this.kind = kind;
     database = kind.pooled();
     JdbcSchema.of(database).create();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The requests by which a subscription acknowledges a batch of an ordered group. */
-final class AckRequestsTest {
+final class RocketBatchAckTest {
   private static final List<String> HANDLES =
       IntStream.range(0, 4).mapToObj(at -> "0 1 30000 999 0 broker-a 0 " + at + " 4711").toList();
 
@@ -35,7 +35,7 @@ final class AckRequestsTest {
       transport.subscribe(new SubscriptionSpec("topic", "group", 10), Reading.ANY_LANE);
   private final List<Delivery> batch = new ArrayList<>();
 
-  AckRequestsTest() throws IOException {
+  RocketBatchAckTest() throws IOException {
     fake.deliversOnce(HANDLES);
     Patience.until(
         "the batch has arrived",

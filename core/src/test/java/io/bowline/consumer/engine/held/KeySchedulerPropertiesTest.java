@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * replays it.
  */
 @ExtendWith(Seed.class)
-final class SchedulerPropertiesTest {
+final class KeySchedulerPropertiesTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
 
   @Test

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.slf4j.LoggerFactory;
 
 /** How a row that has a number of its key is retried. */
-final class RowAttemptTest {
+final class NumberedRowRetryTest {
   @AutoClose private final SteppedRelay relay = new SteppedRelay(true);
 
   private Sent sendFirstOf(String... texts) throws InterruptedException {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What is measured, from the address to the registry. */
-final class FiguresTest {
+final class EndToEndMetricsTest {
   private static final AtomicInteger BROKERS = new AtomicInteger();
 
   private final InMemoryBroker broker =

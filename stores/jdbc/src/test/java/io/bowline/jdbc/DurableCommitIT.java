@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** What must survive a crash is on PostgreSQL's disk, whatever its sessions are set to. */
-final class CommitToDiskIT {
+final class DurableCommitIT {
 
   /** Stricter settings stay as they are. */
   @ParameterizedTest
@@ -41,7 +41,7 @@ final class CommitToDiskIT {
   @Test
   void itHoldsForThatTransactionOnly() {
     JdbcTransactionRunner transactions = new JdbcTransactionRunner(database("off"));
-    String used = transactions.run("A test", CommitToDiskIT::setting);
+    String used = transactions.run("A test", DurableCommitIT::setting);
     assertEquals("off", used);
   }
 

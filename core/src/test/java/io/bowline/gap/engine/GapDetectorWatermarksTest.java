@@ -18,7 +18,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** What a detector learns from watermarks. */
-class WatermarksTest {
+class GapDetectorWatermarksTest {
   private static final Duration GRACE = Duration.ofSeconds(5);
   private final GapDetector detector = new GapDetector("orders", "billing", GRACE);
   private long now = 1_000_000;

@@ -20,10 +20,10 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
 /** One inbox or version guard under consumers of several groups. */
-class ServedGroupsTest {
+class OneGroupPerTopicCheckTest {
   private final DataSource database = TestDatabases.h2();
 
-  ServedGroupsTest() {
+  OneGroupPerTopicCheckTest() {
     JdbcSchema.of(database).create();
   }
 

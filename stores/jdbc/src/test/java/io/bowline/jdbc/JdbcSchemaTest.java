@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The tables, on H2 in memory; on the real databases {@code DatabasesIT} makes them. */
-final class SchemaTest {
+/** The tables, on H2 in memory. {@link SchemaCreationIT} creates them on the servers. */
+final class JdbcSchemaTest {
 
   /**
    * Who changes a schema writes down in docs/internals/decisions how users come from one to the

@@ -26,11 +26,11 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Data sources that return the connection of the caller's transaction. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
-final class CallersTransactionIT {
+final class CallerTransactionGuardIT {
   private final DataSource database;
   private final String table = "trade_" + UUID.randomUUID().toString().replace('-', '_');
 
-  CallersTransactionIT(TestDatabases kind) {
+  CallerTransactionGuardIT(TestDatabases kind) {
     database = kind.pooled();
     JdbcSchema.of(database).create();
   }
@@ -58,7 +58,7 @@ final class CallersTransactionIT {
 
   /** Every caller gets the same connection, and does not close it. */
   private static DataSource joining(Connection callers) {
-    ClassLoader loader = CallersTransactionIT.class.getClassLoader();
+    ClassLoader loader = CallerTransactionGuardIT.class.getClassLoader();
     Connection shared =
         (Connection)
             Proxy.newProxyInstance(

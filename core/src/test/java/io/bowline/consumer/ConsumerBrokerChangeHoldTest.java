@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** A consumer handles nothing while its store says that its topic is on another broker. */
-class ConsumerHoldTest {
+class ConsumerBrokerChangeHoldTest {
   private static final BrokerIdentity OTHER =
       new BrokerIdentity("other", Set.of("other:0"), new Cluster("", Set.of("other"), Set.of("1")));
 

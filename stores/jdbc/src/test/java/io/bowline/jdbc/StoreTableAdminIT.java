@@ -25,11 +25,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** What the command line shows of the tables, and what it removes. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
-final class StoreTablesIT {
+final class StoreTableAdminIT {
   @AutoClose private final HikariDataSource database = new HikariDataSource();
   private final StoreTableAdmin tables = new StoreTableAdmin(database);
 
-  StoreTablesIT(TestDatabases kind) throws SQLException {
+  StoreTableAdminIT(TestDatabases kind) throws SQLException {
     database.setDataSource(kind.empty());
     database.setMaximumPoolSize(2);
   }

@@ -20,7 +20,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.Test;
 
 /** Brokers that do not report every setting, as Redpanda and some managed clusters. */
-final class KafkaFindingsTest {
+final class KafkaTopicChecksTest {
   private static final List<Node> NODES =
       List.of(new Node(1, "a", 1), new Node(2, "b", 1), new Node(3, "c", 1));
   private static final TopicDescription TOPIC =

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** How expired rows are deleted, with the table of locks as an example. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
-final class SweepIT {
+final class ExpiredRowSweeperIT {
   private static final int PAGE = 10;
   private static final Duration DAY = Duration.ofDays(1);
   private static final PurgeableRows LOCKS =
@@ -37,7 +37,7 @@ final class SweepIT {
   @AutoClose private final HikariDataSource database = new HikariDataSource();
   private final JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
 
-  SweepIT(TestDatabases kind) throws SQLException {
+  ExpiredRowSweeperIT(TestDatabases kind) throws SQLException {
     database.setDataSource(kind.empty());
     database.setMaximumPoolSize(3);
     database.setMinimumIdle(1);

@@ -20,14 +20,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Which sequences an outbox deletes. */
 @ParameterizedClass(name = "{0}")
 @EnumSource(TestDatabases.class)
-final class IdleKeysIT {
+final class IdleKeySequencePurgeIT {
   private static final Duration SOON = Duration.ofMillis(20);
 
   private final String source = "shop-" + UUID.randomUUID();
   private final InboxFixture fixture;
   private final JdbcOutbox outbox;
 
-  IdleKeysIT(TestDatabases kind) throws SQLException {
+  IdleKeySequencePurgeIT(TestDatabases kind) throws SQLException {
     fixture = new InboxFixture(kind.pooled());
     outbox = JdbcOutbox.in(fixture.database, source).keySequences(source);
   }

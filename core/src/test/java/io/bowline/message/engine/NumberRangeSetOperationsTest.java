@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-class NumberSetOperationsTest {
+class NumberRangeSetOperationsTest {
   private static final int LARGEST = 40;
   private final Random random = new Random(17);
 

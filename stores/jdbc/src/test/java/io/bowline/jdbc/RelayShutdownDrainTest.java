@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** What a relay still sends while it closes, alone and beside a peer. */
-final class RelayDrainTest {
+final class RelayShutdownDrainTest {
   /** A closing that uses up this time fails its test. */
   private static final Duration ENDLESS = Duration.ofDays(1);
 
