@@ -58,6 +58,9 @@
     <bowline.excluded>long</bowline.excluded>
     <!-- How many times the usual limit a test waits for what must happen; raise it on a slow machine. -->
     <bowline.patience>1</bowline.patience>
+    <!-- With -am, a named test is missing in all modules but one. ./verify TEST fails if it did not run. -->
+    <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+    <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
     <!-- Servers whose tests are skipped if they are not installed. ./verify requires them. -->
     <bowline.optional-servers>all</bowline.optional-servers>
     <!-- Ends a test method that hangs; each wait in it ends long before. -->
