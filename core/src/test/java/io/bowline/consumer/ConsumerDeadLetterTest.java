@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages that fail for good. */
 class ConsumerDeadLetterTest {
@@ -106,6 +108,29 @@ class ConsumerDeadLetterTest {
     assertEquals(List.of(), member.accepted());
     assertEquals(List.of("a"), fixture.begun);
     again.confirm();
+    awaitAccepted(member, "a", "b");
+  }
+
+  /** An unanswered attempt makes the outcome UNKNOWN, although the next attempt is refused. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCopyWithAnUnknownOutcomeIsNotTakenForStored(boolean shortened) throws InterruptedException {
+    fixture.builder.deadLetters("dead");
+    fixture.fail("a", new Unprocessable("no such bean"));
+    ScriptedSubscription member = fixture.start();
+    member.deliver("k", "a");
+    member.deliver("k", "b");
+    if (shortened) {
+      fixture.broker.nextSend().fail(Verdict.REFUSED);
+    }
+    fixture.broker.nextSend().fail(Verdict.UNKNOWN);
+    fixture.broker.nextSend().fail(Verdict.REFUSED);
+    Await.until(
+        "the copy is sent again, or the original is accepted",
+        () -> fixture.broker.sendsWaiting() > 0 || !member.accepted().isEmpty());
+    assertEquals(List.of(), member.accepted());
+    assertEquals(List.of("a"), fixture.begun);
+    fixture.broker.nextSend().confirm();
     awaitAccepted(member, "a", "b");
   }
 

@@ -230,6 +230,14 @@ class ConsumerLanesTest {
   }
 
   @Test
+  void aMessageWhoseHandlerFailedAfterItsLaneWasLostIsHandledAgain() throws InterruptedException {
+    fixture.fail("a1", new Exception("not applied"));
+    ScriptedSubscription member = loseLaneOfTwo();
+    awaitAccepted(member, "a1", "a2");
+    assertEquals(List.of("a1", "a1", "a2"), fixture.begun);
+  }
+
+  @Test
   void aMessageThatOnlyWaitedWhenItsLaneWasLostIsAtItsFirstAttempt() throws InterruptedException {
     ScriptedSubscription member = loseLaneOfTwo();
     awaitAccepted(member, "a1", "a2");
