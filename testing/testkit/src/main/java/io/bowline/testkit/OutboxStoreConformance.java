@@ -307,6 +307,33 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
+  final void aReleaseEndsNeitherALaterLeaseNorThatOfAnotherLane() {
+    OutboxStore store = openStore();
+    String relay = newRelayName();
+    List<LaneLease> current = new ArrayList<>(leaseAllFreeLanes(store, relay, LONG_LEASE));
+    List<LaneLease> earlier = List.of(current.remove(0));
+    store.giveBack(earlier);
+    assertEquals(Set.copyOf(current), Set.copyOf(store.beat(relay, LONG_LEASE).mine()));
+    current.addAll(store.take(relay, 1, LONG_LEASE));
+    store.giveBack(earlier); // a repeated call: the same lane and relay, with the earlier epoch
+    assertEquals(Set.copyOf(current), Set.copyOf(store.beat(relay, LONG_LEASE).mine()));
+  }
+
+  @Test
+  final void theLeasesOfAnotherOutboxStayAlthoughItsRelayHasTheSameName() {
+    String relay = newRelayName();
+    OutboxStore other = open("outbox-" + UUID.randomUUID());
+    List<LaneLease> theirs = leaseAllFreeLanes(other, relay, LONG_LEASE);
+    OutboxStore store = openStore();
+    store.giveBack(leaseAllFreeLanes(store, relay, LONG_LEASE).subList(0, 1));
+    store.beat(relay, Duration.ofMillis(1));
+    store.leave(relay);
+    Standing ofNewcomer = other.beat(newRelayName(), LONG_LEASE);
+    assertEquals(List.of(2, 0), List.of(ofNewcomer.relays(), ofNewcomer.free()));
+    assertEquals(Set.copyOf(theirs), Set.copyOf(other.beat(relay, LONG_LEASE).mine()));
+  }
+
+  @Test
   final void aMessageIsReadAsItWasAppended() {
     String odd = "\u00e4\u4e2d\ud83d\ude00 'quoted' \"twice\"; -- \\ % _ \u0000";
     Message sent =
@@ -536,6 +563,28 @@ public abstract class OutboxStoreConformance {
     assertEquals(List.of("2"), messageIds(readAllRows(openStore(), lane)));
   }
 
+  /** After a restore, the id of a confirmed row may belong to a message that was never sent. */
+  @Test
+  final void aFinishLeavesARowWhoseIdWasAssignedAgain() throws NoSuchMethodException {
+    OutboxStore store = openStore();
+    assumeTrue(
+        !store.getClass().getMethod("finishMessages", Map.class).isDefault(),
+        "it has only the deprecated methods, which know no message ids");
+    appendMessages(keyedMessage("k", "new"), keyedMessage("k", "sent"));
+    LaneLease lane =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
+    List<OutboxRow> rows = readAllRows(store, lane);
+
+    OutboxStore other = open("outbox-" + UUID.randomUUID());
+    assertTrue(
+        deleteRowsIfLeased(other, leaseAllFreeLanes(other, lane.relay(), LONG_LEASE).get(0), rows));
+    assertEquals(List.of("new", "sent"), messageIds(readAllRows(store, lane)));
+
+    Map<Long, String> confirmed = Map.of(rows.get(0).id(), "lost", rows.get(1).id(), "sent");
+    assertEquals(Set.of(), store.finishMessages(Map.of(lane, confirmed)));
+    assertEquals(List.of("new"), messageIds(readAllRows(store, lane)));
+  }
+
   @Test
   final void aFinishUnderAnEarlierEpochChangesNothing() {
     appendMessages(keyedMessage("k", "1"));
@@ -682,6 +731,41 @@ public abstract class OutboxStoreConformance {
     assertEquals(1, rows.get(0).message().body().length);
     List<Long> numbers = store.numbered() ? List.of(1L, 2L, 3L) : List.of(0L, 0L, 0L);
     assertEquals(numbers, rows.stream().map(OutboxRow::number).toList());
+  }
+
+  @Test
+  final void aDropLeavesTheSameKeyOfAnotherTopicAndOfAnotherOutbox() {
+    String otherName = "outbox-" + UUID.randomUUID();
+    Message ofOtherTopic = Message.to("beans.refund").key("k");
+    appendMessages(keyedMessage("k", "1"), ofOtherTopic.id("t1"), ofOtherTopic.id("t2"));
+    append(otherName, List.of(keyedMessage("k", "o1"), keyedMessage("k", "o2")));
+    OutboxStore store = openStore();
+    OutboxStore other = open(otherName);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> otherLeases = leaseAllFreeLanes(other, newRelayName(), LONG_LEASE);
+    parkMessage(store, leases, "1");
+    String token = store.parked(MANY_ROWS).get(0).token();
+    parkMessage(store, leases, "t1");
+    parkMessage(other, otherLeases, "o1");
+    try {
+      assertTrue(store.drop(token, "1", "kit"));
+    } catch (UnsupportedOperationException optional) {
+      Assumptions.abort("it cannot change parked messages");
+    }
+    appendMessages(ofOtherTopic.id("t3"));
+    append(otherName, List.of(keyedMessage("k", "o3")));
+    assertThreeAreParkedWithTheirNumbers(store, "t1");
+    assertThreeAreParkedWithTheirNumbers(other, "o1");
+  }
+
+  private static void assertThreeAreParkedWithTheirNumbers(OutboxStore store, String refusedId) {
+    List<Parked> parked = store.parked(MANY_ROWS);
+    assertEquals(List.of(refusedId), parked.stream().map(Parked::messageId).toList());
+    assertEquals(
+        store.numbered() ? List.of(1L, 2L, 3L) : List.of(0L, 0L, 0L),
+        store.parkedRows(parked.get(0).token(), MANY_ROWS, NO_BYTE_LIMIT).stream()
+            .map(OutboxRow::number)
+            .toList());
   }
 
   @Test

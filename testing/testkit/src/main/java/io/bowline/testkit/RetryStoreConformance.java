@@ -147,6 +147,9 @@ public abstract class RetryStoreConformance {
         Optional.of(Set.of()),
         queues.append(0, earlier, List.of(newQueueAppend("a", DUE_LATER, "1"))));
     OptionalLong last = OptionalLong.of(openQueues().claim(0).claim());
+    // The first claims of another lane and of another group must not lower this one.
+    queues.claim(3);
+    open().queues(topic, "other group").claim(0);
     List<Append> appends =
         List.of(existingQueueAppend("a", "2"), newQueueAppend("b", DUE_LATER, "3"));
     assertEquals(Optional.empty(), queues.append(0, earlier, appends));
@@ -494,21 +497,25 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void aMessageThatIsMovedToTheFrontIsShownAndLeasedFirst() {
-    appendToLane(0, newQueueAppend("a", DUE_NOW, "1", "2", "3", "4", "5"));
+    String[] ids = {"1", "2", "3", "4", "5", "6"};
+    appendToLane(0, newQueueAppend("a", DUE_NOW, ids), newQueueAppend("other", DUE_LATER, ids));
+    List<List<Integer>> countsOfOther = attemptsAndDeferrals("other");
     Leased leased = leaseSingleDueQueue();
     List<Long> rows = rowIds(leased.messages());
     Progress progress =
         new Progress(
             leased.id(),
             LEASE_TOKEN,
-            List.of(rows.get(1)),
+            List.of(rows.get(1), rows.get(4)),
             List.of(new Tried(rows.get(3), 7, 0)),
             null,
             DUE_NOW);
     queues.update(HOUR, List.of(progress), Map.of(leased.id(), rows.get(3)));
     assertEquals("4", findKey("a").messageId());
     assertEquals(7, findKey("a").attempts());
-    assertEquals(List.of("4", "1", "3", "5"), messageIds(leaseSingleDueQueue().messages()));
+    assertEquals(List.of("4", "1", "3", "6"), messageIds(leaseSingleDueQueue().messages()));
+    assertEquals(List.of(ids), messageIds(storedKeys.messages("other", 9)));
+    assertEquals(countsOfOther, attemptsAndDeferrals("other"));
   }
 
   @Test
@@ -588,6 +595,7 @@ public abstract class RetryStoreConformance {
     assertFalse(storedKeys.retry("unknown"));
     for (String key : List.of("parked", "later")) {
       String reason = findKey(key).reason();
+      assertEquals(1, findKey(key).attempts(), "the retry of another key has not changed it");
       assertTrue(storedKeys.retry(key));
       assertEquals(List.of(List.of(0, 0), List.of(1, 2)), attemptsAndDeferrals(key));
       assertEquals(reason, leaseSingleDueQueue().reason());

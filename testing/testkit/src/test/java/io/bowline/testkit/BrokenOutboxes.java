@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -198,6 +199,57 @@ final class BrokenOutboxes {
                 public boolean finish(LaneLease lease, List<Long> ids) {
                   memory.lose(ids);
                   return true;
+                }
+              });
+    }
+  }
+
+  /** Deletes a confirmed row, whichever message it holds by now. */
+  @CaughtBy("aFinishLeavesARowWhoseIdWasAssignedAgain")
+  static final class DeletesByRowIdAlone extends Shared {
+    DeletesByRowIdAlone() {
+      super(
+          memory ->
+              new Healthy(memory) {
+                @Override
+                public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+                  confirmed.values().forEach(rows -> memory.lose(List.copyOf(rows.keySet())));
+                  return Set.of();
+                }
+              });
+    }
+  }
+
+  /** Releases the lease that a relay has of a lane, whichever epoch was named. */
+  @CaughtBy("aReleaseEndsNeitherALaterLeaseNorThatOfAnotherLane")
+  static final class ReleasesAnyEpoch extends Shared {
+    ReleasesAnyEpoch() {
+      super(
+          memory ->
+              new Healthy(memory) {
+                @Override
+                public void giveBack(List<LaneLease> leases) {
+                  for (LaneLease old : leases) {
+                    super.giveBack(
+                        List.of(old, new LaneLease(old.lane(), old.relay(), old.epoch() + 1)));
+                  }
+                }
+              });
+    }
+  }
+
+  /** Releases all parked keys with a drop. */
+  @CaughtBy("aDropLeavesTheSameKeyOfAnotherTopicAndOfAnotherOutbox")
+  static final class DropUnparksAllKeys extends Shared {
+    DropUnparksAllKeys() {
+      super(
+          memory ->
+              new Healthy(memory) {
+                @Override
+                public boolean drop(String token, String messageId, String who) {
+                  boolean dropped = memory.drop(token, messageId, who);
+                  memory.parked(9).forEach(key -> memory.unpark(key.token()));
+                  return dropped;
                 }
               });
     }
