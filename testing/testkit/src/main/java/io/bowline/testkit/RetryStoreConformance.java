@@ -147,9 +147,11 @@ public abstract class RetryStoreConformance {
         Optional.of(Set.of()),
         queues.append(0, earlier, List.of(newQueueAppend("a", DUE_LATER, "1"))));
     OptionalLong last = OptionalLong.of(openQueues().claim(0).claim());
-    // The first claims of another lane and of another group must not lower this one.
-    queues.claim(3);
-    open().queues(topic, "other group").claim(0);
+    // The second claims of another lane and of another group may equal the earlier one.
+    queues.claim(1);
+    RetryQueues ofOtherGroup = open().queues(topic, "other group");
+    ofOtherGroup.claim(0);
+    ofOtherGroup.claim(0);
     List<Append> appends =
         List.of(existingQueueAppend("a", "2"), newQueueAppend("b", DUE_LATER, "3"));
     assertEquals(Optional.empty(), queues.append(0, earlier, appends));
