@@ -15,6 +15,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** One instance of the service in a JVM of its own, as Kubernetes runs it. */
@@ -44,22 +46,28 @@ final class Replica implements AutoCloseable {
     }
   }
 
-  Replica(Path log, String database, String broker) throws IOException {
+  Replica(Path log, String database, String broker, String... moreArguments) throws IOException {
     this.log = log;
-    JavaCommand command =
-        JavaCommand.of(
-                Main.class,
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
                 "--spring.profiles.active=production",
                 "--server.address=127.0.0.1",
                 "--server.port=" + port,
                 "--spring.datasource.hikari.connection-timeout=10000", // for a busy machine
-                "--management.endpoint.health.show-details=always")
-            .maxHeap("256m");
+                "--management.endpoint.health.show-details=always"));
+    Collections.addAll(arguments, moreArguments);
+    JavaCommand command =
+        JavaCommand.of(Main.class, arguments.toArray(String[]::new)).maxHeap("256m");
     ProcessBuilder builder =
         new ProcessBuilder(command.toList(log.resolveSibling(log.getFileName() + ".arguments")));
     builder.environment().put("DATABASE_ADDRESS", database);
     builder.environment().put("BROKER_ADDRESS", broker);
     process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+  }
+
+  int port() {
+    return port;
   }
 
   /** Returns the status of the answer. */
