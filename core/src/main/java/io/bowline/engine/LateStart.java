@@ -32,7 +32,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
 
   private final String description;
   private final Supplier<? extends T> startAction;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final Semaphore retrySignal = new Semaphore(0);
   private final CountDownLatch attemptsEnded = new CountDownLatch(1);
   private volatile @Nullable T startedResource;
@@ -105,8 +105,8 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
         lastFailure = null;
       } catch (RuntimeException | Error thrown) {
         lastFailure = thrown;
-        if (!closing && !(thrown instanceof NotYet) && warningLimiter.allows("start")) {
-          log.warn(
+        if (!closing && !(thrown instanceof NotYet)) {
+          throttledLog.warn(
               "The {} does not start, and is tried again. Logged once a minute",
               description,
               thrown);

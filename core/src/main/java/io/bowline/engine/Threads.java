@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Threads {
   private static final Logger log = LoggerFactory.getLogger(Threads.class);
-  private static final OncePerMinute FAILURE_LOG_LIMITER = new OncePerMinute();
+  private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(log);
 
   private Threads() {}
 
@@ -84,7 +84,7 @@ public final class Threads {
   private static void logFailure(Throwable failure) {
     try {
       String thread = Thread.currentThread().getName();
-      if (FAILURE_LOG_LIMITER.allows(thread + failure.getClass().getName())) {
+      if (THROTTLED_LOG.allows(thread + failure.getClass().getName())) {
         log.error(
             "A periodic task of thread {} failed, and will run again. Logged at most once a minute",
             thread,

@@ -2,6 +2,7 @@
 package io.bowline.transport;
 
 import io.bowline.engine.Internal;
+import io.bowline.engine.ThrottledLog;
 
 /**
  * Limits warnings to one per cause and minute.
@@ -12,10 +13,10 @@ import io.bowline.engine.Internal;
 @Internal
 @Deprecated
 public final class OncePerMinute {
-  private final io.bowline.engine.OncePerMinute delegate;
+  private final ThrottledLog delegate;
 
   public OncePerMinute() {
-    delegate = new io.bowline.engine.OncePerMinute();
+    delegate = new ThrottledLog(OncePerMinute.class);
   }
 
   public boolean allows(String cause) {

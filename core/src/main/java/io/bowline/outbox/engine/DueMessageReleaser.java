@@ -2,7 +2,7 @@
 package io.bowline.outbox.engine;
 
 import io.bowline.engine.LastMeasurement;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.UnreadableTable;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
@@ -11,8 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Releases scheduled messages into their outbox for sending when they are due, and counts those
@@ -20,7 +18,6 @@ import org.slf4j.LoggerFactory;
  * is thread-safe.
  */
 final class DueMessageReleaser {
-  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** The interval between calls of {@link #releaseDueScheduledBatch} that release no message. */
   static final Duration IDLE_PAUSE = Duration.ofMillis(500);
@@ -33,7 +30,7 @@ final class DueMessageReleaser {
   private final String outboxLabel;
   private final OutboxStore store;
   private final LongSupplier nanoClock;
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(OutboxRelay.class);
   private long nextCountNanos;
   private final LastMeasurement<Long> scheduledCount;
   private final LastMeasurement<Duration> oldestOverdueBy;
@@ -65,13 +62,11 @@ final class DueMessageReleaser {
               ? "Scheduled messages are not released, since " + table.summary()
               : "Scheduled messages cannot be read or released, see the log: "
                   + thrown.getClass().getName();
-      if (warningLimiter.allows("release")) {
-        log.warn(
-            "Scheduled messages of outbox {} could not be read or released; it is retried, and"
-                + " nothing is lost. Logged at most once a minute",
-            outboxLabel,
-            thrown);
-      }
+      throttledLog.warn(
+          "Scheduled messages of outbox {} could not be read or released; it is retried, and"
+              + " nothing is lost. Logged at most once a minute",
+          outboxLabel,
+          thrown);
     }
     return released;
   }

@@ -3,10 +3,10 @@ package io.bowline.outbox.engine;
 
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.LastMeasurement;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
 import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.machine.Machine;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.RelayBrokerChangeHold;
@@ -109,7 +109,7 @@ public final class RelayEngine implements AutoCloseable {
   private final AtomicBoolean routeProbeRunning = new AtomicBoolean();
   private final RelayLeaseCoordinator leases;
   private final List<RelayLane> lanes = new ArrayList<>();
-  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
   private @Nullable Listening appendListener;
@@ -341,12 +341,8 @@ public final class RelayEngine implements AutoCloseable {
     try {
       unroutableKeyRetrier.retryUnroutableParkedKeys();
     } catch (RuntimeException | Error failure) {
-      if (warningLimiter.allows("probe")) {
-        log.warn(
-            "The parked keys of outbox {} could not be probed; it is retried",
-            outboxLabel,
-            failure);
-      }
+      throttledLog.warn(
+          "The parked keys of outbox {} could not be probed; it is retried", outboxLabel, failure);
     } finally {
       routeProbeRunning.set(false);
     }
@@ -471,8 +467,8 @@ public final class RelayEngine implements AutoCloseable {
     periodicStoreCallPool.shutdown();
     leases.stop();
     leaseRenewer.shutdown();
-    awaitPoolShutdown(
-        leaseRenewer, end); // so that no running renewal takes a lane after all were returned
+    // A running renewal must not take a lane after all were returned.
+    awaitPoolShutdown(leaseRenewer, end);
     producer.withdrawSends(); // the next relay sends these messages
     // The relay deregisters before it closes its producer, whose last watermarks may wait for
     // an offline topic.

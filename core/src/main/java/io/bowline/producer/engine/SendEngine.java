@@ -275,8 +275,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   @Override
   public void withdrawSends() {
     List<LaneSend> open = outcomes.unresolvedSends();
-    open.forEach(
-        LaneSend::cancelLaterPipelinedSends); // first, so that none overtakes a withdrawn one
+    // Later sends are cancelled first, so that none overtakes a withdrawn one.
+    open.forEach(LaneSend::cancelLaterPipelinedSends);
     synchronized (this) {
       withdrawalFlag.set(true);
       withdrawalFlag = new AtomicBoolean();

@@ -123,8 +123,8 @@ public final class BacklogMonitor {
   }
 
   private void measureBacklog(CountDownLatch closing) {
-    InMemoryBacklogSampler.BacklogSnapshot seen =
-        inMemoryBacklog.snapshot(); // before asking the broker, to count nothing twice
+    // The snapshot precedes the question to the broker, so that nothing is counted twice.
+    InMemoryBacklogSampler.BacklogSnapshot seen = inMemoryBacklog.snapshot();
     Backlog answer = null;
     try {
       answer = backlogQuery.backlog.get();

@@ -13,14 +13,12 @@ import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.RedeliveryTracker;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
+import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Batches of several keys. The queue whose turn it is leads the batch, and waiting queues of its
@@ -31,7 +29,6 @@ import org.slf4j.LoggerFactory;
  * stay whole: while the circuit is open, and as {@link PostponedBatchBackoff}. Thread-safe.
  */
 public final class MultiKeyBatcher implements HandlerCallBatcher {
-  private static final Logger log = LoggerFactory.getLogger(MultiKeyBatcher.class);
 
   private final int maxBatchSize;
   private final KeyQueueOperations queueOperations;
@@ -39,7 +36,7 @@ public final class MultiKeyBatcher implements HandlerCallBatcher {
   private final CallAdmissionGate gate;
   private final RedeliveryTracker earlierDeliveries;
   private final PostponedBatchBackoff postponedBatches;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(MultiKeyBatcher.class);
 
   /**
    * Creates the batching of one consumer.
@@ -215,14 +212,13 @@ public final class MultiKeyBatcher implements HandlerCallBatcher {
   }
 
   private void logBatchFailure(HandlerInvocation call, String retryDescription, Throwable failure) {
-    if (warningThrottle.allows(retryDescription + failure.getClass().getName())) {
-      log.warn(
-          "A batch of {}, the first one {}, failed: they are handled again {}, without"
-              + " using up attempts. Logged at most once a minute",
-          Plural.of(call.size(), "message"),
-          call.firstMessage.describeForLog(),
-          retryDescription,
-          failure);
-    }
+    throttledLog.warnFor(
+        retryDescription + failure.getClass().getName(),
+        "A batch of {}, the first one {}, failed: they are handled again {}, without"
+            + " using up attempts. Logged at most once a minute",
+        Plural.of(call.size(), "message"),
+        call.firstMessage.describeForLog(),
+        retryDescription,
+        failure);
   }
 }

@@ -10,7 +10,7 @@ import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.Durations;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,7 +30,7 @@ public final class SingleKeyBatcher implements HandlerCallBatcher {
   private final KeyQueueOperations queueOperations;
   private final DiversionChain diversions;
   private final FailureHandler failureHandler;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   public SingleKeyBatcher(
       int maxBatchSize,
@@ -119,7 +119,7 @@ public final class SingleKeyBatcher implements HandlerCallBatcher {
       HandlerInvocation call,
       String nextStepDescription,
       Throwable failure) {
-    boolean warns = deservesWarning && warningThrottle.allows(failure.getClass().getName());
+    boolean warns = deservesWarning && throttledLog.allows(failure.getClass().getName());
     log.atLevel(warns ? Level.WARN : Level.DEBUG)
         .setCause(failure)
         .log(

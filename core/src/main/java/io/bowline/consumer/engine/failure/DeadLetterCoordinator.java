@@ -11,8 +11,8 @@ import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.ProcessingOutcome;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
+import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +33,7 @@ public final class DeadLetterCoordinator {
   private final KeyQueueOperations queueOperations;
   private final FailureHandlingComponents failureComponents;
   private final CallAdmissionGate gate;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   public DeadLetterCoordinator(
       KeyQueueOperations queueOperations,
@@ -90,7 +90,7 @@ public final class DeadLetterCoordinator {
       KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
     Duration delay = failureComponents.policy().permanentFailureRetryDelay();
     queueOperations.pause(queue, inFlight, delay);
-    if (warningThrottle.allows("parked")) {
+    if (throttledLog.allows("parked")) {
       SafeLogging.runInScope(
           inFlight.failureObservation,
           () ->
@@ -136,7 +136,7 @@ public final class DeadLetterCoordinator {
         failureComponents.policy().deadLetterResendDelay(sends, failureComponents.random());
     queueOperations.pause(queue, inFlight, delay, () -> retryDeadLetter(queue, inFlight, failure));
 
-    if (warningThrottle.allows("unconfirmed")) {
+    if (throttledLog.allows("unconfirmed")) {
       SafeLogging.runInScope(
           inFlight.failureObservation,
           () ->
@@ -172,8 +172,8 @@ public final class DeadLetterCoordinator {
           Plural.of(inFlight.attempts.failedCalls(), "call"),
           describeDestination(),
           failure);
-    } else if (warningThrottle.allows("follows")) {
-      log.warn(
+    } else {
+      throttledLog.warn(
           "{} was not handled: {}. {} parked; unpark a key after the cause is fixed."
               + " Logged at most once a minute",
           inFlight.describeForLog(),

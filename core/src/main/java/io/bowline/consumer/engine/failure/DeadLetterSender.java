@@ -3,7 +3,7 @@ package io.bowline.consumer.engine.failure;
 
 import io.bowline.consumer.engine.handling.HandlerObservations;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
@@ -17,8 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends copies of messages to a dead-letter or parking topic. The original is acknowledged after
@@ -26,13 +24,12 @@ import org.slf4j.LoggerFactory;
  * once more with shorter headers. Thread-safe.
  */
 public final class DeadLetterSender {
-  private static final Logger log = LoggerFactory.getLogger(DeadLetterSender.class);
 
   private final String topic;
   private final ReliableProducer producer;
   private final SenderSettings senderSettings;
   private final DeadLetterFactory deadLetterFactory;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(DeadLetterSender.class);
 
   /**
    * Settings that all copies share.
@@ -90,14 +87,12 @@ public final class DeadLetterSender {
             again -> CompletableFuture.failedFuture(withConsumerAdvice(again, copy)))
         .thenApply(
             receipt -> {
-              if (warningThrottle.allows("small")) {
-                log.warn(
-                    "{} refused a dead letter, and accepted it without the stack summary and with a"
-                        + " shorter reason. Allow larger messages or headers there, or send smaller"
-                        + " headers. Logged at most once a minute",
-                    topic,
-                    refusal);
-              }
+              throttledLog.warn(
+                  "{} refused a dead letter, and accepted it without the stack summary and with a"
+                      + " shorter reason. Allow larger messages or headers there, or send smaller"
+                      + " headers. Logged at most once a minute",
+                  topic,
+                  refusal);
               return receipt;
             });
   }

@@ -12,7 +12,7 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.telemetry.engine.Watched;
 import java.time.Duration;
 import java.util.Objects;
@@ -34,7 +34,7 @@ public final class FailureHandler {
   private final DeadLetterCoordinator deadLetters;
   private final OutOfTurnResender outOfTurnResender;
   private final @Nullable RetryStoreOffloader retryStoreOffloader;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * Creates the failure handler of one consumer.
@@ -91,8 +91,8 @@ public final class FailureHandler {
     } else if (next instanceof FailureDisposition.LetLaterMessagesPass) {
       letLaterMessagesPass(queue, message, failure, trace);
     } else if (next instanceof FailureDisposition.AwaitCircuit) {
-      queueOperations.pause(
-          queue, message, call.delayAfterUncountedFailure); // then it waits at the gate
+      // After the pause, the queue waits at the gate.
+      queueOperations.pause(queue, message, call.delayAfterUncountedFailure);
     } else if (next instanceof FailureDisposition.RetryIndefinitely held) {
       keepRetryingPermanentFailure(queue, message, held.delay(), failure, trace);
     } else if (next instanceof FailureDisposition.Park) {
@@ -130,7 +130,7 @@ public final class FailureHandler {
   }
 
   private void logRetry(InFlightMessage inFlight, Duration delay, Throwable failure) {
-    long failures = warningThrottle.countOccurrencesToLog(rootCauseSignature(failure));
+    long failures = throttledLog.countOccurrencesToLog(rootCauseSignature(failure));
     if (failures > 0) {
       log.warn(
           "{} failed and is tried again in {}. {}Logged at most once a minute for each cause",
@@ -207,7 +207,7 @@ public final class FailureHandler {
       Throwable failure,
       @Nullable Watched trace) {
     retryAfter(queue, inFlight, delay, failure);
-    if (!(failure instanceof ClaimBusy) && warningThrottle.allows(failure.getClass().getName())) {
+    if (!(failure instanceof ClaimBusy) && throttledLog.allows(failure.getClass().getName())) {
       SafeLogging.runInScope(
           trace,
           () ->

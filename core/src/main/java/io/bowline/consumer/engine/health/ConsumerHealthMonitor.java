@@ -15,7 +15,7 @@ import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportException;
@@ -63,7 +63,7 @@ public final class ConsumerHealthMonitor {
   private Supplier<List<InFlightMessage>> runningRetryStoreMessages = List::of;
   private BooleanSupplier hasRetryStoreMessages = () -> false;
   private final BlockedLaneDetector blockedLaneDetector;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   private volatile @Nullable Health healthAfterOtherThreadDied;
 
@@ -428,18 +428,17 @@ public final class ConsumerHealthMonitor {
 
   private boolean shouldLogStatusChange(Status status) {
     return status != lastStatus
-        && (lastStatus == Status.STUCK || warningThrottle.allows(status.name()));
+        && (lastStatus == Status.STUCK || throttledLog.allows(status.name()));
   }
 
   /** Logs changes of the status, and once a minute that it is STUCK. */
   public synchronized void checkAndLogHealth() {
     Health now = health();
-    if (now.status() == Status.STUCK && warningThrottle.allows("stuck")) {
+    if (now.status() == Status.STUCK && throttledLog.allows("stuck")) {
       log.warn("{} is STUCK: {}", consumerName, now.reason());
     } else if (now.status() == Status.DEGRADED && !deliveryObstacles.blockedLanes().isEmpty()) {
-      if (warningThrottle.allows("lanes")) {
-        log.warn("{} is DEGRADED: {}. Logged at most once a minute", consumerName, now.reason());
-      }
+      throttledLog.warn(
+          "{} is DEGRADED: {}. Logged at most once a minute", consumerName, now.reason());
     } else if (now.status() != Status.STUCK && shouldLogStatusChange(now.status())) {
       log.info("{} is {} {}", consumerName, now.status(), now.reason());
     }

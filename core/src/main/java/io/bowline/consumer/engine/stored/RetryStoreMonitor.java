@@ -4,8 +4,8 @@ package io.bowline.consumer.engine.stored;
 import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.engine.Durations;
 import io.bowline.engine.LastMeasurement;
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.StoredKeys.Summary;
@@ -43,7 +43,7 @@ public final class RetryStoreMonitor {
   private final RetryStoreSettings settings;
   private final StoredKeys keys;
   private final SteadyClock clock;
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /**
    * The last counts of keys and messages in the retry store, plus what this member has added since.
@@ -168,9 +168,7 @@ public final class RetryStoreMonitor {
   }
 
   private void warnOncePerMinute(String cause, String format, String detail, Throwable failure) {
-    if (warningThrottle.allows(cause)) {
-      SafeLogging.run(() -> log.warn(format, consumerName, detail, failure));
-    }
+    SafeLogging.run(() -> throttledLog.warnFor(cause, format, consumerName, detail, failure));
   }
 
   /** Counts what this member has stored, until the next count includes it. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.send;
 
-import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.kafka.engine.connect.ClientMetrics;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
@@ -89,7 +89,7 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
   private final LongSupplier nanoClock;
   private final String noAnswerReason;
   private final Object deadlineCheckLock = new Object();
-  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ThrottledLog throttledLog = new ThrottledLog(LOG);
   private final ScheduledExecutorService deadlineTimer =
       Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-deadlines"));
   private volatile @Nullable KafkaProducerSession activeClient;
@@ -282,13 +282,12 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
     } else if (broken.hasStoredMessage()) {
       earliestReopenNanos = System.nanoTime();
     }
-    if (warningThrottle.allows(why.getClass().getName())) {
-      LOG.warn(
-          "The Kafka producer for {} failed permanently; its sends in flight are UNKNOWN, and the"
-              + " next send opens another producer: {}",
-          config.address(),
-          why.toString());
-    }
+    throttledLog.warnFor(
+        why.getClass().getName(),
+        "The Kafka producer for {} failed permanently; its sends in flight are UNKNOWN, and the"
+            + " next send opens another producer: {}",
+        config.address(),
+        why.toString());
     connection.reportLostOnce(why.getClass().getSimpleName());
     return true;
   }
