@@ -18,7 +18,6 @@
     <spring.version>7.1.1</spring.version>
     <!-- One test method has two replicas go through a deployment, an idle minute and two outages. -->
     <bowline.hang>30 m</bowline.hang>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <flyway.version>12.11.0</flyway.version>
     <micrometer.version>1.18.1</micrometer.version>
     <maven.install.skip>true</maven.install.skip>

@@ -25,10 +25,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the Spring service of the README as it stands, on an empty Kafka and PostgreSQL. */
+@Tag("contract")
 final class ReadmeServiceIT {
   @TempDir private Path folder;
 
