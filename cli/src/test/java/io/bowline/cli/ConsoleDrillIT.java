@@ -102,7 +102,9 @@ final class ConsoleDrillIT {
         "/",
         exchange -> {
           try (exchange) {
-            Stream.of("Cookie", "Referer")
+            // The browser may go on to fetch an icon, with this server's own page as the referrer.
+            boolean icon = exchange.getRequestURI().getPath().equals("/favicon.ico");
+            (icon ? Stream.of("Cookie") : Stream.of("Cookie", "Referer"))
                 .forEach(
                     name -> seen.add(name + ": " + exchange.getRequestHeaders().getFirst(name)));
             exchange.getResponseHeaders().set("Content-Type", "text/plain");

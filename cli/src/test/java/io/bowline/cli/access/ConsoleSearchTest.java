@@ -36,7 +36,7 @@ final class ConsoleSearchTest {
   private final JdbcOutbox outbox = JdbcOutbox.in(orders.database, "trades").scheduling();
   private final ConsoleVisit console =
       new ConsoleVisit(
-          Map.of(), broker.address(), "--store", orders.store, "--allow-changes", "--timeout=1s");
+          Map.of(), Shell.patient(broker.address(), "--store", orders.store, "--allow-changes"));
 
   @AfterEach
   void close() {
@@ -45,7 +45,10 @@ final class ConsoleSearchTest {
   }
 
   private static List<String> way(Answer result) {
-    return STEP.matcher(result.body()).results().map(step -> step.group(1)).toList();
+    return STEP.matcher(result.body().substring(result.body().indexOf("<main")))
+        .results()
+        .map(step -> step.group(1))
+        .toList();
   }
 
   @Test
@@ -108,9 +111,12 @@ final class ConsoleSearchTest {
   void notFoundIsSaidOnlyIfEverythingWasChecked() throws Exception {
     orders.travel();
     console.search("none").says("Not found No stored message");
-    broker.kill();
-    console.search("none").says("Not checked the broker", "Not found in what was checked");
-    assertEquals(List.of("in the outbox"), way(console.search("Größe unsent")));
+    try (ConsoleVisit hasty =
+        new ConsoleVisit(Map.of(), broker.address(), "--store", orders.store, "--timeout=1s")) {
+      broker.kill();
+      hasty.search("none").says("Not checked the broker", "Not found in what was checked");
+      assertEquals(List.of("in the outbox"), way(hasty.search("Größe unsent")));
+    }
   }
 
   @Test

@@ -116,7 +116,7 @@ public final class TravellingOrders implements AutoCloseable {
     send("anna", "new");
     Patience.until("the new ones are counted", () -> backlog(topic, billing) == 2);
     Message order = Message.to(topic).key("anna");
-    JdbcOutbox outbox = JdbcOutbox.in(database, "shop").scheduling();
+    JdbcOutbox outbox = JdbcOutbox.in(database, topic).scheduling();
     outbox.inTransaction(
         connection -> outbox.append(connection, order.id("unsent").text(body("unsent"))));
     outbox.inTransaction(
@@ -125,10 +125,10 @@ public final class TravellingOrders implements AutoCloseable {
                 connection,
                 order.id("reminder").text(body("reminder")),
                 Instant.now().plusSeconds(86_400)));
-    JdbcOutbox held = JdbcOutbox.in(database, "held");
+    JdbcOutbox held = JdbcOutbox.in(database, topic + "-held");
     held.inTransaction(
         connection -> held.append(connection, order.id("parked").text(body("parked"))));
-    OutboxKeys.in(database, "held").park(topic, "anna", "under review");
+    OutboxKeys.in(database, held.name()).park(topic, "anna", "under review");
     return this;
   }
 
