@@ -34,6 +34,7 @@ final class TextRules {
               "testing/servers/kafka",
               "stores/jdbc",
               "examples", // GapAlarm deletes records, as an operator does
+              "examples/spring-boot", // AlertDrillIT limits a topic, as an operator does
               "benchmarks",
               "benchmarks/outboxes",
               "benchmarks/parallel-consumer",
