@@ -110,9 +110,10 @@ public final class ConsumerAssembler {
       Function<InterceptorChain, HandlerAdapter> callFactory, HandlerCompatibilityCheck checks) {
     ParkedKeys parked = createParkedKeys();
     HandlerAdapter call =
-        callFactory
-            .apply(new InterceptorChain(settings.group(), settings.interceptors(), observations))
-            .observedBy(observations)
+        observations
+            .observeCalls(
+                callFactory.apply(
+                    new InterceptorChain(settings.group(), settings.interceptors(), observations)))
             .withChecks(checks::checksForCall);
     requireNoBatchesWithDedupe(call);
     SteadyClock clock = broker.machine().clock();

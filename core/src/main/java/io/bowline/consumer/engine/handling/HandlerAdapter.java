@@ -9,6 +9,7 @@ import io.bowline.engine.HandlerCallContext;
 import io.bowline.message.Received;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A user's handler of any kind, as the engine calls it. Thread-safe. */
@@ -110,12 +111,9 @@ public final class HandlerAdapter {
     return new HandlerAdapter(checked, completionMode, maxBatchSize, grouping);
   }
 
-  /** Returns a copy whose calls are observed. A shared transaction observes its own messages. */
-  public HandlerAdapter observedBy(HandlerObservations observations) {
-    return isSharingTransactions()
-        ? this
-        : new HandlerAdapter(
-            observations.observeCalls(invoker), completionMode, maxBatchSize, grouping);
+  /** Returns a copy whose calls go through a wrapper. */
+  HandlerAdapter wrappedBy(UnaryOperator<Invoker> wrapper) {
+    return new HandlerAdapter(wrapper.apply(invoker), completionMode, maxBatchSize, grouping);
   }
 
   public boolean isAcrossKeys() {

@@ -40,10 +40,13 @@ public final class HandlerObservations {
 
   /**
    * Adds an observation for each message of a call, until the call or its stage ends. The call runs
-   * in the scope of the first, since it can have only one parent.
+   * in the scope of the first, since it can have only one parent. A shared transaction observes its
+   * own messages.
    */
-  HandlerAdapter.Invoker observeCalls(HandlerAdapter.Invoker invoker) {
-    return registry == null ? invoker : call -> observeCall(invoker, call);
+  public HandlerAdapter observeCalls(HandlerAdapter handler) {
+    return registry == null || handler.isSharingTransactions()
+        ? handler
+        : handler.wrappedBy(invoker -> call -> observeCall(invoker, call));
   }
 
   private @Nullable CompletionStage<?> observeCall(
