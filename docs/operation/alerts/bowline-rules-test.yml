@@ -586,6 +586,26 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 23m
         exp_samples: []
+  - name: a database that answers only now and then pages, but a failover and its return do not
+    interval: 1m
+    input_series:
+      - series: 'bowline_outbox_store_unreachable{instance="a",outbox="trades"}'
+        values: '0 1 1 0 1 0 1 1 0 1 0 1 0x20'
+      - series: 'bowline_outbox_oldest_seconds{instance="a",outbox="trades"}'
+        values: '0+60x11 0x20'
+      - series: 'bowline_outbox_rows_messages{instance="a",outbox="trades"}'
+        values: '5 NaN NaN 5 NaN 5 NaN NaN 5 NaN 5 NaN 0x20'
+      - series: 'bowline_outbox_store_unreachable{instance="b",outbox="bills"}'
+        values: '0 1 0 0 1 0x27'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineDatabaseUnreachable", alertstate="firing", outbox="trades", severity="page"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 27m
+        exp_samples: []
   - name: a short failover fires no alert
     interval: 1m
     input_series:
@@ -642,9 +662,24 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 15m
         exp_samples: []
+  - name: a Prometheus that has just started does not page for old failures
+    interval: 1m
+    input_series:
+      - series: 'up{instance="a"}'
+        values: '1x20'
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="rejected",sender="direct"}'
+        values: '3x20'
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="unknown",sender="direct"}'
+        values: '3x20'
+    promql_expr_test:
+      - expr: max_over_time(ALERTS[20m])
+        eval_time: 20m
+        exp_samples: []
   - name: the first direct send to a topic pages if it is rejected
     interval: 1m
     input_series:
+      - series: 'up{instance="a"}'
+        values: '1x60'
       - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="rejected",sender="direct"}'
         values: '_x10 1x20 stale 1x20'
     promql_expr_test:

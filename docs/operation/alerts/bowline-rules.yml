@@ -6,12 +6,14 @@ groups:
     rules:
       # Only a direct sender has to act: an outbox keeps its message, and a consumer the original of its copy.
       # The second operand finds a failure among the first sends to a topic, which increase() misses.
+      # It needs a Prometheus that was already scraping, since every old failure looks new to one that was not.
       - alert: BowlineSendsUnknown
         expr: |-
           sum by (source, topic) (
             increase(bowline_producer_sends_seconds_count{outcome="unknown", sender!="relay", source!~".+[.](dead-letters|shed|replay)"}[10m]) > 0
             or (bowline_producer_sends_seconds_count{outcome="unknown", sender!="relay", source!~".+[.](dead-letters|shed|replay)"} > 0
-              unless last_over_time(bowline_producer_sends_seconds_count{outcome="unknown"}[1h] offset 10m))
+              unless last_over_time(bowline_producer_sends_seconds_count{outcome="unknown"}[1h] offset 10m)
+              and on () up offset 15m)
           )
         labels:
           severity: page
@@ -24,7 +26,8 @@ groups:
           sum by (source, topic) (
             increase(bowline_producer_sends_seconds_count{outcome="rejected", sender!="relay", source!~".+[.](dead-letters|shed|replay)"}[10m]) > 0
             or (bowline_producer_sends_seconds_count{outcome="rejected", sender!="relay", source!~".+[.](dead-letters|shed|replay)"} > 0
-              unless last_over_time(bowline_producer_sends_seconds_count{outcome="rejected"}[1h] offset 10m))
+              unless last_over_time(bowline_producer_sends_seconds_count{outcome="rejected"}[1h] offset 10m)
+              and on () up offset 15m)
           )
         labels:
           severity: page
@@ -66,9 +69,13 @@ groups:
           runbook: docs/operation/runbooks.md#bowlineorderbroken
   - name: bowline-databases
     rules:
+      # A database that answers only now and then keeps restarting the wait of this alert and of those for the outbox.
+      # So the third outage within 15 minutes counts too.
       - alert: BowlineDatabaseUnreachable
         expr: |-
           max by (outbox) (bowline_outbox_store_unreachable) > 0
+          or
+          max by (outbox) (changes(bowline_outbox_store_unreachable[15m])) > 4
           or
           max by (group, topic) (bowline_consumer_store_unreachable) > 0
         for: 2m
