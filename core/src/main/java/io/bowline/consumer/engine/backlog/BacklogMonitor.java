@@ -178,19 +178,33 @@ public final class BacklogMonitor {
   }
 
   private final class ReplayBacklog {
+    private static final int MAX_CHECKS_PER_QUERY = 20;
+
     private final Supplier<Backlog> query;
     private volatile double messages = Double.NaN;
+    private int checksPerQuery = 1;
+    private int checksSinceQuery;
 
     ReplayBacklog(Supplier<Backlog> query) {
       this.query = query;
     }
 
-    /** A broker that has just failed to answer is not asked, since that delays the next check. */
+    /**
+     * Backs off after failures, and skips a broker that has just failed to answer. A timeout delays
+     * the next check, on which shedding depends, and a refusal is written to the broker's log.
+     */
     void measure() {
+      if (Double.isNaN(backlogMessages) || ++checksSinceQuery < checksPerQuery) {
+        messages = Double.NaN;
+        return;
+      }
+      checksSinceQuery = 0;
       try {
-        messages = Double.isNaN(backlogMessages) ? Double.NaN : query.get().messages();
+        messages = query.get().messages();
+        checksPerQuery = 1;
       } catch (RuntimeException | Error failure) { // a consumer needs no permission for this
         messages = Double.NaN;
+        checksPerQuery = Math.min(2 * checksPerQuery, MAX_CHECKS_PER_QUERY);
         log.debug("{}: the backlog of its replay is unknown", backlogQuery.consumerName, failure);
       }
     }

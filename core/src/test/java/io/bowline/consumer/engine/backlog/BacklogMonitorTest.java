@@ -18,8 +18,10 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.DoubleSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,6 +82,25 @@ class BacklogMonitorTest {
     thread.start();
     Await.until("it is known", () -> watch.backlogMessages() >= 5);
     assertEquals(List.of(), warnings());
+  }
+
+  @Test
+  void aReplayBacklogThatFailsIsAskedRarelyUntilItAnswers() {
+    List<Integer> askedInChecks = new CopyOnWriteArrayList<>();
+    DoubleSupplier waiting =
+        watch.watchReplayBacklog(
+            () -> {
+              askedInChecks.add(questions.get());
+              if (askedInChecks.size() < 8) {
+                throw new TransportException(Verdict.REFUSED, "not authorized");
+              }
+              return Backlog.ofAll("dead", "billing.replay", 3, Quality.AT_MOST);
+            });
+    thread.start();
+    Await.until("it has answered twice", () -> askedInChecks.size() >= 9);
+    assertEquals(3, waiting.getAsDouble());
+    assertEquals(
+        List.of(1, 3, 7, 15, 31, 51, 71, 91, 92), List.copyOf(askedInChecks).subList(0, 9));
   }
 
   @Test
