@@ -29,7 +29,9 @@ record MySqlAddress(String url, @Nullable String urlWithoutTls) {
    */
   static MySqlAddress translate(String address, boolean hasTrustStore) {
     String url = address.replaceFirst("^jdbc:mysql:", "jdbc:mariadb:");
-    String rest = UNVERIFIED_OPTION.matcher(url).replaceAll("").replaceFirst("[?&]$", "");
+    // A separator that is left at the end goes. A question mark that ends a password stays.
+    String rest =
+        UNVERIFIED_OPTION.matcher(url).replaceAll("").replaceFirst("&$|^([^?]*)\\?$", "$1");
     if (hasTrustStore || ANY_TLS_OPTION.matcher(rest).find()) {
       return new MySqlAddress(url, null);
     }

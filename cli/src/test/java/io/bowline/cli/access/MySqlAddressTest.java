@@ -13,6 +13,8 @@ final class MySqlAddressTest {
   @CsvSource({
     "db/store, db/store?",
     "db/shop?user=me, db/shop?user=me&",
+    "db/shop?password=why?, db/shop?password=why?&",
+    "db/shop?password=why?&requireSSL=false, db/shop?password=why?&",
     "db/shop?sslMode=PREFERRED&user=me, db/shop?user=me&",
     "db/shop?requireSSL=false&verifyServerCertificate=false, db/shop?"
   })
