@@ -134,6 +134,7 @@ final class SessionSettingsIT {
                 t.forceIndexes();
                 t.forEachRowWithEarlyCommit(settings, note);
                 t.forEachRow(settings, note);
+                t.forceIndexes();
                 t.forEachRowWithEarlyCommit(settings, note); // it must not commit what came before
                 t.forEachRow(settings, note);
                 return true;

@@ -25,7 +25,7 @@ public final class Transaction {
   private final Dialect dialect;
   private final int statementTimeoutSeconds;
   private final Dialect.SettingRestorer sessionSettingsRestorer;
-  private final boolean canCommitEarlyAndRestart;
+  private boolean canCommitEarlyAndRestart;
   private List<String> statementsToSendWithNext;
 
   /**
@@ -379,7 +379,7 @@ public final class Transaction {
   /** Runs a statement ahead of the next one, in the same round trip if the driver can do that. */
   public void sendWithNextStatement(String sql) throws SQLException {
     if (dialect.canSendQueriesInOneRoundTrip(connection)) {
-      statementsToSendWithNext = concatLists(statementsToSendWithNext, List.of(sql));
+      deferStatement(sql);
     } else {
       execute(sql);
     }
@@ -388,11 +388,17 @@ public final class Transaction {
   /** As {@link #sendWithNextStatement}, for one query whose rows are wanted. */
   public void queryWithNextStatement(String query, RowConsumer consumer) throws SQLException {
     if (dialect.canSendQueriesInOneRoundTrip(connection)) {
-      statementsToSendWithNext = concatLists(statementsToSendWithNext, List.of(query));
+      deferStatement(query);
       queryToSendWithNext = new DeferredQuery(query, consumer);
     } else {
       forEachRow(query, consumer);
     }
+  }
+
+  private void deferStatement(String sql) {
+    // If no setting waits any more, a statement has run, which an early commit would commit too.
+    canCommitEarlyAndRestart &= !statementsToSendWithNext.isEmpty();
+    statementsToSendWithNext = concatLists(statementsToSendWithNext, List.of(sql));
   }
 
   /** Restores the settings of the session. If that fails, nobody may use the connection again. */
