@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,12 +136,13 @@ final class ConsoleSearch implements SearchControl {
 
   /**
    * Returns the topics of the console, except for dead-letter topics that are read with another
-   * one. Unless the operator has named them, it adds those that only stores or dead letters know.
+   * one. It adds the topics of those dead letters and, unless the operator has named the topics,
+   * those that only stores know.
    */
   private List<String> chooseTopics() {
     Set<String> topics = new TreeSet<>(topology.topics());
+    deadLetters.originsByTopic().values().forEach(topics::addAll);
     if (named.topics().isEmpty()) {
-      deadLetters.originsByTopic().values().forEach(topics::addAll);
       for (ConsoleStores.CachedStore store : stores.all()) {
         try {
           if (store.isSql()) {
@@ -158,7 +160,7 @@ final class ConsoleSearch implements SearchControl {
     topics.stream()
         .filter(topic -> !isDeadLetterTopic(topic))
         .flatMap(topic -> deadLetterTopicsOf(topic).stream())
-        .filter(this::isDeadLetterTopic)
+        .filter(dead -> groupsOf(dead).isEmpty())
         .toList()
         .forEach(topics::remove);
     List<String> omissions = new ArrayList<>();
@@ -185,21 +187,24 @@ final class ConsoleSearch implements SearchControl {
 
   /**
    * Returns the topics that may have dead letters of a topic. Where a dead-letter topic could not
-   * be read, its groups decide.
+   * be read, its groups decide. One that begins with a message of another client is known only by
+   * its name.
    */
   private List<String> deadLetterTopicsOf(String topic) {
     List<String> groups = groupsOf(topic);
-    return deadLetters.groups().stream()
-        .filter(
-            dead -> {
-              Set<String> origins = deadLetters.originsByTopic().get(dead.topic());
-              return origins == null
-                  ? groups.isEmpty() || groups.contains(dead.groupName())
-                  : origins.contains(topic) || origins.size() > ConsoleTopology.MAX_ENTRIES;
-            })
-        .map(ConsoleTopicGroup::topic)
-        .distinct()
-        .toList();
+    Stream<String> byLetters =
+        deadLetters.groups().stream()
+            .filter(
+                dead -> {
+                  Set<String> origins = deadLetters.originsByTopic().get(dead.topic());
+                  return origins == null
+                      ? groups.isEmpty() || groups.contains(dead.groupName())
+                      : origins.contains(topic) || origins.size() > ConsoleTopology.MAX_ENTRIES;
+                })
+            .map(ConsoleTopicGroup::topic);
+    Stream<String> byName =
+        topology.topics().stream().filter(MessageSearch.isNamedLikeDeadLettersOf(topic));
+    return Stream.concat(byLetters, byName).distinct().toList();
   }
 
   private MessageSearchState searchTopic(String topic) {

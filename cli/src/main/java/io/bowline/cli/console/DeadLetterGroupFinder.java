@@ -123,6 +123,7 @@ final class DeadLetterGroupFinder {
               done -> {});
       if (read == End.LIMIT) {
         nonDeadLetterTopics.put(topic, true);
+        lastFingerprintsByTopic.remove(topic);
       } else if (read == End.DONE) {
         lastFingerprintsByTopic.put(topic, now);
       }

@@ -12,9 +12,11 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -85,20 +87,31 @@ record FoundMessage(String topic, String id, List<MessageLocation> places, Strin
         && places.stream()
             .filter(other -> !IN_TOPIC.contains(other.state()))
             .filter(other -> Objects.equals(other.group(), copy.group()))
-            .filter(other -> roundOf(other) == roundOf(copy))
+            .filter(
+                other -> IN_GROUP_STORE.contains(other.state()) || roundOf(other) == roundOf(copy))
             .anyMatch(
                 other -> copy.state() == State.ACKNOWLEDGED || other.state() == State.APPLIED);
   }
 
-  /** Returns the number of replays before a step. A group's stores have its latest copy. */
+  /**
+   * Returns the number of replays before a step. The stores of a group do not record it, so they
+   * are taken to have the first copy after the group's last dead letter.
+   */
   private int roundOf(MessageLocation step) {
-    return IN_GROUP_STORE.contains(step.state())
-        ? places.stream()
-            .filter(other -> Objects.equals(other.group(), step.group()))
-            .mapToInt(other -> other.details().replays())
-            .max()
-            .orElse(0)
-        : step.details().replays();
+    if (!IN_GROUP_STORE.contains(step.state())) {
+      return step.details().replays();
+    }
+    NavigableSet<Integer> rounds = new TreeSet<>();
+    int lastFailure = -1;
+    for (MessageLocation other : places) {
+      if (Objects.equals(other.group(), step.group()) && !IN_GROUP_STORE.contains(other.state())) {
+        rounds.add(other.details().replays());
+        if (!IN_TOPIC.contains(other.state())) {
+          lastFailure = Math.max(lastFailure, other.details().replays());
+        }
+      }
+    }
+    return Objects.requireNonNullElse(rounds.higher(lastFailure), Math.max(0, lastFailure));
   }
 
   /** Returns when a step happened. The broker does not record when a group read a message. */

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,7 +64,8 @@ final class OutboxPages {
       if (!relays.anyRuns() && (pending.rows() > 0 || (scheduled != null && scheduled.count > 0))) {
         return Optional.of(relays.noneRuns() ? "no relay" : "relays not known");
       }
-      return Optional.of(pending.oldest())
+      return Stream.of(pending.oldest(), scheduled == null ? Duration.ZERO : scheduled.overdue)
+          .max(Duration::compareTo)
           .filter(age -> age.compareTo(OutboxRelayBuilder.DEFAULT_WARN_AFTER) >= 0)
           .map(age -> "waiting for " + Spans.shown(age));
     }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -91,14 +92,19 @@ public final class MessageSearch {
     letters.forEach(search -> search.addLettersToFindings(messages));
   }
 
+  /** Matches the usual names of a topic's dead-letter topic, such as {@code TOPIC.dead}. */
+  public static Predicate<String> isNamedLikeDeadLettersOf(String topic) {
+    return Pattern.compile(Pattern.quote(topic) + "(?i)[._-]+(dead([._-]?letters?)?|dlq|dlt)")
+        .asMatchPredicate();
+  }
+
   private List<String> usualDeadLetterTopics(Bowline bowline) {
-    Pattern usual =
-        Pattern.compile(
-            Pattern.quote(request.topic()) + "(?i)[._-]+(dead([._-]?letters?)?|dlq|dlt)");
     String why = "no topic is named like " + request.topic() + ".dead";
     try {
       List<String> found =
-          bowline.admin().topics().stream().filter(usual.asMatchPredicate()).toList();
+          bowline.admin().topics().stream()
+              .filter(isNamedLikeDeadLettersOf(request.topic()))
+              .toList();
       if (!found.isEmpty()) {
         return found;
       }

@@ -9,6 +9,7 @@ import io.bowline.cli.ConsoleVisit;
 import io.bowline.cli.ConsoleVisit.Answer;
 import io.bowline.cli.Shell;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.message.Message;
@@ -16,6 +17,9 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.TopicSpec;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -110,7 +114,7 @@ final class ConsoleSearchTest {
   @Test
   void notFoundIsSaidOnlyIfEverythingWasChecked() throws Exception {
     orders.travel();
-    console.search("none").says("Not found No stored message");
+    console.search("none").says("Not found No message", "keeps after sending are not searched");
     try (ConsoleVisit hasty =
         new ConsoleVisit(Map.of(), broker.address(), "--store", orders.store, "--timeout=1s")) {
       broker.kill();
@@ -123,7 +127,7 @@ final class ConsoleSearchTest {
   void aMessageForATopicThatTheBrokerLacksIsFound() throws Exception {
     outbox.inTransaction(one -> outbox.append(one, Message.to("misspelled").text("order 4711")));
     assertEquals(List.of("in the outbox"), way(console.search("4711")));
-    console.search("4711", "&topic=" + orders.topic).says("Not found No stored message");
+    console.search("4711", "&topic=" + orders.topic).says("Not found No message");
   }
 
   @Test
@@ -132,6 +136,39 @@ final class ConsoleSearchTest {
       other.send(Message.to(orders.dead).text("order 4711")).join();
     }
     console.search("order 4711").says("1 message found", orders.dead, "at the broker");
+  }
+
+  @Test
+  @SuppressWarnings("try") // the consumer only has to run
+  void aGroupHasAppliedAMessageBeforeAnotherGroupReplayedIt() throws Exception {
+    orders.bowline.admin().ensure(TopicSpec.of(orders.topic).lanes(2).groups("loyalty"));
+    orders.travel();
+    try (JdbcInbox inbox = JdbcInbox.in(orders.database, "loyalty").open();
+        ReliableConsumer loyalty =
+            orders
+                .bowline
+                .consumer(orders.topic, "loyalty")
+                .start(inbox.handler((order, connection) -> {}))) {
+      Patience.until(
+          "loyalty has applied all",
+          () -> orders.bowline.admin().backlog(orders.topic, "loyalty").messages() == 0);
+    }
+    orders.bowline.replay(orders.dead, orders.billing).all().run(Patience.limit());
+    assertEquals(
+        List.of("at the broker", "failed, then replayed", "applied", "at the broker", "waiting"),
+        way(console.search("bad-kept")));
+  }
+
+  @Test
+  void anOverdueMessageIsNotGreenAlthoughARelayRuns() throws Exception {
+    Instant due = Instant.parse("2100-01-01T00:00:00Z");
+    outbox.inTransaction(one -> outbox.schedule(one, Message.to(orders.topic).text("1"), due));
+    try (Connection connection = orders.database.getConnection();
+        Statement update = connection.createStatement()) {
+      update.execute("update bowline_outbox_scheduled set due_at = 0, scheduled_at = 0");
+    }
+    outbox.beat("first", Duration.ofHours(1));
+    console.open("/").says("Outbox 0 unsent waiting for");
   }
 
   @Test

@@ -115,6 +115,36 @@ final class ConsoleServersIT {
     }
   }
 
+  @Test
+  void aSearchOnKafkaFindsTheLettersOfATopicThatWasNotNamed() {
+    Message letter = letter("billing", "4711");
+    Message ofNamed = letter("billing", "a").header(DeadLetterHeaders.TOPIC, name + "-other");
+    searchOnKafka(List.of(letter, ofNamed), name + "-other", "--dead-letters=" + name + "-dead")
+        .says("1 message found", "billing dead letter");
+  }
+
+  @Test
+  void aSearchOnKafkaFindsALetterBehindAMessageOfAnotherClient() {
+    Message foreign = Message.to(name + "-dead").text("of another framework");
+    searchOnKafka(List.of(foreign, letter("billing", "4711")), name, name + "-dead")
+        .says("1 message found", "billing dead letter");
+  }
+
+  /** Sends messages, and searches for 4711 in a console with these arguments. */
+  private Answer searchOnKafka(List<Message> messages, String first, String second) {
+    String address = Servers.kafka().address();
+    try (Bowline bowline = Patience.connect(address);
+        ReliableProducer shop = bowline.producer("shop").open()) {
+      for (String topic : List.of(name, name + "-dead", name + "-other")) {
+        bowline.admin().ensure(TopicSpec.of(topic).lanes(1));
+      }
+      messages.forEach(message -> shop.send(message).join());
+    }
+    try (ConsoleVisit console = new ConsoleVisit(Map.of(), Shell.patient(address, first, second))) {
+      return console.search("4711");
+    }
+  }
+
   private Message letter(String group, String id) {
     return Message.to(name + "-dead")
         .id(id)
