@@ -591,9 +591,6 @@
     <profile>
       <!-- For a plain ./verify: of the integration tests, only those with the tag "contract". -->
       <id>contracts</id>
-      <modules>
-        <module>testing/testkit/unit-tests</module>
-      </modules>
       <build>
         <pluginManagement>
           <plugins>

@@ -66,11 +66,25 @@
 
   <profiles>
     <profile>
-      <!-- Its tests run in unit-tests/, beside those of the modules that use it. -->
+      <!-- Its tests, which include the simulations, are too slow for a plain ./verify. -->
       <id>contracts</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
       </properties>
+    </profile>
+    <profile>
+      <id>added</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>false</skipTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 
