@@ -22,7 +22,7 @@ final class RedisAttemptStoreIT extends AttemptStoreConformance {
 
   @BeforeAll
   static void connect() {
-    redis = RedisAccess.connect(Servers.redis().address());
+    redis = SharedRedis.connect();
   }
 
   @Override

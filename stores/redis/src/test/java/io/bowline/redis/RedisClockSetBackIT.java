@@ -31,7 +31,7 @@ final class RedisClockSetBackIT {
   private static final LeaseTerms TERMS = new LeaseTerms(SHORT, SHORT, 1, 2);
 
   private final String name = "clock-" + UUID.randomUUID();
-  private final RedisAccess redis = RedisAccess.connect(Servers.redis().address());
+  private final RedisAccess redis = SharedRedis.connect();
   private final RedisClient client = RedisClient.create(Servers.redis().address());
   private final RedisCommands<String, String> commands = client.connect().sync();
 

@@ -29,7 +29,7 @@ final class RedisDedupeStoreIT extends DedupeStoreConformance {
 
   @BeforeAll
   static void connect() {
-    redis = RedisAccess.connect(Servers.redis().address());
+    redis = SharedRedis.connect();
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.bowline.redis;
 
 import io.bowline.testkit.KeyLockConformance;
 import io.bowline.testkit.SeverableLeases;
-import io.bowline.testkit.servers.Servers;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -14,7 +13,7 @@ final class RedisKeyLockIT extends KeyLockConformance {
 
   @BeforeAll
   static void connect() {
-    redis = RedisAccess.connect(Servers.redis().address());
+    redis = SharedRedis.connect();
   }
 
   @Override

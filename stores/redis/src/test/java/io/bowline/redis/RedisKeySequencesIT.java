@@ -3,7 +3,6 @@ package io.bowline.redis;
 
 import io.bowline.sequence.KeySequences;
 import io.bowline.testkit.KeySequencesConformance;
-import io.bowline.testkit.servers.Servers;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 
@@ -13,7 +12,7 @@ final class RedisKeySequencesIT extends KeySequencesConformance {
 
   @BeforeAll
   static void connect() {
-    redis = RedisAccess.connect(Servers.redis().address());
+    redis = SharedRedis.connect();
   }
 
   @Override

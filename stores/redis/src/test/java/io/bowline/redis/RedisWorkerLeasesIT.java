@@ -3,7 +3,6 @@ package io.bowline.redis;
 
 import io.bowline.id.WorkerLeases;
 import io.bowline.testkit.WorkerLeasesConformance;
-import io.bowline.testkit.servers.Servers;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 
@@ -13,7 +12,7 @@ final class RedisWorkerLeasesIT extends WorkerLeasesConformance {
 
   @BeforeAll
   static void connect() {
-    redis = RedisAccess.connect(Servers.redis().address());
+    redis = SharedRedis.connect();
   }
 
   @Override

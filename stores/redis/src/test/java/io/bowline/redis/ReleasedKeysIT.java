@@ -23,7 +23,6 @@ import io.bowline.lock.LockLease;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.sequence.SequenceKey;
-import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +55,7 @@ final class ReleasedKeysIT {
 
   @BeforeAll
   static void connect() {
-    redis = RedisAccess.connect(Servers.redis().address());
+    redis = SharedRedis.connect();
   }
 
   @BeforeParameterizedClassInvocation
