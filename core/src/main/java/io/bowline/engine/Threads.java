@@ -50,7 +50,7 @@ public final class Threads {
   }
 
   /** A timer with at most this many daemon threads, each of which ends after this idle time. */
-  public static ScheduledExecutorService newTimer(
+  public static ScheduledThreadPoolExecutor newTimer(
       String name, int maxThreads, Duration idleTimeout) {
     var timer = (ScheduledThreadPoolExecutor) Machine.REAL.timer(daemonFactory(name), false);
     timer.setCorePoolSize(maxThreads);

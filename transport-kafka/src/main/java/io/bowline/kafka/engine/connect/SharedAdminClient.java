@@ -6,9 +6,9 @@ import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -46,8 +46,8 @@ public final class SharedAdminClient implements Supplier<Admin> {
   private final Supplier<Admin> clientFactory;
   private final KafkaClientSettings settings;
   private final ThrottledLog throttledLog = new ThrottledLog(LOG);
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-admin"));
+  private final ScheduledThreadPoolExecutor timer =
+      Threads.newTimer("bowline-kafka-admin", 1, Duration.ofMinutes(1));
   private volatile Admin client;
   private volatile long lastAnswerNanos = System.nanoTime();
 
@@ -67,6 +67,8 @@ public final class SharedAdminClient implements Supplier<Admin> {
     this.clientFactory = clientFactory;
     this.settings = settings;
     client = clientFactory.get();
+    timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(true);
+    timer.setRejectedExecutionHandler(new ThreadPoolExecutor.AbortPolicy());
     var unused = Threads.repeat(timer, HEALTH_CHECK_INTERVAL, this::replaceClientIfBroken);
   }
 

@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -91,7 +90,7 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
   private final Object deadlineCheckLock = new Object();
   private final ThrottledLog throttledLog = new ThrottledLog(LOG);
   private final ScheduledExecutorService deadlineTimer =
-      Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-deadlines"));
+      Threads.newTimer("bowline-kafka-deadlines", 1, Duration.ofMinutes(1));
   private volatile @Nullable KafkaProducerSession activeClient;
   private volatile boolean closed;
 

@@ -36,7 +36,7 @@ final class RefreshingCredentialsProvider implements CredentialsProvider {
 
   /** The timer of the renewals. It starts its thread only for a login with an expiry. */
   private final ScheduledThreadPoolExecutor timer =
-      new ScheduledThreadPoolExecutor(1, Threads.daemonFactory("bowline-rabbitmq-login"));
+      Threads.newTimer("bowline-rabbitmq-login", 1, Duration.ofMinutes(1));
 
   private volatile Credentials login;
 

@@ -16,7 +16,6 @@ import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -68,9 +67,7 @@ public final class RabbitPublisher implements PublishLane.TimeoutFailureFactory 
         new PublishLoop(
             publishingConnection, topics, letters, settings, queue, progress, stuckWriteDetector);
     this.thread = Threads.newDaemon("bowline-rabbitmq-publisher", loop::run);
-    this.timer =
-        Executors.newSingleThreadScheduledExecutor(
-            Threads.daemonFactory("bowline-rabbitmq-deadlines"));
+    this.timer = Threads.newTimer("bowline-rabbitmq-deadlines", 1, Duration.ofMinutes(1));
   }
 
   public void start() {

@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -48,8 +47,7 @@ public final class RocketSender {
   private final ExecutorService sendExecutor =
       Threads.newPool("bowline-rocketmq-sending", 1, Duration.ofMinutes(1));
   private final ScheduledExecutorService deadlineTimer =
-      Executors.newSingleThreadScheduledExecutor(
-          Threads.daemonFactory("bowline-rocketmq-deadlines"));
+      Threads.newTimer("bowline-rocketmq-deadlines", 1, Duration.ofMinutes(1));
 
   private volatile boolean closed;
 
