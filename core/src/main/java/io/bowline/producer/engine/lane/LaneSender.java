@@ -16,7 +16,9 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +57,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
   private final SendExpiryCheck expiry;
   private final Digest digests;
   private final StampText stampBuffer = new StampText();
-  private final SpinningLaneLock lock = new SpinningLaneLock();
+  private final ReentrantLock lock = new ReentrantLock();
   private final LaneSendWaitQueue waitQueue = new LaneSendWaitQueue();
   private final LaneCircuitBreaker circuitBreaker = new LaneCircuitBreaker();
 
@@ -123,7 +125,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
    * and waiting could deadlock.
    */
   void tryEvictIdleKeys() {
-    if (lock.tryLockSpinning()) {
+    if (lock.tryLock()) {
       try {
         keyQueues.evictSomeIdleKeys();
       } finally {
@@ -537,7 +539,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
       }
       return true;
     }
-    if (deferredConfirmCount.get() > 0 || !lock.tryLockSpinning()) {
+    if (deferredConfirmCount.get() > 0 || !lock.tryLock()) {
       return false;
     }
     try {
@@ -555,7 +557,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
   }
 
   private void applyConfirmsSoon() {
-    if (lock.tryLockSpinning()) {
+    if (lock.tryLock()) {
       applyConfirms();
       releaseLock();
     } else {
@@ -639,7 +641,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
     if (laneOrder != null) {
       laneOrder.unhandledFailures.incrementAndGet();
     }
-    if ((stopped != null || laneOrder != null) && lock.tryLockWithTimeout()) {
+    if ((stopped != null || laneOrder != null) && tryLockWithinOneSecond()) {
       releaseLock();
     }
     dispatcher.threads.runOnProgressThread(
@@ -654,6 +656,15 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
         });
     if (failure.verdict() != Verdict.UNKNOWN && !failure.isOfMessage()) {
       dispatcher.onNotStored.accept(laneId.topic());
+    }
+  }
+
+  private boolean tryLockWithinOneSecond() {
+    try {
+      return lock.tryLock(1, TimeUnit.SECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return lock.tryLock();
     }
   }
 

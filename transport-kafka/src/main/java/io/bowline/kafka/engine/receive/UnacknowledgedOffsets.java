@@ -111,9 +111,8 @@ final class UnacknowledgedOffsets {
     if (usedSlotCount == offsets.length) {
       resize(2 * usedSlotCount);
     }
-    for (int i = usedSlotCount;
-        i > indexFromHead;
-        i--) { // moves nothing if offsets arrive in order
+    // Nothing is moved if offsets arrive in order.
+    for (int i = usedSlotCount; i > indexFromHead; i--) {
       offsets[toArrayIndex(i)] = offsets[toArrayIndex(i - 1)];
       attempts[toArrayIndex(i)] = attempts[toArrayIndex(i - 1)];
     }

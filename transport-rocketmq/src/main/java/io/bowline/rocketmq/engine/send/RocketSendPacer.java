@@ -10,9 +10,10 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a send starts, and when it is overdue. The caller passes the time in nanoseconds.
@@ -50,57 +51,17 @@ final class RocketSendPacer<T> {
     private long earlierSendAnsweredAtNanos;
 
     private long startedAtNanos;
-    private boolean started;
+
+    /** Counts the started sends from 1; 0 while this one waits. */
+    private long startNumber;
+
     private boolean ended;
-    private @Nullable SendTicket<T> earlier;
-    private @Nullable SendTicket<T> later;
 
     private SendTicket(T send, LaneState<T> lane, int bytes, long now) {
       this.send = send;
       this.lane = lane;
       this.bytes = bytes;
       addedAtNanos = now;
-    }
-  }
-
-  /** Sends in the order in which they were added, linked by their own fields. */
-  private static final class TicketList<T> {
-    private @Nullable SendTicket<T> oldest;
-    private @Nullable SendTicket<T> newest;
-
-    void add(SendTicket<T> ticket) {
-      ticket.earlier = newest;
-      if (newest == null) {
-        oldest = ticket;
-      } else {
-        newest.later = ticket;
-      }
-      newest = ticket;
-    }
-
-    void remove(SendTicket<T> ticket) {
-      SendTicket<T> earlier = ticket.earlier;
-      SendTicket<T> later = ticket.later;
-      if (earlier == null) {
-        oldest = later;
-      } else {
-        earlier.later = later;
-      }
-      if (later == null) {
-        newest = earlier;
-      } else {
-        later.earlier = earlier;
-      }
-      ticket.earlier = null;
-      ticket.later = null;
-    }
-
-    List<SendTicket<T>> toList() {
-      List<SendTicket<T>> all = new ArrayList<>();
-      for (SendTicket<T> each = oldest; each != null; each = each.later) {
-        all.add(each);
-      }
-      return all;
     }
   }
 
@@ -115,8 +76,8 @@ final class RocketSendPacer<T> {
   }
 
   private final long timeoutNanos;
-  private final TicketList<T> waitingTickets = new TicketList<>();
-  private final TicketList<T> startedTickets = new TicketList<>();
+  private final Set<SendTicket<T>> waitingTickets = new LinkedHashSet<>();
+  private final NavigableMap<Long, SendTicket<T>> ticketsByStartNumber = new TreeMap<>();
 
   /**
    * The pacing state of each lane. Idle lanes stay until the next call of {@link #findOverdue},
@@ -131,6 +92,7 @@ final class RocketSendPacer<T> {
   private final Deque<LaneState<T>> lanesAwaitingCapacity = new ArrayDeque<>();
 
   private int totalUnfinishedSends;
+  private long lastStartNumber;
   private long inFlightBytes;
   private long inFlightLimitBytes = MIN_IN_FLIGHT_LIMIT_BYTES;
   private long lastAnswerNanos;
@@ -176,12 +138,12 @@ final class RocketSendPacer<T> {
 
   private void markStarted(SendTicket<T> ticket, long now) {
     waitingTickets.remove(ticket);
-    ticket.started = true;
+    ticket.startNumber = ++lastStartNumber;
     ticket.startedAtNanos = now;
     ticket.earlierSendAnsweredAtNanos = lastAnswerNanos;
     ticket.lane.inFlightSendCount++;
     inFlightBytes += ticket.bytes;
-    startedTickets.add(ticket);
+    ticketsByStartNumber.put(ticket.startNumber, ticket);
   }
 
   /**
@@ -198,7 +160,7 @@ final class RocketSendPacer<T> {
     if (--totalUnfinishedSends == 0) {
       notifyAll();
     }
-    if (!ticket.started) {
+    if (ticket.startNumber == 0) {
       waitingTickets.remove(ticket);
       lane.ticketsAwaitingCapacity.remove(ticket);
       return List.of();
@@ -228,11 +190,16 @@ final class RocketSendPacer<T> {
   private void removeStarted(SendTicket<T> ticket) {
     ticket.lane.inFlightSendCount--;
     inFlightBytes -= ticket.bytes;
-    if (ticket.later != null) {
-      ticket.later.earlierSendAnsweredAtNanos =
-          laterOf(ticket.later.earlierSendAnsweredAtNanos, ticket.earlierSendAnsweredAtNanos);
+    ticketsByStartNumber.remove(ticket.startNumber);
+    var next = ticketsByStartNumber.higherEntry(ticket.startNumber);
+    if (next != null) {
+      passOnAnswerTime(ticket, next.getValue());
     }
-    startedTickets.remove(ticket);
+  }
+
+  private static void passOnAnswerTime(SendTicket<?> earlier, SendTicket<?> later) {
+    later.earlierSendAnsweredAtNanos =
+        laterOf(later.earlierSendAnsweredAtNanos, earlier.earlierSendAnsweredAtNanos);
   }
 
   private List<SendTicket<T>> startSendsWithinLimit(LaneState<T> freed, long now) {
@@ -267,11 +234,12 @@ final class RocketSendPacer<T> {
     lanes.values().removeIf(lane -> lane.unfinishedSendCount == 0);
     List<SendTicket<T>> unanswered = new ArrayList<>();
     Set<LaneState<T>> seen = new HashSet<>();
-    for (SendTicket<T> each = startedTickets.oldest; each != null; each = each.later) {
-      if (each.earlier != null) {
-        each.earlierSendAnsweredAtNanos =
-            laterOf(each.earlierSendAnsweredAtNanos, each.earlier.earlierSendAnsweredAtNanos);
+    SendTicket<T> previous = null;
+    for (SendTicket<T> each : ticketsByStartNumber.values()) {
+      if (previous != null) {
+        passOnAnswerTime(previous, each);
       }
+      previous = each;
       if (seen.add(each.lane)) {
         each.lane.lastProgressNanos =
             laterOf(each.lane.lastProgressNanos, each.earlierSendAnsweredAtNanos);
@@ -281,7 +249,7 @@ final class RocketSendPacer<T> {
       }
     }
     List<SendTicket<T>> overdue = new ArrayList<>();
-    for (SendTicket<T> each : waitingTickets.toList()) {
+    for (SendTicket<T> each : waitingTickets) {
       if (now - laterOf(each.addedAtNanos, each.lane.lastProgressNanos) >= timeoutNanos) {
         overdue.add(each);
       }
@@ -292,8 +260,8 @@ final class RocketSendPacer<T> {
 
   /** All sends that have not ended, waiting ones first. */
   synchronized List<SendTicket<T>> unfinishedTickets() {
-    List<SendTicket<T>> all = waitingTickets.toList();
-    all.addAll(startedTickets.toList());
+    List<SendTicket<T>> all = new ArrayList<>(waitingTickets);
+    all.addAll(ticketsByStartNumber.values());
     return all;
   }
 
