@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
@@ -272,19 +273,30 @@ final class EventBodiesTest {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
   static final class Free {
     final long fee = 0;
+    final String label = "free";
   }
 
   static final class Basket {
     final List<String> articles = new ArrayList<>();
   }
 
+  static final class Tally {
+    final AtomicLong count = new AtomicLong();
+  }
+
+  static final class Occurrence {
+    final UUID id = UUID.randomUUID();
+  }
+
   @Test
-  void aConstantIsNoDataButAFinalCollectionIs() {
+  void aConstantIsNoDataButAFinalFieldThatVariesIs() {
     new Billing()
         .run(
             context -> {
               assertEquals("{\"content\":{}}", body(context, new Nesting(new Free())));
               assertRefused(context, new Nesting(new Basket()), "[articles]");
+              assertRefused(context, new Nesting(new Tally()), "[count]");
+              assertRefused(context, new Nesting(new Occurrence()), "[id]");
             });
   }
 

@@ -4,7 +4,6 @@ package io.bowline.message.engine;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +38,11 @@ public record EventFieldMapping(
 
   private static final String UNWRITTEN_FIELDS_ADVICE =
       "Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore";
+
+  /** The JDK's immutable types that a constant usually has. */
+  private static final Pattern VALUE_TYPES =
+      Pattern.compile(
+          "java[.](lang[.](String|Boolean|Integer|Long|Double)|math[.].*|time[.]Duration|util[.]Currency)");
 
   /** The warnings given so far, each with the name of a class, which many codecs may map. */
   private static final Set<String> WARNINGS = ConcurrentHashMap.newKeySet();
@@ -93,12 +98,11 @@ public record EventFieldMapping(
         && !field.getDeclaringClass().getName().startsWith("java.");
   }
 
-  /** Whether no caller can choose the field's value, or add to it. */
+  /** Whether no caller can choose the field's value, or change what it holds. */
   private boolean isConstant(Field field) {
+    Class<?> held = field.getType();
     return Modifier.isFinal(field.getModifiers())
-        && !field.getType().isArray()
-        && Stream.of(Collection.class, Map.class)
-            .noneMatch(one -> one.isAssignableFrom(field.getType()))
+        && (held.isPrimitive() || held.isEnum() || VALUE_TYPES.matcher(held.getName()).matches())
         && Stream.of(type.getDeclaredConstructors())
             .allMatch(one -> one.isSynthetic() || one.getParameterCount() == 0);
   }
