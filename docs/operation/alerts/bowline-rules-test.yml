@@ -662,20 +662,73 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 15m
         exp_samples: []
-  - name: a Prometheus that has just started does not page for old failures
+  - name: the first scrape of an old instance does not page for old failures
+    interval: 1m
+    input_series:
+      - series: 'up{instance="other"}'
+        values: '1x50'
+      - series: 'up{instance="a"}'
+        values: '_x30 1x20'
+      - series: 'process_start_time_seconds{instance="a"}'
+        values: '_x30 0x20'
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="rejected",sender="direct"}'
+        values: '_x30 3x20'
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="unknown",sender="direct"}'
+        values: '_x30 3x20'
+    promql_expr_test:
+      - expr: max_over_time(ALERTS[50m])
+        eval_time: 50m
+        exp_samples: []
+  - name: the first direct send of an instance that has run for long pages if it is rejected
     interval: 1m
     input_series:
       - series: 'up{instance="a"}'
-        values: '1x20'
+        values: '1x40'
       - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="rejected",sender="direct"}'
-        values: '3x20'
-      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="unknown",sender="direct"}'
-        values: '3x20'
+        values: '_x30 1x10'
     promql_expr_test:
-      - expr: max_over_time(ALERTS[20m])
-        eval_time: 20m
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 31m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineSendsRejected", alertstate="firing", source="shop", topic="orders", severity="page"}'
+            value: 1
+  - name: the first direct send of a new instance pages if it is rejected
+    interval: 1m
+    input_series:
+      - series: 'up{instance="a"}'
+        values: '_x30 1x10'
+      - series: 'process_start_time_seconds{instance="a"}'
+        values: '_x30 1780x10'
+      - series: 'bowline_producer_sends_seconds_count{instance="a",source="shop",topic="orders",outcome="rejected",sender="direct"}'
+        values: '_x30 1x10'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 31m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineSendsRejected", alertstate="firing", source="shop", topic="orders", severity="page"}'
+            value: 1
+  - name: tickets about a store last through an outage of its database, and end with the repair
+    interval: 1m
+    input_series:
+      - series: 'bowline_outbox_keys_parked_keys{instance="a",outbox="trades"}'
+        values: '1x9 NaN NaN NaN 1 0 NaN NaN'
+      - series: 'bowline_retrystore_parked_keys{instance="a",group="billing",topic="orders"}'
+        values: '1x9 NaN NaN NaN 1 0 NaN NaN'
+      - series: 'bowline_retrystore_age_seconds{instance="a",group="billing",topic="orders"}'
+        values: '90000x9 NaN NaN NaN 90000 0 NaN NaN'
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - labels: '{}'
+            value: 3
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 14m
         exp_samples: []
-  - name: the first direct send to a topic pages if it is rejected
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 16m
+        exp_samples: []
+  - name: a rejected first send pages once, also across a missed scrape
     interval: 1m
     input_series:
       - series: 'up{instance="a"}'

@@ -6,14 +6,14 @@ groups:
     rules:
       # Only a direct sender has to act: an outbox keeps its message, and a consumer the original of its copy.
       # The second operand finds a failure among the first sends to a topic, which increase() misses.
-      # It needs a Prometheus that was already scraping, since every old failure looks new to one that was not.
+      # It needs an instance that is new or was already scraped, since old failures look new at a first scrape.
       - alert: BowlineSendsUnknown
         expr: |-
           sum by (source, topic) (
             increase(bowline_producer_sends_seconds_count{outcome="unknown", sender!="relay", source!~".+[.](dead-letters|shed|replay)"}[10m]) > 0
             or (bowline_producer_sends_seconds_count{outcome="unknown", sender!="relay", source!~".+[.](dead-letters|shed|replay)"} > 0
               unless last_over_time(bowline_producer_sends_seconds_count{outcome="unknown"}[1h] offset 10m)
-              and on () up offset 15m)
+              and on (job, instance) (up offset 10m == 1 or time() - process_start_time_seconds < 600))
           )
         labels:
           severity: page
@@ -27,7 +27,7 @@ groups:
             increase(bowline_producer_sends_seconds_count{outcome="rejected", sender!="relay", source!~".+[.](dead-letters|shed|replay)"}[10m]) > 0
             or (bowline_producer_sends_seconds_count{outcome="rejected", sender!="relay", source!~".+[.](dead-letters|shed|replay)"} > 0
               unless last_over_time(bowline_producer_sends_seconds_count{outcome="rejected"}[1h] offset 10m)
-              and on () up offset 15m)
+              and on (job, instance) (up offset 10m == 1 or time() - process_start_time_seconds < 600))
           )
         labels:
           severity: page
@@ -132,9 +132,11 @@ groups:
           summary: "A scheduled message in outbox {{ $labels.outbox }} is overdue by more than a minute"
           description: "Due messages are not released. They are safe in the database."
           runbook: docs/operation/runbooks.md#bowlineoutboxoverdue
+      # The subquery keeps a ticket open while the gauge is NaN, as it is without its database.
       - alert: BowlineOutboxParked
         expr: |-
-          max by (outbox) (bowline_outbox_keys_parked_keys) > 0
+          (max by (outbox) (bowline_outbox_keys_parked_keys >= 0)
+            or last_over_time((max by (outbox) (bowline_outbox_keys_parked_keys >= 0))[1h:1m])) > 0
         labels:
           severity: ticket
         annotations:
@@ -241,7 +243,8 @@ groups:
     rules:
       - alert: BowlineKeysParked
         expr: |-
-          max by (group, topic) (bowline_retrystore_parked_keys) > 0
+          (max by (group, topic) (bowline_retrystore_parked_keys >= 0)
+            or last_over_time((max by (group, topic) (bowline_retrystore_parked_keys >= 0))[1h:1m])) > 0
         labels:
           severity: ticket
         annotations:
@@ -260,7 +263,8 @@ groups:
           runbook: docs/operation/runbooks.md#bowlineretriesoverdue
       - alert: BowlineRetriesOld
         expr: |-
-          max by (group, topic) (bowline_retrystore_age_seconds) > 86400
+          (max by (group, topic) (bowline_retrystore_age_seconds >= 0)
+            or last_over_time((max by (group, topic) (bowline_retrystore_age_seconds >= 0))[1h:1m])) > 86400
         labels:
           severity: ticket
         annotations:
