@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@code jdbc:mysql:} address, translated for MariaDB's driver, which the program contains. The
  * two drivers differ in their default for TLS. MySQL's encrypts if the server can, and accepts any
- * certificate. MariaDB's refuses the certificate that a MySQL server generates for itself.
+ * certificate. MariaDB's refuses the certificate that a MySQL server generates for itself. The
+ * strict default stays wherever the password would cross a network, unless the address waives it.
  *
  * @param urlWithoutTls for a server that has no TLS; null if the address requires TLS
  */
@@ -17,6 +18,12 @@ record MySqlAddress(String url, @Nullable String urlWithoutTls) {
       Pattern.compile(
           "(?i)(?<=[?&])(sslMode=PREFERRED|useSSL=true|requireSSL=(true|false)"
               + "|verifyServerCertificate=false)(&|$)");
+
+  /** Matches an address with a loopback host alone, or one that explicitly wants no check. */
+  private static final Pattern NEEDS_NO_CHECK =
+      Pattern.compile(
+          "(?i)^jdbc:mariadb://(localhost|127([.]\\d+){3}|\\[::1])(:\\d+)?([/?]|$)"
+              + "|[?&](sslMode=PREFERRED|verifyServerCertificate=false)(&|$)");
 
   private static final Pattern TLS_REQUIRED = Pattern.compile("(?i)[?&](use|require)SSL=true");
 
@@ -32,7 +39,9 @@ record MySqlAddress(String url, @Nullable String urlWithoutTls) {
     // A separator that is left at the end goes. A question mark that ends a password stays.
     String rest =
         UNVERIFIED_OPTION.matcher(url).replaceAll("").replaceFirst("&$|^([^?]*)\\?$", "$1");
-    if (hasTrustStore || ANY_TLS_OPTION.matcher(rest).find()) {
+    if (hasTrustStore
+        || !NEEDS_NO_CHECK.matcher(url).find()
+        || ANY_TLS_OPTION.matcher(rest).find()) {
       return new MySqlAddress(url, null);
     }
     String withMode = rest + (rest.contains("?") ? "&" : "?") + "sslMode=";

@@ -32,7 +32,13 @@ public final class UrlDatabase implements DataSource {
   /** How MariaDB's driver reports a server without TLS. It has no error code for that. */
   private static final String SERVER_WITHOUT_TLS = "ssl not enabled in the server";
 
+  private static final String TLS_ADVICE =
+      ". MySQL's own driver checks no certificate by default. To connect as it does, set"
+          + " sslMode=PREFERRED in the address. To check a certificate, name its authority with"
+          + " serverSslCert=FILE";
+
   private final String url;
+  private final boolean isTranslatedFromMySql;
   private final @Nullable String urlWithoutTls;
   private final Driver driver;
   private final Properties connectionProperties = new Properties();
@@ -57,6 +63,7 @@ public final class UrlDatabase implements DataSource {
             ? MySqlAddress.translate(typed, System.getProperty("javax.net.ssl.trustStore") != null)
             : null;
     this.url = mySql == null ? typed : mySql.url();
+    this.isTranslatedFromMySql = mySql != null;
     this.urlWithoutTls = mySql == null ? null : mySql.urlWithoutTls();
     this.driver =
         findDriver(url)
@@ -120,11 +127,15 @@ public final class UrlDatabase implements DataSource {
     try {
       return driver.connect(url, properties);
     } catch (SQLException failure) {
-      if (urlWithoutTls == null
-          || !String.valueOf(failure.getMessage()).contains(SERVER_WITHOUT_TLS)) {
-        throw failure;
+      String reason = String.valueOf(failure.getMessage());
+      boolean lacksTls = reason.contains(SERVER_WITHOUT_TLS);
+      if (lacksTls && urlWithoutTls != null) {
+        return driver.connect(urlWithoutTls, properties);
       }
-      return driver.connect(urlWithoutTls, properties);
+      if (isTranslatedFromMySql && (lacksTls || reason.contains("certificate"))) {
+        throw new SQLException(reason + TLS_ADVICE, failure.getSQLState());
+      }
+      throw failure;
     }
   }
 

@@ -59,7 +59,7 @@ final class CommandLineStoresIT {
 
   /** MySQL has a certificate that it has generated itself, and an older MariaDB has no TLS. */
   @Test
-  void anAddressOfMySqlNeedsNoOptionsForTls() throws Exception {
+  void aLocalAddressOfMySqlNeedsNoOptionsForTls() throws Exception {
     String address = Servers.mariaDb().address();
     DataSource database = database(address);
     Stores.miss(JdbcGapStore.in(database), name, "service", true);
@@ -76,9 +76,10 @@ final class CommandLineStoresIT {
     gapIsFound(Jar.run("gaps", plain, name, "service"));
     if (address.startsWith("jdbc:mysql:")) {
       gapIsFound(Jar.run("gaps", plain + "&requireSSL=true", name, "service"));
-      Result verified = Jar.run("gaps", plain + "&sslMode=VERIFY_IDENTITY", name, "service");
-      assertTrue(verified.err().contains("certificate"), verified::toString);
     }
+    Result verified = Jar.run("gaps", plain + "&sslMode=VERIFY_IDENTITY", name, "service");
+    assertTrue(verified.err().contains("set sslMode=PREFERRED"), verified::toString);
+    gapIsFound(Jar.run("gaps", plain + "&sslMode=PREFERRED", name, "service"));
   }
 
   @Test

@@ -11,14 +11,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class MySqlAddressTest {
   @ParameterizedTest
   @CsvSource({
-    "db/store, db/store?",
-    "db/shop?user=me, db/shop?user=me&",
-    "db/shop?password=why?, db/shop?password=why?&",
-    "db/shop?password=why?&requireSSL=false, db/shop?password=why?&",
+    "localhost/store, localhost/store?",
+    "127.0.0.1:3306/shop?user=me, 127.0.0.1:3306/shop?user=me&",
+    "[::1]/shop?password=why?, [::1]/shop?password=why?&",
+    "localhost/shop?password=why?&requireSSL=false, localhost/shop?password=why?&",
     "db/shop?sslMode=PREFERRED&user=me, db/shop?user=me&",
     "db/shop?requireSSL=false&verifyServerCertificate=false, db/shop?"
   })
-  void tlsIsPreferredByDefault(String typed, String rest) {
+  void tlsIsPreferredOnLoopbackAndOnRequest(String typed, String rest) {
     String url = "jdbc:mariadb://" + rest + "sslMode=";
     assertEquals(
         new MySqlAddress(url + "trust", url + "disable"),
@@ -29,22 +29,22 @@ final class MySqlAddressTest {
   @ValueSource(strings = {"useSSL=true", "requireSSL=true&verifyServerCertificate=false"})
   void anAddressThatAsksForTlsNeverGoesWithout(String options) {
     assertEquals(
-        new MySqlAddress("jdbc:mariadb://db/shop?sslMode=trust", null),
-        MySqlAddress.translate("jdbc:mysql://db/shop?" + options, false));
+        new MySqlAddress("jdbc:mariadb://localhost/shop?sslMode=trust", null),
+        MySqlAddress.translate("jdbc:mysql://localhost/shop?" + options, false));
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "db/shop?sslMode=VERIFY_IDENTITY",
-        "db/shop?user=me&sslmode=verify-ca",
-        "db/shop?sslMode=REQUIRED",
-        "db/shop?useSSL=false",
-        "db/shop?useSsl",
-        "db/shop?useSSL=true&verifyServerCertificate=true",
-        "db/shop?serverSslCert=ca.pem",
-        "db/shop?trustCertificateKeyStoreUrl=file:ca.jks",
-        "db/shop?trustStore=ca.jks",
+        "localhost/shop?sslMode=VERIFY_IDENTITY",
+        "localhost/shop?user=me&sslmode=verify-ca",
+        "localhost/shop?sslMode=REQUIRED",
+        "localhost/shop?useSSL=false",
+        "localhost/shop?useSsl",
+        "localhost/shop?useSSL=true&verifyServerCertificate=true",
+        "localhost/shop?serverSslCert=ca.pem",
+        "localhost/shop?trustCertificateKeyStoreUrl=file:ca.jks",
+        "localhost/shop?trustStore=ca.jks",
         "address=(host=db)(sslMode=verify-full)/shop"
       })
   void otherSettingsForTlsStayAsTheyAre(String typed) {
@@ -53,10 +53,25 @@ final class MySqlAddressTest {
         MySqlAddress.translate("jdbc:mysql://" + typed, false));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "db/shop",
+        "db/shop?useSSL=true",
+        "localhost.example/shop",
+        "127.0.0.1.example/shop",
+        "localhost:3306,db:3306/shop"
+      })
+  void theCertificateOfAnotherHostIsChecked(String typed) {
+    assertEquals(
+        new MySqlAddress("jdbc:mariadb://" + typed, null),
+        MySqlAddress.translate("jdbc:mysql://" + typed, false));
+  }
+
   @Test
   void aTrustStoreOfTheJvmKeepsTheCheckOfTheCertificate() {
     assertEquals(
-        new MySqlAddress("jdbc:mariadb://db/shop", null),
-        MySqlAddress.translate("jdbc:mysql://db/shop", true));
+        new MySqlAddress("jdbc:mariadb://localhost/shop", null),
+        MySqlAddress.translate("jdbc:mysql://localhost/shop", true));
   }
 }
