@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples.mongodb;
 
+import io.bowline.message.BowlineEvent;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.TransactionalOutbox;
 import org.springframework.data.mongodb.core.MongoTemplate;
@@ -10,8 +11,12 @@ import org.springframework.transaction.annotation.Transactional;
 /** Each order gets one invoice. */
 @Service
 public class Shop {
-  /** An order is saved, and sent as JSON. */
+  /** An order as it is saved. */
   public record Order(String id, String customer) {}
+
+  /** Announces an order. The events of one customer stay in order. */
+  @BowlineEvent(topic = "orders", key = "customer", type = "order.placed")
+  public record OrderPlaced(String id, String customer) {}
 
   /** The listener saves one invoice for each order. */
   public record Invoice(String order) {}
@@ -28,12 +33,12 @@ public class Shop {
   @Transactional
   public void place(Order order) {
     mongo.insert(order);
-    outbox.append("orders", order.customer(), order);
+    outbox.append(new OrderPlaced(order.id(), order.customer()));
   }
 
   /** The invoice is committed once, even if the message arrives twice. */
-  @BowlineListener(topic = "orders", group = "billing", deadLetters = "orders.dead", inbox = true)
-  public void bill(Order order) {
+  @BowlineListener(group = "billing", deadLetters = "orders.dead", inbox = true)
+  public void bill(OrderPlaced order) {
     mongo.insert(new Invoice(order.id()));
   }
 }

@@ -15,6 +15,7 @@ import com.mongodb.event.CommandListener;
 import com.mongodb.event.CommandStartedEvent;
 import io.bowline.examples.mongodb.Shop.Invoice;
 import io.bowline.examples.mongodb.Shop.Order;
+import io.bowline.examples.mongodb.Shop.OrderPlaced;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoOutbox;
@@ -112,7 +113,7 @@ final class ShopIT {
       Message twice = Message.to("orders").key("alice").id("same");
       for (int i = 0; i < 2; i++) {
         transaction.executeWithoutResult(
-            status -> outbox.append(twice, new Order("copied", "alice")));
+            status -> outbox.append(twice, new OrderPlaced("copied", "alice")));
       }
       shop.place(new Order("last", "alice"));
 
@@ -180,8 +181,8 @@ final class ShopIT {
       this.mongo = mongo;
     }
 
-    @BowlineListener(topic = "orders", group = "flaky", inbox = true)
-    public void bill(Order order) throws IOException {
+    @BowlineListener(group = "flaky", inbox = true)
+    public void bill(OrderPlaced order) throws IOException {
       mongo.insert(new Invoice("call " + calls.incrementAndGet()));
       if (calls.get() == 1) {
         throw new IOException("planned");
@@ -211,8 +212,8 @@ final class ShopIT {
       this.mongo = mongo;
     }
 
-    @BowlineListener(topic = "orders", group = "counting", inbox = true)
-    public void bill(Order order) {
+    @BowlineListener(group = "counting", inbox = true)
+    public void bill(OrderPlaced order) {
       mongo.insert(new Invoice("after " + mongo.findAll(Order.class).size()));
     }
   }
@@ -229,7 +230,7 @@ final class ShopIT {
             "bowline.topics[0].name=orders",
             "bowline.topics[0].groups=billing,counting",
             "bowline.topics[0].dead-letters=orders.dead")) {
-      context.getBean(BowlineSender.class).send("orders", "alice", new Order("1", "alice")).join();
+      context.getBean(BowlineSender.class).send(new OrderPlaced("1", "alice")).join();
       Patience.until("it is billed", () -> invoices(context).contains("after 0"));
     }
   }
