@@ -707,7 +707,7 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineSendsRejected", alertstate="firing", source="shop", topic="orders", severity="page"}'
             value: 1
-  - name: tickets about a store last through an outage of its database, and end with the repair
+  - name: alerts about a store last through an outage of its database, and end with the repair
     interval: 1m
     input_series:
       - series: 'bowline_outbox_keys_parked_keys{instance="a",outbox="trades"}'
@@ -716,12 +716,16 @@ tests:
         values: '1x9 NaN NaN NaN 1 0 NaN NaN'
       - series: 'bowline_retrystore_age_seconds{instance="a",group="billing",topic="orders"}'
         values: '90000x9 NaN NaN NaN 90000 0 NaN NaN'
+      - series: 'bowline_retrystore_overdue_seconds{instance="a",group="billing",topic="orders"}'
+        values: '400x9 NaN NaN NaN 400 0 NaN NaN'
+      - series: 'bowline_outbox_rows_messages{instance="a",outbox="trades"}'
+        values: '600000x9 NaN NaN NaN 600000 0 NaN NaN'
     promql_expr_test:
       - expr: count(ALERTS{alertstate="firing"})
         eval_time: 12m
         exp_samples:
           - labels: '{}'
-            value: 3
+            value: 5
       - expr: ALERTS{alertstate="firing"}
         eval_time: 14m
         exp_samples: []

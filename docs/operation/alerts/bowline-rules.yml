@@ -113,9 +113,11 @@ groups:
           summary: "No relay of outbox {{ $labels.outbox }} reports metrics"
           description: "Committed messages are not sent. They are safe in the database."
           runbook: docs/operation/runbooks.md#bowlineoutboxwithoutrelay
+      # Here and below, a subquery keeps an alert open while its gauge is NaN, as it is without the database.
       - alert: BowlineOutboxFilling
         expr: |-
-          max by (outbox) (bowline_outbox_rows_messages) > 500000
+          (max by (outbox) (bowline_outbox_rows_messages >= 0)
+            or last_over_time((max by (outbox) (bowline_outbox_rows_messages >= 0))[1h:1m])) > 500000
         labels:
           severity: page
         annotations:
@@ -132,7 +134,6 @@ groups:
           summary: "A scheduled message in outbox {{ $labels.outbox }} is overdue by more than a minute"
           description: "Due messages are not released. They are safe in the database."
           runbook: docs/operation/runbooks.md#bowlineoutboxoverdue
-      # The subquery keeps a ticket open while the gauge is NaN, as it is without its database.
       - alert: BowlineOutboxParked
         expr: |-
           (max by (outbox) (bowline_outbox_keys_parked_keys >= 0)
@@ -253,7 +254,8 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinekeysparked
       - alert: BowlineRetriesOverdue
         expr: |-
-          max by (group, topic) (bowline_retrystore_overdue_seconds) > 300
+          (max by (group, topic) (bowline_retrystore_overdue_seconds >= 0)
+            or last_over_time((max by (group, topic) (bowline_retrystore_overdue_seconds >= 0))[1h:1m])) > 300
         for: 5m
         labels:
           severity: ticket
