@@ -8,6 +8,7 @@ import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.sql.SQLNonTransientConnectionException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -34,8 +35,8 @@ public final class UrlDatabase implements DataSource {
 
   private static final String TLS_ADVICE =
       ". MySQL's own driver checks no certificate by default. To connect as it does, set"
-          + " sslMode=PREFERRED in the address. To check a certificate, name its authority with"
-          + " serverSslCert=FILE";
+          + " sslMode=REQUIRED in the address, or sslMode=DISABLED if the server has no TLS. To"
+          + " check a generated certificate, set sslMode=VERIFY_CA and serverSslCert=FILE";
 
   private final String url;
   private final boolean isTranslatedFromMySql;
@@ -132,8 +133,10 @@ public final class UrlDatabase implements DataSource {
       if (lacksTls && urlWithoutTls != null) {
         return driver.connect(urlWithoutTls, properties);
       }
-      if (isTranslatedFromMySql && (lacksTls || reason.contains("certificate"))) {
-        throw new SQLException(reason + TLS_ADVICE, failure.getSQLState());
+      String state = String.valueOf(failure.getSQLState());
+      boolean isRefusedCertificate = state.startsWith("08") && reason.contains("certificate");
+      if (isTranslatedFromMySql && (lacksTls || isRefusedCertificate)) {
+        throw new SQLNonTransientConnectionException(reason + TLS_ADVICE, state, failure);
       }
       throw failure;
     }

@@ -78,7 +78,7 @@ final class CommandLineStoresIT {
       gapIsFound(Jar.run("gaps", plain + "&requireSSL=true", name, "service"));
     }
     Result verified = Jar.run("gaps", plain + "&sslMode=VERIFY_IDENTITY", name, "service");
-    assertTrue(verified.err().contains("set sslMode=PREFERRED"), verified::toString);
+    assertTrue(verified.err().contains("set sslMode=REQUIRED"), verified::toString);
     gapIsFound(Jar.run("gaps", plain + "&sslMode=PREFERRED", name, "service"));
   }
 
