@@ -42,7 +42,7 @@ public record EventFieldMapping(
   /** The JDK's immutable types that a constant usually has. */
   private static final Pattern VALUE_TYPES =
       Pattern.compile(
-          "java[.](lang[.](String|Boolean|Integer|Long|Double)|math[.].*|time[.]Duration|util[.]Currency)");
+          "java[.](lang[.](String|Boolean|Integer|Long|Float|Double)|math[.].*|time[.](Duration|Period)|util[.]Currency)");
 
   /** The warnings given so far, each with the name of a class, which many codecs may map. */
   private static final Set<String> WARNINGS = ConcurrentHashMap.newKeySet();
