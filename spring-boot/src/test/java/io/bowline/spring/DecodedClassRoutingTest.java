@@ -104,13 +104,12 @@ public final class DecodedClassRoutingTest {
   }
 
   @Test
-  void theMethodForOtherTypesGetsTheRest() {
+  void theMethodForOtherTypesGetsEveryMessageWithoutAType() {
     Billing billing = service(WithOthers.class);
     billing.run(
         context ->
             assertEquals(
-                List.of(new Placed(), new Cancelled(), "rated", "garbage"),
-                billing.handle(UNTYPED)));
+                List.of("placed", "cancelled", "rated", "garbage"), billing.handle(UNTYPED)));
   }
 
   static class WithoutDeadLetters extends Billing.Noting {

@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * it, since senders with a schema registry write no type header. Thread-safe.
  *
  * @param methodsByType the routes of all other messages
- * @param otherTypesMethod the method with {@code types = "*"}
  * @param skipLog present if the group skips unknown types
  * @param hasDeadLetters whether the group has a topic for messages that cannot be read
  */
@@ -28,7 +27,6 @@ record DecodedClassRouter(
     Codec<?> deserializer,
     Map<Class<?>, MethodInvoker> methodsByClass,
     TypeRoutes<MethodInvoker> methodsByType,
-    Optional<MethodInvoker> otherTypesMethod,
     Optional<SkippedTypeLog> skipLog,
     boolean hasDeadLetters)
     implements MethodInvoker {
@@ -61,14 +59,12 @@ record DecodedClassRouter(
         .filter(one -> one.getKey().isAssignableFrom(decoded))
         .reduce((one, other) -> one.getKey().isAssignableFrom(other.getKey()) ? other : one)
         .map(Map.Entry::getValue)
-        .or(() -> otherTypesMethod)
         .orElseGet(() -> skipOrReject(message, decoded));
   }
 
   /** A bad body is skipped only where it would block its key, and never if a retry may read it. */
   private boolean countsAsUnknownType(RuntimeException unreadable) {
-    return otherTypesMethod.isPresent()
-        || String.valueOf(unreadable.getMessage()).startsWith(NO_TYPE_ERROR)
+    return String.valueOf(unreadable.getMessage()).startsWith(NO_TYPE_ERROR)
         || (unreadable instanceof Undecodable && skipLog.isPresent() && !hasDeadLetters);
   }
 

@@ -280,7 +280,7 @@ public final class Listener {
       }
     }
     Map<Class<?>, MethodInvoker> byClass = methodsByValueClass(members);
-    if (deserializer.isEmpty() || byClass.isEmpty()) {
+    if (deserializer.isEmpty() || byClass.isEmpty() || taken.containsKey(ALL_OTHER_TYPES)) {
       return routes;
     }
     return TypeRoutes.<MethodInvoker>empty()
@@ -289,7 +289,6 @@ public final class Listener {
                 deserializer.get(),
                 byClass,
                 routes,
-                Optional.ofNullable(taken.get(ALL_OTHER_TYPES)),
                 first.settings.skipsUnknownTypes() ? Optional.of(skipLog) : Optional.empty(),
                 first.settings.deadLetters().isPresent()));
   }
