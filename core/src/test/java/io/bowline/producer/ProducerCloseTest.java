@@ -60,6 +60,32 @@ class ProducerCloseTest {
     assertNotNull(send.join());
   }
 
+  /** The hand-over of the second message keeps the close from deciding about the first. */
+  @Test
+  void aMessageThatIsConfirmedWhileTheCloseGivesItUpIsNotRejected() throws InterruptedException {
+    broker.topic("single", 1).pipelines();
+    ReliableProducer ordered =
+        new ProducerBuilder(broker.connected(), "ordered")
+            .order(Order.PIPELINED)
+            .orderPerLane()
+            .open();
+    var first = ordered.send(Message.to("single").text("a"));
+    Sent stored = broker.nextSend();
+    Thread closing = new Thread(() -> ordered.close(Duration.ZERO));
+    broker.sending(
+        second -> {
+          closing.start();
+          Await.until(
+              "the close waits for the lane", () -> closing.getState() == Thread.State.WAITING);
+          stored.confirm();
+          return second.answer();
+        });
+    var unused = ordered.send(Message.to("single").text("b"));
+    closing.join();
+    assertTrue(stored.answer().isDone());
+    assertEquals(Outcome.UNKNOWN, failureOf(first).outcome());
+  }
+
   @Test
   void afterTheCloseTimeoutSendsInFlightAreUnknownAndWaitingOnesRejected()
       throws InterruptedException {

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -25,6 +26,7 @@ public final class ScriptedTransport implements Transport {
   private final BlockingQueue<Sent> sends = new LinkedBlockingQueue<>();
   private final BlockingQueue<ScriptedSubscription> subscriptions = new LinkedBlockingQueue<>();
   private final Map<String, Integer> lanes = new ConcurrentHashMap<>();
+  private final AtomicInteger withdrawals = new AtomicInteger();
   private volatile ToIntFunction<String> lookup = this::known;
   private volatile Function<Sent, CompletableFuture<Receipt>> sending = Sent::answer;
   private volatile @Nullable Supplier<Backlog> backlog;
@@ -167,6 +169,16 @@ public final class ScriptedTransport implements Transport {
       throw new AssertionError("Timed out waiting for a send");
     }
     return next;
+  }
+
+  /** How often a producer has asked to drop its withdrawn sends. */
+  public int withdrawals() {
+    return withdrawals.get();
+  }
+
+  @Override
+  public void dropWithdrawnSends() {
+    withdrawals.incrementAndGet();
   }
 
   /** How many tries wait for {@link #nextSend}. */

@@ -56,6 +56,7 @@ class CompletedSequenceSetTest {
     assertTrue(completed.contains(4, explained));
     add(1_000_000_000_000L);
     assertFalse(completed.contains(999_999_999_999L, explained));
+    assertFalse(completed.contains(500_000, explained));
     assertTrue(completed.contains(5 + CompletedSequenceSet.WINDOW_BITS, explained));
   }
 
@@ -70,8 +71,10 @@ class CompletedSequenceSetTest {
       model.add(number);
       add(number);
     }
+    NumberRangeSet uncompleted = completed.uncompletedBetween(1, front + 10);
     for (long n = 1; n < front + 10; n++) {
       assertEquals(model.contains(n), completed.contains(n, explained), "number " + n);
+      assertEquals(!model.contains(n), uncompleted.contains(n), "number " + n);
     }
     assertFalse(model.contains(completed.watermark() + 1));
   }

@@ -52,6 +52,14 @@ class KeyNumberGapDetectorTest {
   }
 
   @Test
+  void aSingleMissingNumberIsCountedFromTheLastThatArrived() {
+    for (long number : new long[] {1, 2, 3, 5}) {
+      arrives("a", number);
+    }
+    assertEquals(List.of(List.of(new KeyNumbers("a", 4, 4)).toString()), afterGrace());
+  }
+
+  @Test
   void lateArrivalWithinTheGraceIsNoGap() {
     arrives("a", 1);
     arrives("a", 3);

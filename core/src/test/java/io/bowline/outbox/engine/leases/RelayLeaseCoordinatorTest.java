@@ -14,12 +14,17 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.engine.lane.OneLaneOutbox;
 import io.bowline.outbox.engine.lane.SteppedRelay;
 import io.bowline.transport.Await;
+import io.bowline.transport.Growable;
+import io.bowline.transport.Growth;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -146,6 +151,73 @@ final class RelayLeaseCoordinatorTest {
     relay.broker.lookup(topic -> 1);
     renewFor(Duration.ofSeconds(2));
     assertNotNull(relay.lane.lease());
+  }
+
+  /** It could arrive after the next relay has sent later messages of its key. */
+  @Test
+  void aRelayThatLeavesItsLanesWithdrawsItsSend() throws InterruptedException {
+    sendWhilePingsFail(Verdict.UNKNOWN);
+    assertEquals(1, relay.broker.withdrawals());
+    assertFalse(relay.leases.canSend());
+  }
+
+  /** The other relay may have sent the key's last message to one of more lanes. */
+  @Test
+  void aRelayThatTakesOverALaneLooksUpItsTopicAgain() throws InterruptedException {
+    CountingGrowable lookups = new CountingGrowable();
+    relay.broker.growable(lookups);
+    relay.confirm(sendFirst());
+    relay.confirm(relay.next("a2"));
+    outbox.leaseTo("other");
+    relay.renew();
+    lookups.count.set(0);
+    outbox.append("a3");
+    outbox.leaseTo("relay");
+    relay.renew();
+    relay.read();
+    relay.next("a3");
+    assertTrue(lookups.count.get() > 0);
+  }
+
+  /** A topic that has not grown. It is checked too seldom for a test to notice. */
+  private static final class CountingGrowable implements Growable {
+    final AtomicInteger count = new AtomicInteger();
+
+    @Override
+    public Duration checkInterval() {
+      return Duration.ofHours(1);
+    }
+
+    @Override
+    public Duration settleTime() {
+      return Duration.ofHours(2);
+    }
+
+    @Override
+    public int lanes(String topic) {
+      return 1;
+    }
+
+    @Override
+    public Optional<Growth> growth(String topic) {
+      count.incrementAndGet();
+      return Optional.empty();
+    }
+
+    @Override
+    public void check(String topic, Growth planned) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void advance(String topic, Growth next) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<Receipt> send(Outgoing message) {
+      throw new UnsupportedOperationException();
+    }
   }
 
   @Test
