@@ -120,17 +120,20 @@ class ConsumerDeadLetterTest {
     ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
+    Sent whole = fixture.broker.nextSend();
     if (shortened) {
-      fixture.broker.nextSend().fail(Verdict.REFUSED);
+      whole.fail(Verdict.REFUSED);
     }
-    fixture.broker.nextSend().fail(Verdict.UNKNOWN);
+    (shortened ? fixture.broker.nextSend() : whole).fail(Verdict.UNKNOWN);
     fixture.broker.nextSend().fail(Verdict.REFUSED);
     Await.until(
         "the copy is sent again, or the original is accepted",
         () -> fixture.broker.sendsWaiting() > 0 || !member.accepted().isEmpty());
     assertEquals(List.of(), member.accepted());
     assertEquals(List.of("a"), fixture.begun);
-    fixture.broker.nextSend().confirm();
+    Sent again = fixture.broker.nextSend();
+    assertEquals(whole.message().headers().keySet(), again.message().headers().keySet());
+    again.confirm();
     awaitAccepted(member, "a", "b");
   }
 

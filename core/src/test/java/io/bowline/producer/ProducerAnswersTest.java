@@ -18,6 +18,7 @@ import io.bowline.producer.engine.send.KeyPipelinePosition;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport.Sent;
+import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -380,11 +381,24 @@ class ProducerAnswersTest {
     Message message = Message.to("one").key("a");
     var unused = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));
     var waiting = relay.send(new NumberedMessage(message.id("2").text("a2"), 0, false, run.get(1)));
-    run.get(0).cancelLaterSends();
     next("a1").fail(Verdict.REFUSED);
 
-    assertEquals(Outcome.REJECTED, outcomeOf(waiting.result()));
     expect();
+    assertEquals(Outcome.REJECTED, outcomeOf(waiting.result()));
+  }
+
+  @Test
+  void theRestOfARunIsNotSentIfItsFirstMessageWasNotAdmitted() {
+    RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
+    List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
+    Message message = Message.to("one").key("a");
+    fixture.broker.lookup(
+        topic -> {
+          throw new TransportException(Verdict.REFUSED, "no such topic");
+        });
+    var first = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));
+    assertEquals(Outcome.REJECTED, outcomeOf(first.result()));
+    assertTrue(run.get(1).isCancelled());
   }
 
   @Test

@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
 import io.bowline.outbox.engine.sending.OutboxRowSender;
@@ -9,7 +10,10 @@ import io.bowline.outbox.engine.sending.StartedRowSend;
 import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
+import io.bowline.retry.Retry;
+import io.bowline.transport.ScriptedTransport;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -35,6 +39,20 @@ final class OutboxRowSenderTest {
     assertEquals(
         List.of(true, true),
         results.stream().map(one -> one.result().isCompletedExceptionally()).toList());
+  }
+
+  @Test
+  void rowsOfAKeyAreNotSentTogetherIfOneCouldOvertakeARefusedOne() {
+    ProducerBuilder builder = new ProducerBuilder(new ScriptedTransport().connected(), "trades");
+    RelayProducer producer = builder.openForRelay(Retry.forever(), false);
+    try {
+      var numbers =
+          new SentLaneNumberRecorder(new RelayStoreAdapter("shop", relay.outbox), () -> 0);
+      assertFalse(
+          new OutboxRowSender(relay.outbox, builder, producer, numbers).canPipelineWithinKey());
+    } finally {
+      producer.close(Duration.ZERO);
+    }
   }
 
   private static RelayProducer throwing() {
