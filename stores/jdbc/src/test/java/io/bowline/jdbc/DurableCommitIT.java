@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
@@ -13,6 +14,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -65,6 +67,21 @@ final class DurableCommitIT {
           connection -> writer.schedule(connection, Message.to("beans").key("a"), Instant.EPOCH));
       assertEquals(1, outbox.releaseDue());
     }
+  }
+
+  /** The message is acknowledged after this commit, so a crash would lose its effect. */
+  @Test
+  void anInboxWaitsForTheDisk() throws Exception {
+    InboxFixture fixture = new InboxFixture(database("off"));
+    List<String> used = new ArrayList<>();
+    try (JdbcInbox inbox = JdbcInbox.in(fixture.database, "billing").open()) {
+      inbox
+          .handler(
+              (message, connection) ->
+                  used.add(setting(new Transaction(connection, Dialects.POSTGRESQL))))
+          .handle(fixture.message("m1"));
+    }
+    assertEquals(List.of("on"), used);
   }
 
   private static UrlDataSource database(String commit) {

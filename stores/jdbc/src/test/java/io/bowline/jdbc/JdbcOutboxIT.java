@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Outboxes in databases, with numbers of keys. */
 @ParameterizedClass(name = "{0}")
@@ -114,6 +117,22 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
       slow.commit();
       assertEquals(List.of("first"), waiting(outbox, leases));
     }
+  }
+
+  /** The column differs after an edit, and for a long id. A row that stayed would be sent again. */
+  @Test
+  void aConfirmedRowIsDeletedWhateverItsColumnForTheIdSays() throws Exception {
+    JdbcOutbox outbox = open(own);
+    List<LaneLease> leases = takeAll(outbox);
+    append(own, List.of(message("k", "sent")));
+    new JdbcTemplate(database)
+        .update("update bowline_outbox set message_id = 'other' where outbox = ?", own);
+    for (LaneLease lease : leases) {
+      for (OutboxRow row : outbox.read(lease, 9, 9)) {
+        assertEquals(Set.of(), outbox.finishMessages(Map.of(lease, Map.of(row.id(), "sent"))));
+      }
+    }
+    assertEquals(List.of(), waiting(outbox, leases));
   }
 
   @Test

@@ -62,6 +62,8 @@ final class PartitionProgressTest {
     assertFalse(progress.markAccepted(0, 5));
     assertEquals(OptionalLong.empty(), progress.committableOffset());
     assertTrue(progress.isUnsettled(1, 5));
+    assertFalse(progress.isUnsettled(0, 5));
+    assertFalse(progress.isUnsettled(1, 6));
   }
 
   @Test

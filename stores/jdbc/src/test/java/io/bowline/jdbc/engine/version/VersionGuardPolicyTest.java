@@ -181,6 +181,12 @@ final class VersionGuardPolicyTest {
   }
 
   @Test
+  void aKeyDoesNotBeginAtANumberWhileALowerOneWaits() {
+    state = state.withWaitingNumber(5, NumberRanges.NONE, now);
+    assertEquals(Verdict.WAIT, takes(ANYWHERE, 7));
+  }
+
+  @Test
   void holesThatAreAcceptedArePassedOverAfterTheWaitByTheLowestThatWaits() {
     assertEquals(Verdict.APPLY, takes(LENIENT, 1));
     assertEquals(Verdict.WAIT, takes(LENIENT, 6));
