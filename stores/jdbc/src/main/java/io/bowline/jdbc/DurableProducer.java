@@ -31,7 +31,7 @@ import java.util.Optional;
  * <p>When {@code send} has returned, the message will be sent as soon as the broker is available,
  * by this process or the next one that opens the file: at least once, always under its id, and in
  * order for each key. Only one process can open a file at a time. Needs {@code com.h2database:h2}
- * on the class path. {@code docs/guides/outbox.md} describes crashes, power failures and full
+ * on the class path. {@code docs/operation/outbox.md} describes crashes, power failures and full
  * disks. Thread-safe.
  */
 public final class DurableProducer implements AutoCloseable {
