@@ -37,7 +37,8 @@ final class ReadmeServiceIT {
   @Test
   void theSampleBillsItsOrderWithOnlyADataSourceAdded() throws IOException, SQLException {
     String readme = Files.readString(Path.of("../../README.md"));
-    Path source = Files.writeString(folder.resolve("Shop.java"), firstBlock(readme, "java"));
+    String section = readme.substring(readme.indexOf("## With Spring Boot"));
+    Path source = Files.writeString(folder.resolve("Shop.java"), firstBlock(section, "java"));
     assertEquals(
         0,
         ToolProvider.getSystemJavaCompiler()
@@ -56,7 +57,7 @@ final class ReadmeServiceIT {
         BrokerServer kafka = LocalKafka.startNew()) {
       Files.writeString(
           folder.resolve("application.properties"),
-          firstBlock(readme, "properties").replace("kafka://localhost:9092", kafka.address())
+          firstBlock(section, "properties").replace("kafka://localhost:9092", kafka.address())
               + "spring.datasource.url="
               + database.address());
       Process service = startService();
