@@ -154,9 +154,9 @@ public final class JdbcOutbox extends RelayOperations {
 
   /**
    * Gives messages with a key sequence numbers, 1, 2, 3 …, assigned in the transaction that
-   * appends. Transactions that append to the same key run one after another, and their messages
-   * arrive in the order of the commits. All programs that append to an outbox, and its relays, must
-   * use the same setting. The default is off.
+   * appends. Transactions that append to the same key commit one after another, and their messages
+   * arrive in that order. All programs that append to an outbox, and its relays, must use the same
+   * setting. The default is off.
    *
    * @param source the source of the relay's producer, to which the numbers belong
    */

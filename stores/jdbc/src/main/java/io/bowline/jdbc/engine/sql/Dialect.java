@@ -14,8 +14,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Everything that differs between databases. To support another one, extend this class, add a file
- * for each {@link SchemaScript}, and list the class in {@link Dialects}. Stateless.
+ * The main differences between databases. To support another one, extend this class, add a file for
+ * each {@link SchemaScript}, and list the class in {@link Dialects}. Then review the stores: many
+ * have SQL of their own, such as {@code for update}, and some test for a vendor. Stateless.
  */
 public abstract class Dialect {
   /**
