@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The SQL dialect of H2. */
+/**
+ * The SQL dialect of H2. Transactions do not read {@code information_schema.sessions}: H2 2.4
+ * builds it from all sessions without a lock, and fails with a {@code NullPointerException} if one
+ * of them commits meanwhile.
+ */
 final class H2Dialect extends Dialect {
-  private static final String HAS_UNCOMMITTED_CHANGES =
-      "select contains_uncommitted from information_schema.sessions"
-          + " where session_id = session_id()";
-
   /** H2 does not infer the types of parameters in a list of rows. */
   private static final String COUNTER_ROW_PLACEHOLDERS =
       "(cast(? as binary(16)), cast(? as varchar), cast(? as varchar), cast(? as varchar),"
@@ -118,22 +118,31 @@ final class H2Dialect extends Dialect {
 
   @Override
   boolean isInTransaction(Connection connection) throws SQLException {
-    return queryBoolean(connection, HAS_UNCOMMITTED_CHANGES);
+    return queryText(connection, SELECT_TRANSACTION_ID).isPresent();
   }
 
   /**
    * Begins a transaction at READ COMMITTED. H2 has isolation levels only for whole sessions, and no
-   * time limit for idle transactions.
+   * time limit for idle transactions. A client of an H2 server could learn its level only from the
+   * table of sessions, so it sets the level without asking, and returns to the pool's.
    */
   @Override
   TransactionSettings beginReadCommitted(
       Connection connection, int defaultIsolation, TransactionTimeouts limits) throws SQLException {
-    int before = connection.getTransactionIsolation();
-    if (before == Connection.TRANSACTION_READ_COMMITTED) {
-      return TransactionSettings.NONE;
+    boolean isRemote = isRemote(connection);
+    int before = isRemote ? defaultIsolation : connection.getTransactionIsolation();
+    boolean differs = before != Connection.TRANSACTION_READ_COMMITTED;
+    if (isRemote || differs) {
+      connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
     }
-    connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-    return TransactionSettings.sessionScoped(() -> connection.setTransactionIsolation(before));
+    return differs
+        ? TransactionSettings.sessionScoped(() -> connection.setTransactionIsolation(before))
+        : TransactionSettings.NONE;
+  }
+
+  private static boolean isRemote(Connection connection) throws SQLException {
+    String url = String.valueOf(connection.getMetaData().getURL());
+    return url.contains("h2:tcp:") || url.contains("h2:ssl:");
   }
 
   /**
