@@ -7,6 +7,7 @@ import io.bowline.audit.AuditReport;
 import io.bowline.audit.Audited;
 import io.bowline.audit.TopicAudit;
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.engine.MissingLoggerWarning;
@@ -72,6 +73,9 @@ public final class Bowline implements AutoCloseable {
    */
   private final Set<AutoCloseable> openClients =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+  /** Guarded by {@link #openClients}. */
+  private boolean closed;
 
   /**
    * Connects to the broker now if {@code prepare} is null. Otherwise connects on first use, and
@@ -248,6 +252,27 @@ public final class Bowline implements AutoCloseable {
   }
 
   /**
+   * The health of all running consumers and outbox relays of this connection, for a probe or a
+   * status page. Does not wait, and asks neither the broker nor a database.
+   *
+   * <p>The status is the worst of theirs, and each reason names its consumer or relay. Let a
+   * liveness probe fail only if it is STUCK, because a restart does not help while the broker or a
+   * database is away. Producers are not checked, since each send reports its own outcome. So the
+   * status is DEGRADED while no consumer or relay is running, and CLOSED once {@link #close} has
+   * been called.
+   */
+  public Health health() {
+    List<AutoCloseable> all;
+    synchronized (openClients) {
+      if (closed) {
+        return new Health(Health.Status.CLOSED, List.of("The connection was closed"));
+      }
+      all = List.copyOf(openClients);
+    }
+    return CombinedHealth.of(all);
+  }
+
+  /**
    * Closes the consumers, then the outbox relays and producers, and disconnects. The members of
    * each step close at the same time, each with the timeout of its own {@code close()}. Closing
    * twice does nothing.
@@ -256,6 +281,7 @@ public final class Bowline implements AutoCloseable {
   public void close() {
     List<AutoCloseable> all;
     synchronized (openClients) {
+      closed = true;
       all = new ArrayList<>(openClients);
       openClients.clear();
     }

@@ -4,8 +4,9 @@ package io.bowline.consumer;
 import java.util.List;
 
 /**
- * The health of a consumer at one moment, with reasons for people; they contain no bodies or
- * secrets, and no key except one that makes its lane wait.
+ * The health of a consumer, or of all consumers and relays of a connection, at one moment, with
+ * reasons for people; they contain no bodies or secrets, and no key except one that makes its lane
+ * wait.
  *
  * @param status the worst of what was found
  * @param reasons what was found, the worst first; empty if UP
@@ -14,13 +15,13 @@ public record Health(Status status, List<String> reasons) {
 
   /** The status, from best to worst. */
   public enum Status {
-    /** The consumer works, or waits for messages. */
+    /** Messages are processed, or none is waiting. */
     UP,
     /** Messages wait, fail or are at risk, and a restart alone would not help: see the reasons. */
     DEGRADED,
     /** A handler, the client or the consumer itself does not continue, and a restart may help. */
     STUCK,
-    /** The consumer was closed. */
+    /** The consumer or the connection was closed. */
     CLOSED
   }
 

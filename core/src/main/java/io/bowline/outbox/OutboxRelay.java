@@ -16,7 +16,7 @@ import java.util.Optional;
  * messages when they are due.
  *
  * <pre>{@code
- * JdbcOutbox outbox = JdbcOutbox.in(dataSource, "trades");
+ * JdbcOutbox outbox = JdbcOutbox.in(dataSource, "trades").keySequences("trade-service");
  * try (OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) { … }
  * }</pre>
  *

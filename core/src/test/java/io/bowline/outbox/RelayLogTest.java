@@ -101,6 +101,21 @@ final class RelayLogTest {
   }
 
   @Test
+  void theStartSaysWhichOrderHolds() {
+    start(new OneRow());
+    assertLoggedWithLabel("It has no keySequences");
+
+    start(
+        new OneRow() {
+          @Override
+          public boolean numbered() {
+            return true;
+          }
+        });
+    assertLoggedWithLabel("are sent in the order of their commits");
+  }
+
+  @Test
   void theStartTheClosingAndFailedReadsNameTheDatabase() {
     OutboxRelay relay =
         start(

@@ -264,7 +264,14 @@ public final class RelayEngine implements AutoCloseable {
             leases::withdrawSendsIfExpired);
     repeatWithoutOverlap(this::releaseDueScheduledMessages, DueMessageReleaser.IDLE_PAUSE);
     repeatWithoutOverlap(this::countPendingAndProbeRoutes, OutboxRelay.COUNTED_EVERY);
-    log.info("Relay {} of outbox {} started", relayId, outboxLabel);
+    log.info(
+        "Relay {} of outbox {} started. {}",
+        relayId,
+        outboxLabel,
+        store.numbered()
+            ? "The messages of a key are sent in the order of their commits"
+            : "It has no keySequences, so messages of a key from concurrent transactions may be"
+                + " sent in another order than that of their commits");
   }
 
   private void schedule(Runnable task, long delayNanos) {
@@ -365,6 +372,10 @@ public final class RelayEngine implements AutoCloseable {
     lanes.forEach(RelayLane::retryNow);
     onRowsAppended();
     leases.renewNow();
+  }
+
+  public String outboxLabel() {
+    return outboxLabel;
   }
 
   public OutboxHealth health() {

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline;
+
+import io.bowline.consumer.Health;
+import io.bowline.consumer.Health.Status;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.outbox.OutboxHealth;
+import io.bowline.outbox.engine.RelayEngine;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** Combines the health of the consumers and relays of a connection. */
+final class CombinedHealth {
+  private record Part(String name, Status status, List<String> reasons) {}
+
+  private CombinedHealth() {}
+
+  /** The health of those clients that are consumers or relays, and not closed. */
+  static Health of(List<AutoCloseable> clients) {
+    List<Part> parts = new ArrayList<>();
+    for (AutoCloseable client : clients) {
+      if (client instanceof ReliableConsumer consumer) {
+        parts.add(partOf(consumer));
+      } else if (client instanceof RelayEngine relay) {
+        parts.add(partOf(relay));
+      }
+    }
+    parts.removeIf(part -> part.status == Status.CLOSED);
+    if (parts.isEmpty()) {
+      return new Health(
+          Status.DEGRADED, List.of("No consumer or relay is running, so nothing was checked"));
+    }
+    parts.sort(Comparator.comparing(Part::status).reversed().thenComparing(Part::name));
+    List<String> reasons =
+        parts.stream()
+            .flatMap(part -> part.reasons.stream().map(reason -> part.name + ": " + reason))
+            .toList();
+    return new Health(parts.get(0).status, reasons);
+  }
+
+  private static Part partOf(ReliableConsumer consumer) {
+    Health health = consumer.health();
+    String name = "Consumer " + consumer.group() + " of " + consumer.topic();
+    return new Part(name, health.status(), health.reasons());
+  }
+
+  private static Part partOf(RelayEngine relay) {
+    OutboxHealth health = relay.health();
+    Status status =
+        switch (health.status()) {
+          case UP -> Status.UP;
+          case DEGRADED -> Status.DEGRADED;
+          case CLOSED -> Status.CLOSED;
+        };
+    return new Part("Relay of outbox " + relay.outboxLabel(), status, health.reasons());
+  }
+}
