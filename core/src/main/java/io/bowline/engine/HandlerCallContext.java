@@ -21,6 +21,8 @@ public final class HandlerCallContext {
 
     void recordHandlerSkipped();
 
+    void warnOfSeparateTransaction(String outbox, boolean joinsManagedTransaction, String remedy);
+
     @Nullable Class<?> fatalClassOf(Throwable failure);
 
     @Nullable String dedupeIdHeader();
@@ -60,6 +62,21 @@ public final class HandlerCallContext {
     CallingConsumer checks = CURRENT_CONSUMER.get();
     if (checks != null) {
       checks.recordHandlerSkipped();
+    }
+  }
+
+  /**
+   * Warns, once for each consumer, if {@code inTransaction} of an outbox commits separately from
+   * the inbox or version guard of this call.
+   *
+   * @param joinsManagedTransaction whether the outbox joins a transaction that a manager has begun
+   * @param remedy the call that appends in the handler's transaction
+   */
+  public static void warnOfSeparateTransaction(
+      String outbox, boolean joinsManagedTransaction, String remedy) {
+    CallingConsumer checks = CURRENT_CONSUMER.get();
+    if (checks != null) {
+      checks.warnOfSeparateTransaction(outbox, joinsManagedTransaction, remedy);
     }
   }
 

@@ -37,4 +37,9 @@ public interface RequiredStore {
    */
   record StalledConsumerState(
       boolean handlerRunning, boolean awaitingGapSave, IntPredicate isLaneFull) {}
+
+  /** Whether a transaction manager begins the handlers' transactions, so that others can join. */
+  default boolean hasTransactionManager() {
+    return false;
+  }
 }

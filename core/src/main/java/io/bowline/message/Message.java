@@ -289,6 +289,10 @@ public final class Message {
    * headers: usually {@value Codec#CONTENT_TYPE}. A value with {@link BowlineEvent} also sets the
    * {@linkplain #type type}, which a later call may replace.
    *
+   * <p>It does not set the {@linkplain BowlineEvent#key key} that the event declares, and a message
+   * without a key has no order. Call {@link #key(String)} as well, or use {@link #of}, which sets
+   * topic, key and type.
+   *
    * @throws IllegalArgumentException if the codec cannot write the value
    */
   public <T> Message body(T value, Codec<T> codec) {

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,7 @@ public final class HandlerCompatibilityCheck {
   private final Set<Object> stores = new CopyOnWriteArraySet<>();
 
   private final ThrottledLog throttledLog = new ThrottledLog(log);
+  private final AtomicBoolean hasWarnedOfSeparateTransaction = new AtomicBoolean();
   private Consumer<RequiredStore> databaseListener = store -> {};
   private boolean closed;
   private volatile boolean hasVersionGuard;
@@ -248,9 +250,11 @@ public final class HandlerCompatibilityCheck {
   HandlerCallContext.CallingConsumer checksForCall(HandlerInvocation call) {
     return new HandlerCallContext.CallingConsumer() {
       private boolean isDeduplicated = settings.dedupeStore() != null;
+      private @Nullable DeduplicatingHandler inboxOrGuard;
 
       @Override
       public void registerDeduplicatingHandler(DeduplicatingHandler called, Object owner) {
+        inboxOrGuard = called;
         isDeduplicated |= called instanceof Remembers;
         if (!called.equals(handler) && !deregistrationsByOwner.containsKey(owner)) {
           checkNestedHandler(called, owner);
@@ -260,6 +264,23 @@ public final class HandlerCompatibilityCheck {
       @Override
       public void recordHandlerSkipped() {
         call.handlerSkipped = true;
+      }
+
+      @Override
+      public void warnOfSeparateTransaction(
+          String outbox, boolean joinsManagedTransaction, String remedy) {
+        if (inboxOrGuard != null
+            && !(joinsManagedTransaction && inboxOrGuard.database().hasTransactionManager())
+            && hasWarnedOfSeparateTransaction.compareAndSet(false, true)) {
+          log.warn(
+              "{} has an inbox or version guard, and its handler calls inTransaction of outbox {}."
+                  + " That commits separately from the handler's transaction, so its changes and"
+                  + " messages are repeated whenever the message is retried. Unless you intend"
+                  + " that, call {}. Logged once",
+              describeConsumer(),
+              outbox,
+              remedy);
+        }
       }
 
       @Override

@@ -2,8 +2,10 @@
 package io.bowline.jdbc;
 
 import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import java.sql.Connection;
+import java.util.Objects;
 
 /**
  * Processes one message in the transaction of a {@link JdbcInbox} or {@link JdbcVersionGuard}.
@@ -32,4 +34,33 @@ public interface InboxHandler {
    * @throws Exception if it failed
    */
   void handle(Received message, Connection connection) throws Exception;
+
+  /**
+   * A handler of decoded values. If the codec cannot read the body, the message is dead-lettered at
+   * once.
+   *
+   * <pre>{@code
+   * inbox.handler(InboxHandler.typed(codec, (order, message, connection) -> bill(order, connection)))
+   * }</pre>
+   */
+  static <T> InboxHandler typed(Codec<T> codec, Typed<T> work) {
+    Objects.requireNonNull(codec);
+    Objects.requireNonNull(work);
+    return (message, connection) -> work.handle(message.body(codec), message, connection);
+  }
+
+  /** Processes the value of one message in the transaction of a {@link JdbcInbox}. */
+  @FunctionalInterface
+  interface Typed<T> {
+
+    /**
+     * Processes a value, under the rules of {@link InboxHandler#handle}.
+     *
+     * @param message has the key, the origin and the number of this attempt
+     * @param connection for all effects; valid until this method returns
+     * @throws Unprocessable if retrying cannot help: the message is dead-lettered at once
+     * @throws Exception if it failed
+     */
+    void handle(T value, Received message, Connection connection) throws Exception;
+  }
 }

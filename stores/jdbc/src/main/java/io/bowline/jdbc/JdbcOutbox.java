@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
@@ -62,7 +63,7 @@ import org.jspecify.annotations.Nullable;
  * bowline_outbox}: both are committed or neither is. A relay sends them.
  *
  * <pre>{@code
- * JdbcOutbox outbox = JdbcOutbox.in(dataSource, "trades");
+ * JdbcOutbox outbox = JdbcOutbox.in(dataSource, "trades").keySequences("trade-service");
  * outbox.inTransaction(connection -> {
  *   trades.insert(connection, trade);
  *   return outbox.append(connection, Message.to("beans.deduct").key("user-7").text("100"));
@@ -655,12 +656,19 @@ public final class JdbcOutbox extends RelayOperations {
    * one, or the connection fails before the commit, the work is called again, at most 5 times in
    * total, so it should change nothing but the database.
    *
+   * <p>In a handler with an inbox or a version guard, call {@link #append(Connection, Message)}
+   * with the handler's connection instead. Unless both use one {@linkplain #transactions manager},
+   * this method commits separately, so a retry of the message repeats the work. The consumer warns
+   * of that once.
+   *
    * @throws Exception what the work throws; a {@link SQLException} if the work caught a failure
    *     that aborted the transaction; or one of the commit: after a connection failure it may have
    *     been committed
    */
   public <T> T inTransaction(OutboxWork<T> work) throws Exception {
     ManagedTransactions manager = settings.transactionManager();
+    HandlerCallContext.warnOfSeparateTransaction(
+        name, manager != null, "outbox.append(connection, …) with the handler's connection");
     T result =
         manager == null
             ? OutboxTransactionRunner.runWithRetries(appendTransactions, work)

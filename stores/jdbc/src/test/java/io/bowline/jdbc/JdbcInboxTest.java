@@ -15,11 +15,13 @@ import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.message.Codec;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
+import io.bowline.message.Undecodable;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import io.micrometer.core.instrument.Gauge;
@@ -78,6 +80,29 @@ final class JdbcInboxTest {
     assertEquals(List.of(List.of("b", "a"), List.of("c", "d")), seen);
     assertEquals(4, fixture.paid("user-7"));
     assertEquals(4, inbox.duplicates());
+  }
+
+  @Test
+  void aTypedHandlerGetsEachValueOnceAndNoUnreadableOne() throws Exception {
+    List<String> values = new ArrayList<>();
+    Handler handler =
+        inbox.handler(
+            InboxHandler.typed(
+                Codec.text(),
+                (value, message, connection) -> {
+                  values.add(value);
+                  fixture.deduct(message, connection);
+                }));
+    Origin origin = new Origin(fixture.topic, 0, "1", fixture.topic + "/0/1");
+    Received notText = Received.of(origin, "user-7", Map.of(), new byte[] {(byte) 0xff});
+
+    handler.handle(fixture.message("a"));
+    handler.handle(fixture.message("a"));
+    assertThrows(Undecodable.class, () -> handler.handle(notText));
+
+    assertEquals(List.of("a"), values);
+    assertEquals(1, fixture.paid("user-7"));
+    assertEquals(1, fixture.remembered());
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.Names;
 import io.bowline.engine.OneGroupPerTopicCheck;
 import io.bowline.engine.RequiredStore;
+import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
@@ -75,6 +76,23 @@ public final class MongoInbox {
   public interface MessageWork {
     /** Reads and writes with this session. It must not commit or abort; throwing aborts. */
     void handle(Received message, ClientSession session) throws Exception;
+
+    /**
+     * Work on decoded values. If the codec cannot read the body, the message is dead-lettered at
+     * once.
+     */
+    static <T> MessageWork typed(Codec<T> codec, Typed<T> work) {
+      Objects.requireNonNull(codec);
+      Objects.requireNonNull(work);
+      return (message, session) -> work.handle(message.body(codec), message, session);
+    }
+
+    /** Processes the value of a message in the transaction of the inbox. */
+    @FunctionalInterface
+    interface Typed<T> {
+      /** Reads and writes with this session. It must not commit or abort; throwing aborts. */
+      void handle(T value, Received message, ClientSession session) throws Exception;
+    }
   }
 
   /** Processes messages in one transaction of the inbox. */

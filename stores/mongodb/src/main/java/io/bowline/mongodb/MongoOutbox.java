@@ -6,6 +6,7 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.model.Filters;
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.engine.RelayRegistration;
@@ -62,7 +63,7 @@ import org.jspecify.annotations.Nullable;
  * them.
  *
  * <pre>{@code
- * MongoOutbox outbox = MongoOutbox.in(client, "shop", "trades");
+ * MongoOutbox outbox = MongoOutbox.in(client, "shop", "trades").keySequences("trade-service");
  * outbox.inTransaction(session -> {
  *   trades.insertOne(session, trade);
  *   return outbox.append(session, Message.to("beans.deduct").key("user-7").text("100"));
@@ -288,11 +289,16 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    * a conflict with another transaction or a failover, the work is repeated, for up to 30 s. If it
    * throws, the transaction is aborted.
    *
+   * <p>In a handler with an inbox, append with the handler's session instead. This method commits
+   * separately, so a retry of the message repeats the work. The consumer warns of that once.
+   *
    * @throws MongoException if MongoDB fails. If it has the label {@code
    *     UnknownTransactionCommitResult}, the commit may have succeeded
    * @throws Exception what the work throws
    */
   public <T> T inTransaction(Work<T> work) throws Exception {
+    HandlerCallContext.warnOfSeparateTransaction(
+        name(), false, "outbox.append(session, …) with the handler's session");
     mongo.checkSetupIfDue();
     try (ClientSession session = mongo.startSession()) {
       T result = MongoTransactionRunner.runWithRetries(session, TRANSACTION_TIMEOUT, work::in);

@@ -6,16 +6,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.mongodb.MongoClientSettings;
 import com.mongodb.MongoException;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
+import io.bowline.Bowline;
 import io.bowline.message.Message;
+import io.bowline.mongodb.MongoInbox.MessageWork;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
+import io.bowline.testkit.Patience;
+import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.bson.BsonReader;
 import org.bson.BsonWriter;
@@ -26,6 +34,7 @@ import org.bson.codecs.EncoderContext;
 import org.bson.codecs.configuration.CodecRegistries;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** What a service or its tests do wrong, or in an unusual way. */
 final class MongoMistakesIT {
@@ -52,6 +61,36 @@ final class MongoMistakesIT {
     database.drop();
     append(Message.to("orders"));
     assertEquals(1, outbox.pending().rows());
+  }
+
+  @Test
+  void aTransactionOfItsOwnInAHandlerWithAnInboxIsReportedOnce() {
+    Logger log = (Logger) LoggerFactory.getLogger("io.bowline.consumer");
+    ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    logged.list = new CopyOnWriteArrayList<>();
+    logged.start();
+    log.addAppender(logged);
+    MessageWork billing =
+        MessageWork.typed(
+            io.bowline.message.Codec.text(),
+            (text, message, session) -> append(Message.to("invoices").text(text)));
+    try (Bowline bowline = Bowline.connect("memory://" + name)) {
+      bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
+      bowline
+          .consumer("orders", "billing")
+          .start(MongoInbox.in(TestDatabase.client(), name, "billing").handler(billing));
+      Message order = Message.to("orders").key("anna").text("1");
+      bowline.producer("shop").open().sendAll(List.of(order, order)).join();
+      Patience.until("both are billed", () -> outbox.pending().rows() >= 2, bowline::health);
+    } finally {
+      log.detachAppender(logged);
+    }
+
+    assertEquals(
+        1,
+        logged.list.stream()
+            .filter(line -> line.getFormattedMessage().contains("outbox.append(session, …)"))
+            .count());
   }
 
   @Test

@@ -144,6 +144,11 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   }
 
   @Override
+  public boolean hasTransactionManager() {
+    return manager != null;
+  }
+
+  @Override
   public List<String> risks() {
     return transactions.unsafeSettingWarnings();
   }
