@@ -11,7 +11,7 @@
 
   <artifactId>bowline-examples</artifactId>
   <name>Bowline examples</name>
-  <description>The bean demo, one main per broker</description>
+  <description>The bean shop with a main for each broker, and the demos</description>
 
   <properties>
     <!-- The README's program is one file that can be copied. -->
@@ -42,6 +42,10 @@
     <dependency>
       <groupId>io.bowline</groupId>
       <artifactId>bowline-store-mongodb</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
+      <artifactId>bowline-codec-jackson</artifactId>
     </dependency>
     <dependency>
       <groupId>com.h2database</groupId>

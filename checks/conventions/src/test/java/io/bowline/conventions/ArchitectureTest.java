@@ -93,7 +93,7 @@ final class ArchitectureTest {
                   "io.bowline.cli..")),
           Map.entry(
               "io.bowline.outbox",
-              List.of("io.bowline.jdbc..", "io.bowline.mongodb..", "io.bowline.spring..")),
+              List.of(ROOT, "io.bowline.jdbc..", "io.bowline.mongodb..", "io.bowline.spring..")),
           Map.entry("io.bowline.producer", List.of("io.bowline.outbox..")),
           Map.entry("io.bowline.consumer", List.of(ROOT)),
           Map.entry(
@@ -252,7 +252,7 @@ final class ArchitectureTest {
   private static final String ZOOKEEPER = "io.bowline.zookeeper..";
 
   /** Deletes records behind a group's back, which no transport does. */
-  private static final String OPERATOR = "io.bowline.examples.GapAlarm";
+  private static final String OPERATOR = "io.bowline.examples.support.KafkaRecords";
 
   private static final String SPRING = "io.bowline.spring..";
   private static final String EXAMPLES = "io.bowline.examples..";

@@ -2,7 +2,6 @@
 package io.bowline.examples.quarkus;
 
 import io.bowline.Bowline;
-import io.bowline.consumer.ReliableConsumer;
 import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
@@ -22,9 +21,7 @@ import org.eclipse.microprofile.config.inject.ConfigProperty;
 @Singleton
 public final class Messaging {
   final JdbcOutbox outbox;
-  final OutboxRelay relay;
-  final ReliableConsumer consumer;
-  private final Bowline bowline;
+  final Bowline bowline;
   private final JdbcInbox inbox;
 
   Messaging(
@@ -34,17 +31,17 @@ public final class Messaging {
       Billing billing) {
     JdbcSchema.of(database).create(); // in production, use a migration
     JakartaTransactions transactions = JakartaTransactions.of(manager, database);
-    outbox = JdbcOutbox.in(database, "shop").transactions(transactions);
+    outbox = JdbcOutbox.in(database, "shop").keySequences("shop").transactions(transactions);
     inbox = JdbcInbox.in(database, "billing").transactions(transactions).open();
 
     bowline = Bowline.connect(address);
     bowline.admin().ensure(TopicSpec.of("orders").groups("billing").deadLetters("orders.dead"));
-    relay = OutboxRelay.of(outbox, bowline.producer("shop")).start();
-    consumer =
-        bowline
-            .consumer("orders", "billing")
-            .deadLetters("orders.dead")
-            .start(inbox.handler((message, connection) -> billing.bill(message.text())));
+    OutboxRelay.of(outbox, bowline.producer("shop")).start();
+    bowline
+        .consumer("orders", "billing")
+        .deadLetters("orders.dead")
+        .concurrency(8) // each handler takes one of the pool's connections
+        .start(inbox.handler((message, connection) -> billing.bill(message.text())));
   }
 
   /** Runs before Quarkus closes the data source and the beans that running handlers need. */

@@ -2,7 +2,6 @@
 package io.bowline.examples.quarkus;
 
 import io.bowline.consumer.Health;
-import io.bowline.outbox.OutboxHealth;
 import jakarta.inject.Singleton;
 import org.eclipse.microprofile.health.HealthCheck;
 import org.eclipse.microprofile.health.HealthCheckResponse;
@@ -20,12 +19,10 @@ public final class MessagingHealth implements HealthCheck {
 
   @Override
   public HealthCheckResponse call() {
-    Health consumer = messaging.consumer.health();
-    OutboxHealth relay = messaging.relay.health();
+    Health health = messaging.bowline.health();
     return HealthCheckResponse.named("bowline")
-        .status(consumer.status() != Health.Status.STUCK)
-        .withData("consumer", consumer.status() + " " + consumer.reasons())
-        .withData("relay", relay.status() + " " + relay.reasons())
+        .status(health.status() != Health.Status.STUCK)
+        .withData(health.status().name(), health.reason())
         .build();
   }
 }

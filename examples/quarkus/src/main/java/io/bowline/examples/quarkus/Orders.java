@@ -24,6 +24,7 @@ public class Orders {
   @Transactional
   public void place(String item) {
     entities.persist(Purchase.of(item));
+    entities.flush();
     messaging.outbox.append(Message.to("orders").key(item).text(item));
   }
 }

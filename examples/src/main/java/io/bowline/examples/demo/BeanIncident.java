@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples.demo;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.Bowline;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.examples.beans.BeanService;
+import io.bowline.examples.support.BeanDatabase;
+import io.bowline.examples.support.KafkaRecords;
+import io.bowline.examples.support.Order;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.retry.Retry;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.LocalKafka;
+import io.bowline.transport.TopicSpec;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
+
+/**
+ * An incident for the console: a growing backlog, dead letters of three causes, a parked and a
+ * waiting key, a parked outbox message, an outbox without a relay, a gap, and an order to search
+ * for. The services keep running, so that replays and corrections take effect. {@code ./demo
+ * console} runs it, always on a new Kafka, since it deletes records.
+ */
+public final class BeanIncident {
+  private static final String TOPIC = "beans.deduct";
+  private static final String DEAD_LETTER_TOPIC = "beans.dead";
+  private static final String SOURCE = "trade-service";
+  private static final String MAILER_GROUP = "mailer";
+  private static final String ANALYTICS_GROUP = "analytics";
+  private static final String LOYALTY_GROUP = "loyalty";
+  private static final int LANES = 4;
+  private static final int USERS = 40;
+  private static final int INITIAL_ORDERS_PER_USER = 6;
+  private static final int LOST_ORDERS = 3;
+  private static final int TOO_LARGE_BYTES = 1_200_000;
+  private static final String USER_WITH_PARTNER_DOWN = Order.userName(12);
+  private static final List<String> USERS_WITHOUT_ADDRESS =
+      List.of(Order.userName(21), Order.userName(34));
+
+  private final String brokerAddress;
+  private final Bowline bowline;
+  private final DataSource database;
+  private final JdbcOutbox outbox;
+  private final Map<Integer, Integer> lastOrderNumberByUser = new HashMap<>();
+  private final AtomicInteger deductedCount = new AtomicInteger();
+  private volatile boolean mailServerIsDown = true;
+
+  private BeanIncident(String brokerAddress, Bowline bowline, DataSource database) {
+    this.brokerAddress = brokerAddress;
+    this.bowline = bowline;
+    this.database = database;
+    this.outbox =
+        JdbcOutbox.in(database, "trades")
+            .keySequences(SOURCE)
+            .keepSent(Duration.ofHours(1))
+            .scheduling();
+  }
+
+  /** The argument is the path of the program {@code bowline}. Runs until the console ends. */
+  public static void main(String[] args) throws Exception {
+    if (args.length != 1) {
+      System.err.println("Usage: demo console");
+      System.exit(2);
+    }
+    System.out.println("Starting Kafka, a database and five services …");
+    String address = LocalKafka.startNew().address();
+    int status;
+    try (BeanDatabase place = BeanDatabase.openOrStart(null);
+        HikariDataSource database = BeanDatabase.newPool(place.url(), 16);
+        Bowline bowline = Patience.connect(address)) {
+      JdbcSchema.of(database).create();
+      BeanIncident incident = new BeanIncident(address, bowline, database);
+      incident.causeIncident();
+      status = incident.placeOrdersUntilConsoleExits(startConsole(args[0], address, place.url()));
+    }
+    System.exit(status);
+  }
+
+  private static Process startConsole(String program, String address, String store)
+      throws Exception {
+    ProcessBuilder how = new ProcessBuilder(program, "console", address, "--allow-changes");
+    how.command().addAll(List.of("--store", store, "--key-sequences", SOURCE, "--every", "2s"));
+    how.command().add("--timeout=" + Patience.connect().toSeconds() + "s");
+    Process console = how.inheritIO().start();
+    Runtime.getRuntime().addShutdownHook(new Thread(console::destroy));
+    return console;
+  }
+
+  /**
+   * Starts the services and causes the problems that the console shows. The relay and the consumers
+   * are closed with the connection.
+   */
+  private void causeIncident() throws Exception {
+    TopicSpec spec =
+        TopicSpec.of(TOPIC).lanes(LANES).groups(BeanService.GROUP).deadLetters(DEAD_LETTER_TOPIC);
+    bowline.admin().ensure(spec);
+    OutboxRelay.of(outbox, bowline.producer(SOURCE)).start();
+    deleteUnreadOrdersAtBroker();
+
+    bowline
+        .admin()
+        .ensure(spec.groups(BeanService.GROUP, MAILER_GROUP, ANALYTICS_GROUP, LOYALTY_GROUP));
+    placeOrderRounds(INITIAL_ORDERS_PER_USER);
+    appendToOutbox(
+        List.of(newMessage(3, "a hundred beans"), newMessage(18, "x".repeat(TOO_LARGE_BYTES))));
+    placeOrderToSearchFor();
+    ReliableConsumer beans = startBeanService();
+    bowline
+        .consumer(TOPIC, LOYALTY_GROUP)
+        .start(JdbcInbox.in(database, LOYALTY_GROUP).open().handler((order, connection) -> {}));
+    bowline.consumer(TOPIC, ANALYTICS_GROUP).rateLimit(2).start(order -> {});
+    bowline
+        .consumer(TOPIC, MAILER_GROUP)
+        .retry(Retry.attempts(1))
+        .deadLetters(DEAD_LETTER_TOPIC)
+        .start(this::sendMail);
+
+    StoredKeys keys = JdbcRetryStore.in(database).keys(TOPIC, BeanService.GROUP);
+    Patience.until("a key is parked", () -> !keys.parked(1).isEmpty(), beans::health);
+    Patience.until("a gap is found", () -> !beans.gaps().isEmpty(), beans::health);
+    Patience.until("a message is refused", () -> !outbox.parked(1).isEmpty());
+    Patience.until("the mailer is done", () -> hasNoBacklog(MAILER_GROUP));
+    mailServerIsDown = false;
+    System.out.println(
+        """
+        The mailer's server was down, and is back: replay its dead letters.
+        The broker has lost 3 orders of user-7: resend the gap from the outbox.
+        The bean service has parked user-3, and waits with user-12.
+        An order of user-18 is too large for the broker, and analytics falls behind.
+        The outbox of refunds has no relay. Search for order-4711 to see where an order is.
+        Ctrl-C ends everything.\
+        """);
+  }
+
+  /**
+   * Places an order that each group treats differently, with a refund that no relay sends and a
+   * repetition that is scheduled.
+   */
+  private void placeOrderToSearchFor() throws Exception {
+    Message order = nextOrder(12);
+    String text = new String(order.body(), UTF_8) + " order-4711";
+    appendToOutbox(List.of(order.text(text)));
+    JdbcOutbox refunds = JdbcOutbox.in(database, "refunds").keySequences(SOURCE);
+    refunds.inTransaction(
+        connection -> refunds.append(connection, order.text(text + " is refunded")));
+    outbox.inTransaction(
+        connection ->
+            outbox.schedule(
+                connection,
+                order.text(text + " is repeated"),
+                Instant.now().plus(Duration.ofDays(7))));
+  }
+
+  /** Deletes orders while the bean service is stopped, as a short retention would. */
+  private void deleteUnreadOrdersAtBroker() throws Exception {
+    placeOrderRounds(1);
+    try (ReliableConsumer beans = startBeanService()) {
+      Patience.until("the first are deducted", () -> deductedCount.get() >= USERS, beans::health);
+    }
+    for (int i = 0; i < LOST_ORDERS; i++) {
+      appendToOutbox(List.of(nextOrder(7)));
+    }
+    Patience.until("the orders are sent", () -> outbox.pending().rows() == 0);
+    deleteAllRecords();
+  }
+
+  private void deleteAllRecords() throws InterruptedException, ExecutionException {
+    for (int lane = 0; lane < LANES; lane++) {
+      KafkaRecords.deleteBefore(brokerAddress, TOPIC, lane, -1); // offset -1 is the end of the lane
+    }
+  }
+
+  private boolean hasNoBacklog(String group) {
+    return bowline.admin().backlog(TOPIC, group).messages() == 0;
+  }
+
+  /** Places ten orders per second, of which analytics processes two, until the console ends. */
+  private int placeOrdersUntilConsoleExits(Process console) throws Exception {
+    for (int user = 0; !console.waitFor(100, TimeUnit.MILLISECONDS); user = (user + 1) % USERS) {
+      appendToOutbox(List.of(nextOrder(user)));
+    }
+    return console.exitValue();
+  }
+
+  private void placeOrderRounds(int rounds) throws Exception {
+    List<Message> orders = new ArrayList<>();
+    for (int i = 0; i < rounds * USERS; i++) {
+      orders.add(nextOrder(i % USERS));
+    }
+    appendToOutbox(orders);
+  }
+
+  private Message nextOrder(int user) {
+    int number = lastOrderNumberByUser.merge(user, 1, Integer::sum);
+    return newMessage(user, new Order(Order.userName(user), number, 100).text());
+  }
+
+  private static Message newMessage(int user, String text) {
+    return Message.to(TOPIC).key(Order.userName(user)).text(text);
+  }
+
+  private void appendToOutbox(List<Message> messages) throws Exception {
+    outbox.inTransaction(connection -> outbox.append(connection, messages));
+  }
+
+  private ReliableConsumer startBeanService() {
+    return bowline
+        .consumer(TOPIC, BeanService.GROUP)
+        .concurrency(4)
+        .retry(Retry.attempts(20).backoff(Duration.ofMinutes(10), Duration.ofHours(1)))
+        .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
+        .gapStore(JdbcGapStore.in(database))
+        .deadLetters(DEAD_LETTER_TOPIC)
+        .parkKey()
+        .start(this::deductBeans);
+  }
+
+  private void deductBeans(Received message) {
+    Order order = Order.parse(message);
+    if (order.user().equals(USER_WITH_PARTNER_DOWN) && order.number() > 1) {
+      throw new IllegalStateException("The partner of " + order.user() + " does not answer");
+    }
+    deductedCount.incrementAndGet();
+    if (order.user().equals(Order.userName(7))
+        && order.number() > 1
+        && order.number() <= 1 + LOST_ORDERS) {
+      System.out.printf("The lost order %d of %s has arrived.%n", order.number(), order.user());
+    }
+  }
+
+  private void sendMail(Received message) throws SocketTimeoutException {
+    Order order = Order.parse(message);
+    if (USERS_WITHOUT_ADDRESS.contains(order.user()) && order.number() <= INITIAL_ORDERS_PER_USER) {
+      throw new Unprocessable("No mail address for " + order.user());
+    }
+    if (mailServerIsDown && order.number() > INITIAL_ORDERS_PER_USER / 2) {
+      throw new SocketTimeoutException("The mail server did not answer within 5000 ms");
+    }
+  }
+}

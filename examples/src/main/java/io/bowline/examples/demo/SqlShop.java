@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples.demo;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.Bowline;
+import io.bowline.examples.beans.BeanService;
+import io.bowline.examples.beans.DeductBeans;
+import io.bowline.examples.beans.TradeService;
+import io.bowline.examples.support.BeanDatabase;
+import io.bowline.examples.support.Order;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The {@link TradeService} and the {@link BeanService} of the example, unchanged. */
+final class SqlShop implements Shop {
+  private final DemoRun run;
+  private final HikariDataSource database;
+  private final TradeService trades;
+  private final BeanService beans;
+
+  SqlShop(String address, DemoRun run) throws SQLException {
+    this.run = run;
+    database =
+        BeanDatabase.newPool(address, Math.max(TradeService.CONNECTIONS, BeanService.CONNECTIONS));
+    trades = new TradeService(database, run.topic(), run::toMessage);
+    beans = new BeanService(database);
+  }
+
+  @Override
+  public void openAccounts() throws SQLException {
+    for (String user : run.users()) {
+      beans.openAccount(user, INITIAL_BEANS);
+    }
+  }
+
+  @Override
+  public void startTradeService(Bowline bowline) {
+    trades.start(bowline);
+  }
+
+  @Override
+  public void placeTrade(Order order) throws Exception {
+    DeductBeans event = Shop.toEvent(order);
+    trades.placeTrade(event.trade(), event.user(), event.beans());
+  }
+
+  @Override
+  public void startBeanService(Bowline bowline) {
+    beans.start(bowline, run.spec());
+  }
+
+  @Override
+  public List<Order> readDeductions() throws SQLException {
+    List<Order> orders = new ArrayList<>();
+    try (Connection connection = database.getConnection();
+        PreparedStatement select =
+            connection.prepareStatement(
+                "select trade from bean_deductions where user_name like ?")) {
+      select.setString(1, "%" + run.userSuffix());
+      try (ResultSet row = select.executeQuery()) {
+        while (row.next()) {
+          orders.add(Order.parse(row.getString(1)));
+        }
+      }
+    }
+    return orders;
+  }
+
+  @Override
+  public int readBalance(String user) throws SQLException {
+    return beans.readBalance(user);
+  }
+
+  @Override
+  public void close() {
+    beans.close();
+    database.close();
+  }
+}
