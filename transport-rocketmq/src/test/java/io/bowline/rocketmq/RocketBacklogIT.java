@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.broker.SampleMessages;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Outgoing;
@@ -20,12 +22,14 @@ import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.rocketmq.remoting.protocol.admin.ConsumeStats;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -117,5 +121,29 @@ final class RocketBacklogIT {
     transport.close();
     String said = String.valueOf(refused(transport.admin(), topic, group).getMessage());
     assertTrue(said.contains("closed"), said);
+  }
+
+  /** Some brokers deliver from where a group has pulled, so a search would make it skip. */
+  @Test
+  void aCursorDoesNotPullAsItsGroup() throws Exception {
+    transport.admin().ensure(TopicSpec.of(topic).lanes(1).groups(group));
+    transport.send(SampleMessages.message(topic, 0, "a")).join();
+    Patience.until("it is counted", () -> transport.admin().backlog(topic, group).messages() == 1);
+
+    try (BacklogCursor cursor = transport.admin().browse(topic, group).orElseThrow()) {
+      assertEquals(1, cursor.next(Duration.ZERO).size());
+    }
+
+    try (Operator operator = new Operator(SERVER.address())) {
+      ConsumeStats stats =
+          operator.tools.examineConsumeStats(
+              operator.master,
+              RocketNames.toBrokerGroup(group),
+              RocketNames.toBrokerTopic(topic),
+              Patience.limit().toMillis());
+      assertEquals(1, stats.computeTotalDiff());
+      assertEquals(0, stats.computeInflightTotalDiff());
+    }
+    assertEquals(List.of(group), transport.admin().groups(topic));
   }
 }

@@ -66,9 +66,6 @@ import org.slf4j.LoggerFactory;
 final class RocketAdmin implements RocketTopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(RocketAdmin.class);
 
-  /** The messages in one answer to a cursor. Few, since each may be decompressed to 4 MiB. */
-  private static final int CURSOR_PAGE_SIZE = 8;
-
   private final RocketSettings settings;
   private final RocketClient client;
   private final DefaultMQAdminExt admin;
@@ -441,10 +438,7 @@ final class RocketAdmin implements RocketTopicAdmin {
     String reader = RocketNames.toBrokerGroup(group);
     String what = "Reading what is left of topic " + asked + " for group " + reader;
     RocketBacklogCursor cursor =
-        new RocketBacklogCursor(
-            topic,
-            messages,
-            (queue, offset) -> runRequest(what, admin -> queue.read(offset, CURSOR_PAGE_SIZE)));
+        new RocketBacklogCursor(topic, messages, read -> runRequest(what, admin -> read.call()));
     return runRequest(
         what,
         admin ->

@@ -5,6 +5,7 @@ import io.bowline.message.Received.Origin;
 import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
 import io.bowline.rocketmq.engine.broker.GroupQueueClient;
 import io.bowline.rocketmq.engine.broker.GroupQueueClient.MessagePage;
+import io.bowline.rocketmq.engine.broker.QueueBrowser;
 import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.rocketmq.engine.broker.RocketMessageLosses;
 import io.bowline.rocketmq.engine.broker.StoredMessageDecoder;
@@ -27,7 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BiFunction;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.common.message.MessageExt;
@@ -41,12 +43,19 @@ import org.jspecify.annotations.Nullable;
  * ports. Confined to one thread.
  */
 final class RocketBacklogCursor implements BacklogCursor {
+  /** The messages in one answer. Few, since each may be decompressed to 4 MiB. */
+  private static final int PAGE_SIZE = 8;
+
   /** A range of offsets in a queue; {@code end} is exclusive. */
   private record OffsetRange(GroupQueueClient queue, long from, long end) {}
 
   private final SubscribedTopic topic;
   private final RocketMessageConverter messageConverter;
-  private final BiFunction<GroupQueueClient, Long, MessagePage> pageReader;
+  private final Function<Callable<MessagePage>, MessagePage> requestRunner;
+
+  /** A cursor opens only for an ordered group. */
+  private final QueueBrowser browser = new QueueBrowser(true);
+
   private final Deque<OffsetRange> remainingRanges = new ArrayDeque<>();
   private final List<OffsetRange> retainedRanges = new ArrayList<>();
 
@@ -59,15 +68,15 @@ final class RocketBacklogCursor implements BacklogCursor {
   /**
    * A cursor that must be {@linkplain #open opened}.
    *
-   * @param pageReader reads a queue from an offset on
+   * @param requestRunner runs a read, and translates its failures
    */
   RocketBacklogCursor(
       SubscribedTopic topic,
       RocketMessageConverter messageConverter,
-      BiFunction<GroupQueueClient, Long, MessagePage> pageReader) {
+      Function<Callable<MessagePage>, MessagePage> requestRunner) {
     this.topic = topic;
     this.messageConverter = messageConverter;
-    this.pageReader = pageReader;
+    this.requestRunner = requestRunner;
   }
 
   /**
@@ -102,7 +111,7 @@ final class RocketBacklogCursor implements BacklogCursor {
     for (GroupQueueClient queue :
         GroupQueueClient.findAll(admin, RocketNames.toBrokerTopic(topic.name()), group)) {
       OptionalLong position = queue.fetchPosition();
-      MessagePage bounds = queue.read(position.orElse(0), 1);
+      MessagePage bounds = browser.read(queue, position.orElse(0), 1);
       if (position.isPresent() && position.getAsLong() < bounds.firstOffset()) {
         losses.add(
             RocketMessageLosses.byRetention(
@@ -171,7 +180,8 @@ final class RocketBacklogCursor implements BacklogCursor {
       return List.of();
     }
     OffsetRange range = remainingRanges.getFirst();
-    List<MessageExt> found = pageReader.apply(range.queue, range.from).messages();
+    List<MessageExt> found =
+        requestRunner.apply(() -> browser.read(range.queue, range.from, PAGE_SIZE)).messages();
     if (found.isEmpty()) {
       throw new TransportException(
           Verdict.UNKNOWN,

@@ -5,6 +5,7 @@ import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
 import io.bowline.rocketmq.engine.broker.GroupQueueClient;
 import io.bowline.rocketmq.engine.broker.GroupQueueClient.MessagePage;
 import io.bowline.rocketmq.engine.broker.GroupRetryTopics;
+import io.bowline.rocketmq.engine.broker.QueueBrowser;
 import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
@@ -119,7 +120,7 @@ final class RocketBacklogQuery {
    */
   private void addRetryQueueBacklog(GroupQueueClient queue, boolean hiddenFromProxies)
       throws Exception {
-    MessagePage bounds = fetchOffsetRange(queue);
+    MessagePage bounds = fetchOffsetRange(queue, hiddenFromProxies);
     if (bounds == null) {
       countComplete = false;
       heldBackReasons.add(
@@ -142,7 +143,8 @@ final class RocketBacklogQuery {
    * The offsets of a retry queue; null without the permission. A broker takes the name of a pop
    * retry topic for that of another group when it checks Get, but not when it checks Sub.
    */
-  private @Nullable MessagePage fetchOffsetRange(GroupQueueClient queue) throws Exception {
+  private @Nullable MessagePage fetchOffsetRange(GroupQueueClient queue, boolean hiddenFromProxies)
+      throws Exception {
     try {
       TopicOffset offsets =
           admin
@@ -157,7 +159,9 @@ final class RocketBacklogQuery {
       RocketBrokerLookup.rethrowUnlessForbidden(e);
     }
     try {
-      return queue.read(0, 1);
+      return hiddenFromProxies ? queue.read(0, 1) : new QueueBrowser(false).read(queue, 0, 1);
+    } catch (TransportException wouldMoveGroup) {
+      return null;
     } catch (MQBrokerException e) {
       RocketBrokerLookup.rethrowUnlessForbidden(e);
       return null;

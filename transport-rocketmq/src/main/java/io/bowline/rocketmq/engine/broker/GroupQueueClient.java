@@ -8,6 +8,7 @@ import io.bowline.rocketmq.engine.message.MessagePosition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.impl.CommunicationMode;
@@ -97,10 +98,34 @@ public record GroupQueueClient(
     return new BrokerGroupClient(admin, master).fetchPosition(group, queue);
   }
 
-  /** Reads without waiting for messages, and without changing the group's position. */
+  /**
+   * Reads as the group, without waiting for messages. The group's position stays, but the broker
+   * notes how far the group has pulled, and may deliver from there. So a queue that proxies deliver
+   * is read by a {@link QueueBrowser}.
+   */
   public MessagePage read(long offset, int maxMessages) throws Exception {
+    return readAs(group, offset, maxMessages);
+  }
+
+  /**
+   * Reads under the name that each broker has for tools, which affects no group.
+   *
+   * @return empty if the broker refuses that name
+   */
+  public Optional<MessagePage> readAsTool(long offset, int maxMessages) throws Exception {
+    try {
+      return Optional.of(readAs(MixAll.TOOLS_CONSUMER_GROUP, offset, maxMessages));
+    } catch (MQBrokerException e) {
+      if (e.getResponseCode() != ResponseCode.SUBSCRIPTION_GROUP_NOT_EXIST) {
+        RocketBrokerLookup.rethrowUnlessForbidden(e);
+      }
+      return Optional.empty();
+    }
+  }
+
+  private MessagePage readAs(String reader, long offset, int maxMessages) throws Exception {
     PullMessageRequestHeader request = new PullMessageRequestHeader();
-    request.setConsumerGroup(group);
+    request.setConsumerGroup(reader);
     request.setTopic(queue.getTopic());
     request.setQueueId(queue.getQueueId());
     request.setQueueOffset(offset);

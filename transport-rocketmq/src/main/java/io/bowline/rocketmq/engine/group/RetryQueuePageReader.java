@@ -8,6 +8,7 @@ import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 
@@ -22,6 +23,9 @@ final class RetryQueuePageReader {
 
   /** The masters that only answer a peek. They would log each refused pull. */
   private final Set<String> mastersRefusingPulls = new HashSet<>();
+
+  /** The masters that refuse the name for tools. */
+  private final Set<String> mastersRefusingTools = new HashSet<>();
 
   /**
    * For each queue, the group's position before this member's last commit. Finding that position
@@ -58,6 +62,21 @@ final class RetryQueuePageReader {
     MessagePage page = readByPeek(queue, position, maxMessages);
     mastersRefusingPulls.add(queue.master());
     return page;
+  }
+
+  /**
+   * The end of a pop retry queue, which proxies may still deliver. It is not read as the group if
+   * that can be avoided, since a broker may go on delivering behind what the group has pulled.
+   */
+  long fetchEndOffset(GroupQueueClient queue, long position) throws Exception {
+    if (!mastersRefusingTools.contains(queue.master())) {
+      Optional<MessagePage> page = queue.readAsTool(position, 1);
+      if (page.isPresent()) {
+        return page.get().endOffset();
+      }
+      mastersRefusingTools.add(queue.master());
+    }
+    return read(queue, position, 1).endOffset();
   }
 
   /** Notes that this member has committed the position that follows a page. */

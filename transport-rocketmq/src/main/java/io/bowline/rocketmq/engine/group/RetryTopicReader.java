@@ -60,8 +60,7 @@ final class RetryTopicReader {
   /** Delivers what waits in a queue of a pop retry topic, unless its broker does that. */
   void deliverPopRetries(GroupQueueClient queue) throws Exception {
     long position = queue.fetchPosition().orElse(0);
-    if (position != pageReader.read(queue, position, 1).endOffset()
-        && isGroupOrdered(queue, position)) {
+    if (position != pageReader.fetchEndOffset(queue, position) && isGroupOrdered(queue, position)) {
       lockAndDrain(queue);
     }
   }

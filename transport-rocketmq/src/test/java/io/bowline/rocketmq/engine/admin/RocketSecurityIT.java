@@ -32,6 +32,7 @@ import io.bowline.testkit.Disclosure;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.tls.TestCertificates;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Credentials;
 import io.bowline.transport.Delivery;
@@ -49,6 +50,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -359,6 +361,14 @@ final class RocketSecurityIT {
     }
     try (Transport watcher = openWith(List.of("Get"), onTopic, "Group:g")) {
       assertEquals(0, watcher.admin().backlog(topic, "g").messages());
+    }
+    try (Transport sender = openWith(List.of("Pub"), onTopic);
+        Transport searcher = openWith(List.of("Get", "Sub"), onTopic, "Group:g")) {
+      sender.send(message(topic, "hello")).join();
+      Patience.until("it is counted", () -> searcher.admin().backlog(topic, "g").messages() == 1);
+      try (BacklogCursor cursor = searcher.admin().browse(topic, "g").orElseThrow()) {
+        assertEquals("hello", Reading.text(cursor.next(Duration.ZERO).get(0)));
+      }
     }
     try (Transport lister = openWith(List.of("List"), "Topic:*")) {
       assertTrue(lister.admin().topics().contains(RocketNames.toBrokerTopic(topic)));
