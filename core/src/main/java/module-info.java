@@ -58,6 +58,7 @@ module io.bowline.core {
       io.bowline.jdbc,
       io.bowline.mongodb,
       io.bowline.redis,
+      io.bowline.rocketmq,
       io.bowline.spring,
       io.bowline.testkit;
   exports io.bowline.replay.engine to

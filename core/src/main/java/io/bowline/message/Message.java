@@ -8,6 +8,7 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.message.engine.BinaryHeaderCodec;
 import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.message.engine.HeaderNameSanitizer;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -35,8 +36,8 @@ public final class Message {
   /** The header with the {@linkplain #tag(String) tag} of a message: {@value}. */
   public static final String TAG = "bowline-tag";
 
-  private static final Set<String> REPLAY_TARGET_HEADERS =
-      Set.of(DeadLetterHeaders.REPLAY_FOR, DeadLetterHeaders.REPLAY_NOT_FOR);
+  private static final Set<String> UNCOPIED_HEADERS =
+      Set.of(DeadLetterHeaders.REPLAY_FOR, DeadLetterHeaders.REPLAY_NOT_FOR, FormerIdSuffix.HEADER);
   private static final byte[] NO_BODY = {};
 
   private final TopicIdAndKey topicIdAndKey;
@@ -97,8 +98,8 @@ public final class Message {
     // An outbox stores the tag only as a header.
     raw.tag().ifPresent(tag -> headers.put(TAG, tag));
     Message copy = new Message(address, headers, received.body(), raw);
-    return REPLAY_TARGET_HEADERS.stream().anyMatch(received.headers()::containsKey)
-        ? copy.withoutHeaders(REPLAY_TARGET_HEADERS::contains)
+    return UNCOPIED_HEADERS.stream().anyMatch(received.headers()::containsKey)
+        ? copy.withoutHeaders(UNCOPIED_HEADERS::contains)
         : copy;
   }
 

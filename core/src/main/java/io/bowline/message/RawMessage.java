@@ -37,6 +37,13 @@ public record RawMessage(
    */
   public static final String ROUTED_FROM = "routed-from";
 
+  /**
+   * The property with the name to which the message was sent, if that is another {@linkplain
+   * io.bowline.transport.BrokerAdmin#spellings spelling} of the topic that it is read from. A stamp
+   * for that name identifies it. For transports.
+   */
+  public static final String SENT_TO = "sent-to";
+
   private static final String TAG_PROPERTY = "tag";
   private static final String ROUTING_KEY_PROPERTY = "routing-key";
   private static final String EARLIER_TAGS_PROPERTY = "earlier-tags";

@@ -4,9 +4,11 @@ package io.bowline.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.BinaryKeyCodec;
+import io.bowline.engine.Internal;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.engine.DerivedMessageId;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.FormerIdSuffix;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -46,10 +48,15 @@ public final class Received {
 
   private @Nullable DigestMatch digestMatch;
 
+  /** The body as it arrived, from which ids are derived. */
+  private final byte[] receivedBody;
+
   /** How the digest in the stamp fits the message. */
   private enum DigestMatch {
     UNSTAMPED,
     AS_SENT,
+    /** It is for another spelling of the topic. */
+    RESPELLED,
     MIRRORED,
     NONE
   }
@@ -95,6 +102,7 @@ public final class Received {
     this.brokerDetails = brokerDetails;
     this.key = key;
     this.body = body;
+    this.receivedBody = body;
     this.attempt = 1;
     String text = allHeaders.get(StampCodec.HEADER);
     this.stamp = text == null ? Optional.empty() : StampCodec.read(text);
@@ -166,6 +174,7 @@ public final class Received {
     this.key = original.key;
     this.headers = original.headers;
     this.body = body;
+    this.receivedBody = original.receivedBody;
     this.stamp = original.stamp;
     this.stampGarbled = original.stampGarbled;
     this.attempt = attempt;
@@ -178,10 +187,7 @@ public final class Received {
 
   /** A copy of this message with another body, which is not copied, and the same {@link #id}. */
   public Received withBody(byte[] body) {
-    Received edited = new Received(this, attempt, Objects.requireNonNull(body));
-    edited.id = id();
-    edited.digestMatch = digestMatch();
-    return edited;
+    return new Received(this, attempt, Objects.requireNonNull(body));
   }
 
   /**
@@ -200,16 +206,32 @@ public final class Received {
     if (known == null) {
       known =
           switch (digestMatch()) {
-            case AS_SENT -> stamp.orElseThrow().id();
+            case AS_SENT, RESPELLED -> FormerIdSuffix.removeFrom(stamp.orElseThrow().id(), headers);
             // In a mirrored topic, duplicates share one id, but copies under other keys get
             // their own.
             case MIRRORED ->
-                DerivedMessageId.of(stamp.orElseThrow().id(), 0, "", key, headers, body);
+                DerivedMessageId.of(stamp.orElseThrow().id(), 0, "", key, headers, receivedBody);
             case UNSTAMPED, NONE -> idWithoutMatchingStamp();
           };
       id = known;
     }
     return known;
+  }
+
+  /**
+   * The id that versions up to 1.4.0 give this message, if that is not its {@link #id}. They take a
+   * stamp for another spelling of the topic as mismatched. Stores record both ids, so that each
+   * version recognises what the other has processed.
+   *
+   * @hidden for Bowline's stores
+   */
+  @Internal
+  public Optional<String> formerId() {
+    return switch (digestMatch()) {
+      case RESPELLED -> Optional.of(idWithoutMatchingStamp());
+      case AS_SENT -> stamp.map(Stamp::id).filter(stamped -> !stamped.equals(id()));
+      case UNSTAMPED, MIRRORED, NONE -> Optional.empty();
+    };
   }
 
   private String idWithoutMatchingStamp() {
@@ -223,7 +245,7 @@ public final class Received {
         logged.isEmpty() && at.nativeId.equals(at.topic + "/" + at.lane + "/" + at.position);
     String base = stamp.map(Stamp::id).orElse(at.nativeId);
     return DerivedMessageId.of(
-        base, logged.orElse(0), changes ? "" : at.nativeId, key, headers, body);
+        base, logged.orElse(0), changes ? "" : at.nativeId, key, headers, receivedBody);
   }
 
   /** The topic, lane and position of the message. */
@@ -387,14 +409,20 @@ public final class Received {
       return DigestMatch.AS_SENT;
     }
     String topic = topic();
-    long ofTopic = Digest.extractTopicCrc(digest, body);
-    if (Digest.matchesTopic(topic, ofTopic)
-        || raw()
-            .properties()
-            .getOrDefault(RawMessage.ROUTED_FROM, "")
-            .lines()
-            .anyMatch(from -> Digest.matchesTopic(from, ofTopic))) {
+    long ofTopic = Digest.extractTopicCrc(digest, receivedBody);
+    if (Digest.matchesTopic(topic, ofTopic)) {
       return DigestMatch.AS_SENT;
+    }
+    Map<String, String> properties = raw().properties();
+    if (properties
+        .getOrDefault(RawMessage.ROUTED_FROM, "")
+        .lines()
+        .anyMatch(from -> Digest.matchesTopic(from, ofTopic))) {
+      return DigestMatch.AS_SENT;
+    }
+    String sentTo = properties.get(RawMessage.SENT_TO);
+    if (sentTo != null && Digest.matchesTopic(sentTo, ofTopic)) {
+      return DigestMatch.RESPELLED;
     }
     for (int dot = topic.indexOf('.'); dot >= 0; dot = topic.indexOf('.', dot + 1)) {
       if (Digest.matchesTopic(topic.substring(dot + 1), ofTopic)) {

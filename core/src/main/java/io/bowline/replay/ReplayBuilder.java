@@ -16,6 +16,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -147,7 +148,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder topic(String original) {
-    criteria.selectOriginalTopic(Names.required("topic", original));
+    criteria.selectOriginalTopic(original, spellingsOf(Names.required("topic", original)));
     return this;
   }
 
@@ -351,10 +352,21 @@ public final class ReplayBuilder {
     }
   }
 
+  private List<String> spellingsOf(String name) {
+    return broker.transport().admin().spellings(name);
+  }
+
   private DeadLetterOperation createOperation(
       ReplayAction change, Duration timeout, boolean needsCount) {
     ReplayRequest selection =
-        new ReplayRequest(UuidV7Ids.system().next(), topic, group, criteria, maxReplays, change);
+        new ReplayRequest(
+            UuidV7Ids.system().next(),
+            topic,
+            group,
+            new ReplayRequest.Spellings(spellingsOf(topic), spellingsOf(group)),
+            criteria,
+            maxReplays,
+            change);
     Duration arrivalTimeout =
         quietTime.compareTo(ARRIVAL_TIMEOUT) > 0 ? quietTime : ARRIVAL_TIMEOUT;
     ReplayLimits limits =

@@ -224,13 +224,24 @@ public interface BrokerAdmin {
 
   /**
    * The names of all topics, except internal ones of the broker. On RabbitMQ and RocketMQ, which
-   * have other resources too, these are the topics that Bowline created.
+   * have other resources too, these are the topics that Bowline created. Each has the {@linkplain
+   * #spellings spelling} that the broker stores.
    *
    * @throws TransportException REFUSED if this connection cannot list them; UNKNOWN if the broker
    *     did not answer
    */
   default List<String> topics() {
     throw new TransportException(Verdict.REFUSED, "This transport cannot list topics: name them");
+  }
+
+  /**
+   * The names that mean the same topic or group as this one, including itself. RocketMQ stores a
+   * dot as two dashes, so there {@code orders.dead} and {@code orders--dead} are one topic. The
+   * first spelling is the same for all of them, and is the one to show to people. By default a name
+   * has no other spelling. Does not ask the broker.
+   */
+  default List<String> spellings(String name) {
+    return List.of(name);
   }
 
   /**

@@ -335,6 +335,11 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     }
 
     @Override
+    public List<String> spellings(String name) {
+      return RocketNames.spellings(name);
+    }
+
+    @Override
     public Backlog backlog(String topic, String group) {
       return admin.backlog(topic, group);
     }

@@ -12,12 +12,14 @@ import io.bowline.cli.topics.TailCommand;
 import io.bowline.jdbc.JdbcMessageSearch;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -140,8 +142,8 @@ final class ConsoleSearch implements SearchControl {
    * those that only stores know.
    */
   private List<String> chooseTopics() {
-    Set<String> topics = new TreeSet<>(topology.topics());
-    deadLetters.originsByTopic().values().forEach(topics::addAll);
+    // A topic is searched once. A store's spelling is added first, since links to its keys need it.
+    Set<String> topics = new TreeSet<>(Comparator.comparing(topology.spellings()::usual));
     if (named.topics().isEmpty()) {
       for (ConsoleStores.CachedStore store : stores.all()) {
         try {
@@ -157,6 +159,8 @@ final class ConsoleSearch implements SearchControl {
         }
       }
     }
+    topics.addAll(topology.topics());
+    deadLetters.originsByTopic().values().forEach(topics::addAll);
     topics.stream()
         .filter(topic -> !isDeadLetterTopic(topic))
         .flatMap(topic -> deadLetterTopicsOf(topic).stream())
@@ -174,12 +178,13 @@ final class ConsoleSearch implements SearchControl {
 
   private boolean isDeadLetterTopic(String topic) {
     return groupsOf(topic).isEmpty()
-        && deadLetters.groups().stream().anyMatch(group -> group.topic().equals(topic));
+        && deadLetters.groups().stream()
+            .anyMatch(group -> topology.spellings().areSame(group.topic(), topic));
   }
 
   private List<String> groupsOf(String topic) {
     return topology.groups().stream()
-        .filter(group -> group.topic().equals(topic))
+        .filter(group -> topology.spellings().areSame(group.topic(), topic))
         .map(ConsoleTopicGroup::groupName)
         .filter(group -> !TailCommand.isTailGroup(group))
         .toList();
@@ -202,8 +207,11 @@ final class ConsoleSearch implements SearchControl {
                       : origins.contains(topic) || origins.size() > ConsoleTopology.MAX_ENTRIES;
                 })
             .map(ConsoleTopicGroup::topic);
+    Predicate<String> isNamedLikeItsLetters =
+        MessageSearch.isNamedLikeDeadLettersOf(topology.spellings().usual(topic));
     Stream<String> byName =
-        topology.topics().stream().filter(MessageSearch.isNamedLikeDeadLettersOf(topic));
+        topology.topics().stream()
+            .filter(dead -> isNamedLikeItsLetters.test(topology.spellings().usual(dead)));
     return Stream.concat(byLetters, byName).distinct().toList();
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.find.NameSpellings;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.transport.BrokerAdmin;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The topics and groups that the console shows. Immutable.
@@ -17,12 +19,14 @@ import java.util.function.Supplier;
  * @param groups those of services, sorted
  * @param deadLetterGroups the dead letters that are known by their replay group or by name, sorted
  * @param omissionWarnings why something may be missing
+ * @param spellings compares these names with those in stores
  */
 record ConsoleTopology(
     List<String> topics,
     List<ConsoleTopicGroup> groups,
     List<ConsoleTopicGroup> deadLetterGroups,
-    List<String> omissionWarnings) {
+    List<String> omissionWarnings,
+    NameSpellings spellings) {
   /**
    * The most entries that the console shows in each of its lists: topics, groups, and groups with
    * dead letters.
@@ -37,7 +41,8 @@ record ConsoleTopology(
         named.topics(),
         allTopicGroupPairs(named.topics(), named.groups()),
         allTopicGroupPairs(named.deadLetters(), named.groups()),
-        List.of("The broker has not listed its topics and groups."));
+        List.of("The broker has not listed its topics and groups."),
+        NameSpellings.EXACT);
   }
 
   private static List<ConsoleTopicGroup> allTopicGroupPairs(
@@ -54,11 +59,13 @@ record ConsoleTopology(
    */
   static ConsoleTopology readFromBroker(BrokerAdmin admin, ConsoleSettings.Named named) {
     List<String> omissions = new ArrayList<>();
+    NameSpellings spellings = NameSpellings.of(admin);
     Set<String> all = new LinkedHashSet<>(named.deadLetters());
-    all.addAll(
-        named.topics().isEmpty()
-            ? listOrNoteOmission(admin::topics, "Name the topics after the address.", omissions)
-            : named.topics());
+    all.addAll(named.topics());
+    if (named.topics().isEmpty()) {
+      listOrNoteOmission(admin::topics, "Name the topics after the address.", omissions)
+          .forEach(topic -> all.add(chooseSpelling(topic, named.deadLetters(), spellings)));
+    }
     List<String> topics = truncateToLimit(all, "topics", omissions);
     Set<ConsoleTopicGroup> groups = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
     Set<ConsoleTopicGroup> dead = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
@@ -68,11 +75,10 @@ record ConsoleTopology(
       for (String name :
           listOrNoteOmission(() -> admin.groups(topic), "Name groups with --group.", unlisted)) {
         if (name.endsWith(REPLAY_GROUP_SUFFIX) && name.length() > REPLAY_GROUP_SUFFIX.length()) {
-          dead.add(
-              new ConsoleTopicGroup(
-                  topic, name.substring(0, name.length() - REPLAY_GROUP_SUFFIX.length())));
+          String group = name.substring(0, name.length() - REPLAY_GROUP_SUFFIX.length());
+          dead.add(new ConsoleTopicGroup(topic, chooseSpelling(group, named.groups(), spellings)));
         } else {
-          groups.add(new ConsoleTopicGroup(topic, name));
+          groups.add(new ConsoleTopicGroup(topic, chooseSpelling(name, named.groups(), spellings)));
         }
       }
     }
@@ -92,7 +98,23 @@ record ConsoleTopology(
         topics,
         truncateToLimit(groups, "groups", omissions),
         truncateToLimit(dead, "groups with dead letters", omissions),
-        omissions);
+        omissions,
+        spellings);
+  }
+
+  /** Spells a listed name as the operator has, or else in the usual way. */
+  private static String chooseSpelling(String listed, List<String> named, NameSpellings spellings) {
+    return named.stream()
+        .filter(name -> spellings.areSame(name, listed))
+        .findFirst()
+        .orElseGet(() -> spellings.usual(listed));
+  }
+
+  /** The names under which a store may have recorded a group of a topic. */
+  Stream<ConsoleTopicGroup> namesInStores(ConsoleTopicGroup group) {
+    return allTopicGroupPairs(
+        spellings.inStores(List.of(group.topic())), spellings.inStores(List.of(group.groupName())))
+        .stream();
   }
 
   private static boolean isKnownToBroker(BrokerAdmin admin, ConsoleTopicGroup group) {

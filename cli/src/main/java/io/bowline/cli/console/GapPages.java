@@ -45,7 +45,9 @@ final class GapPages {
   private List<GroupGaps> readAllGaps(PageContext page) {
     List<GroupGaps> all = new ArrayList<>();
     for (ConsoleStores.CachedStore store : stores.all()) {
-      List<ConsoleTopicGroup> groups = monitor.awaitTopology(page).groups();
+      ConsoleTopology topology = monitor.awaitTopology(page);
+      List<ConsoleTopicGroup> groups =
+          topology.groups().stream().flatMap(topology::namesInStores).distinct().toList();
       Supplier<List<GroupGaps>> question =
           () -> store.store().gaps(saved -> readGapsOfStore(store, saved, groups));
       page.queryWithCache(
@@ -84,9 +86,11 @@ final class GapPages {
   }
 
   private List<ConsoleTopicGroup> groupsWithoutStore(PageContext page, List<GroupGaps> checked) {
-    List<ConsoleTopicGroup> rest = new ArrayList<>(monitor.awaitTopology(page).groups());
-    checked.forEach(one -> rest.remove(one.group));
-    return rest;
+    ConsoleTopology topology = monitor.awaitTopology(page);
+    List<ConsoleTopicGroup> stored = checked.stream().map(one -> one.group).toList();
+    return topology.groups().stream()
+        .filter(group -> topology.namesInStores(group).noneMatch(stored::contains))
+        .toList();
   }
 
   private static boolean isReportedAsLost(Gap gap) {

@@ -49,7 +49,8 @@ final class RetryKeyPages {
         .filter(ConsoleStores.CachedStore::isSql)
         .flatMap(
             store -> {
-              List<String> topics = monitor.awaitTopology(page).topics();
+              ConsoleTopology topology = monitor.awaitTopology(page);
+              List<String> topics = topology.spellings().inStores(topology.topics());
               return page
                   .queryWithCache(
                       store.queryCache(),

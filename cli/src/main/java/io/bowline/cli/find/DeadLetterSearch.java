@@ -177,8 +177,9 @@ final class DeadLetterSearch {
     String group = headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup);
     Fit fit = findings.fit(letter);
     if (group.isBlank()
-        || !findings.request.topic().equals(headers.get(DeadLetterHeaders.TOPIC))
-        || fit == Fit.NONE) {
+        || fit == Fit.NONE
+        || !findings.spellings.areSame(
+            findings.request.topic(), headers.getOrDefault(DeadLetterHeaders.TOPIC, ""))) {
       return Optional.empty();
     }
     String at = headers.getOrDefault(DeadLetterHeaders.AT, "");
@@ -194,7 +195,7 @@ final class DeadLetterSearch {
     String reason =
         LogSafeText.truncateAndEscape(
             headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS);
-    findings.addHeaderIds(letter.id(), MessageSearchState.candidateIdsFromHeaders(letter));
+    findings.addHeaderIds(letter.id(), MessageSearchState.otherRecordedIds(letter));
     findings.follow(letter.id());
     Optional<Instant> failedAt = DeadLetterHeaderReader.deadLetteredAt(letter);
     matchingLetters.put(

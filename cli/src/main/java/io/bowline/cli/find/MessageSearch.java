@@ -46,10 +46,13 @@ public final class MessageSearch {
    * @param broker returns a connection that the caller closes; null to search only the stores
    */
   public MessageSearchState run(Supplier<@Nullable Bowline> broker) {
+    Bowline bowline = tryConnect(broker);
+    if (bowline != null) {
+      findings.spellings = NameSpellings.of(bowline.admin());
+    }
     stores.forEach(StoreSearch::searchUnsent);
     Set<String> groups = new TreeSet<>(request.groups());
     boolean topicWasRead = false;
-    Bowline bowline = tryConnect(broker);
     if (bowline == null) {
       stores.forEach(StoreSearch::searchRetryStore);
     } else {
@@ -103,7 +106,8 @@ public final class MessageSearch {
     try {
       List<String> found =
           bowline.admin().topics().stream()
-              .filter(isNamedLikeDeadLettersOf(request.topic()))
+              .map(findings.spellings::usual)
+              .filter(isNamedLikeDeadLettersOf(findings.spellings.usual(request.topic())))
               .toList();
       if (!found.isEmpty()) {
         return found;
@@ -125,7 +129,8 @@ public final class MessageSearch {
         .filter(Objects::nonNull)
         .forEach(knownGroups::add);
     Set<String> ids = findings.idsToLookUpInStores();
-    stores.forEach(search -> search.searchProcessedIds(knownGroups, ids));
+    Set<String> groups = new TreeSet<>(findings.spellings.inStores(knownGroups));
+    stores.forEach(search -> search.searchProcessedIds(groups, ids));
     if (!stores.isEmpty() && knownGroups.isEmpty() && !ids.isEmpty()) {
       findings.recordUnchecked(
           "inboxes and dedupe stores", "no group of the topic is known. Give --group");

@@ -22,10 +22,12 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What a search of one topic looks for, what it has found, and where it has looked. */
@@ -110,6 +112,9 @@ public final class MessageSearchState {
   final SearchControl control;
   private final @Nullable BodySearchText searchedText;
 
+  /** Set as soon as the broker is connected. */
+  NameSpellings spellings = NameSpellings.EXACT;
+
   /** The ids of the messages found so far. Their copies match even if a correction changed them. */
   private final Set<String> followedIds = new HashSet<>();
 
@@ -128,6 +133,11 @@ public final class MessageSearchState {
     this.control = control;
     String text = request.criteria().text();
     this.searchedText = text == null ? null : new BodySearchText(text);
+  }
+
+  /** The names under which stores may know the topic. */
+  List<String> topicNamesInStores() {
+    return spellings.inStores(List.of(request.topic()));
   }
 
   Fit fit(Received message) {
@@ -195,7 +205,7 @@ public final class MessageSearchState {
     }
     headerIdsByMessageId.forEach(
         (message, ids) -> {
-          if (ids.contains(record.id)) {
+          if (ids.contains(record.id) && !isFoundApplied(message, record)) {
             String reason = "recorded as " + record.id;
             foundLocations.add(
                 new MessageLocation(
@@ -211,14 +221,27 @@ public final class MessageSearchState {
         });
   }
 
+  private boolean isFoundApplied(String messageId, MessageLocation record) {
+    return foundLocations.stream()
+        .anyMatch(
+            place ->
+                place.state == State.APPLIED
+                    && place.id.equals(messageId)
+                    && Objects.equals(place.group, record.group)
+                    && place.location.equals(record.location));
+  }
+
   /**
-   * Returns the ids under which a group with an {@code idHeader} may have recorded a message. No
-   * store names the header that its group uses, so each header is a candidate.
+   * Returns the other ids under which a group may have recorded a message: its former id, or the
+   * value of an {@code idHeader}. No store names the header that its group uses, so each header is
+   * a candidate.
    */
-  static Set<String> candidateIdsFromHeaders(Received message) {
-    return message.headers().keySet().stream()
-        .filter(header -> !header.startsWith("bowline"))
-        .map(header -> new DedupeIdResolver(header).dedupeIdOf(message))
+  static Set<String> otherRecordedIds(Received message) {
+    Stream<String> byHeaders =
+        message.headers().keySet().stream()
+            .filter(header -> !header.startsWith("bowline"))
+            .map(header -> new DedupeIdResolver(header).dedupeIdOf(message));
+    return Stream.concat(message.formerId().stream(), byHeaders)
         .filter(recorded -> !recorded.equals(message.id()))
         .collect(Collectors.toSet());
   }

@@ -16,11 +16,13 @@ import io.bowline.jdbc.JdbcMessageSearch.Place;
 import io.bowline.jdbc.JdbcMessageSearch.Query;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisDedupeStore;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
+import javax.sql.DataSource;
 
 /** The part of a search that reads one store. */
 abstract class StoreSearch {
@@ -39,12 +41,7 @@ abstract class StoreSearch {
 
   static StoreSearch of(MessageSearchState findings, int index, String name, Store store) {
     return switch (store.kind()) {
-      case SQL ->
-          new SqlSearch(
-              findings,
-              index,
-              name,
-              JdbcMessageSearch.in(store.database(), findings.request.topic()));
+      case SQL -> new SqlSearch(findings, index, name, store.database());
       case MONGODB -> new MongoSearch(findings, index, name);
       case REDIS -> new RedisSearch(findings, index, name, store.redisAddress());
     };
@@ -63,13 +60,13 @@ abstract class StoreSearch {
   abstract void searchProcessedIds(Set<String> groups, Set<String> ids);
 
   private static final class SqlSearch extends StoreSearch {
-    private final JdbcMessageSearch search;
+    private final DataSource database;
     private boolean mayHaveBowlineTables;
     private boolean unreachable;
 
-    SqlSearch(MessageSearchState findings, int index, String name, JdbcMessageSearch search) {
+    SqlSearch(MessageSearchState findings, int index, String name, DataSource database) {
       super(findings, index, name);
-      this.search = search;
+      this.database = database;
     }
 
     @Override
@@ -97,8 +94,8 @@ abstract class StoreSearch {
 
     @Override
     void searchProcessedIds(Set<String> groups, Set<String> ids) {
-      searchRecords("inbox", () -> search.inbox(groups, ids));
-      searchRecords("dedupe store", () -> search.dedupe(groups, ids));
+      searchRecords("inbox", search -> search.inbox(groups, ids));
+      searchRecords("dedupe store", search -> search.dedupe(groups, ids));
       if (!mayHaveBowlineTables && !findings.control.isCancelled()) {
         findings.recordUnchecked(storeLabel, "it has none of Bowline's tables: check its address");
       }
@@ -114,7 +111,7 @@ abstract class StoreSearch {
             for (Criteria one : alternatives) {
               Query query = new Query(one.id(), one.key(), one.text(), withBodies, limit + 1);
               Optional<List<MessageLocation>> found =
-                  runQuery(() -> search.search(table, query, match -> toPlace(match, where)));
+                  runQuery(search -> search.search(table, query, match -> toPlace(match, where)));
               if (found.isEmpty()) {
                 return false;
               }
@@ -132,7 +129,8 @@ abstract class StoreSearch {
           });
     }
 
-    private void searchRecords(String tableLabel, Supplier<Optional<List<Found>>> query) {
+    private void searchRecords(
+        String tableLabel, Function<JdbcMessageSearch, Optional<List<Found>>> query) {
       searchTable(
           tableLabel,
           where -> {
@@ -156,11 +154,19 @@ abstract class StoreSearch {
       }
     }
 
-    private <T> Optional<T> runQuery(Supplier<Optional<T>> query) {
+    /** Runs a query for each name of the topic; empty if the table does not exist. */
+    private <T> Optional<List<T>> runQuery(Function<JdbcMessageSearch, Optional<List<T>>> query) {
       try {
-        Optional<T> found = query.get();
-        mayHaveBowlineTables |= found.isPresent();
-        return found;
+        List<T> all = new ArrayList<>();
+        for (String topic : findings.topicNamesInStores()) {
+          Optional<List<T>> found = query.apply(JdbcMessageSearch.in(database, topic));
+          if (found.isEmpty()) {
+            return found;
+          }
+          all.addAll(found.get());
+        }
+        mayHaveBowlineTables = true;
+        return Optional.of(all);
       } catch (RuntimeException failed) {
         mayHaveBowlineTables = true; // a failed query does not show that the tables are missing
         unreachable = ExitStatus.of(failed) == ExitStatus.UNREACHABLE;
@@ -213,6 +219,7 @@ abstract class StoreSearch {
     @Override
     void searchProcessedIds(Set<String> groups, Set<String> ids) {
       String where = "dedupe store in " + storeLabel;
+      List<String> topics = findings.topicNamesInStores();
       Details details = new Details(null, 0, null, storeIndex, "", "");
       findings.trySearchPart(
           where,
@@ -222,7 +229,10 @@ abstract class StoreSearch {
               RedisDedupeStore store = RedisDedupeStore.in(redis);
               for (String group : groups) {
                 ids.stream()
-                    .filter(id -> store.isDone(new DedupeKey(findings.request.topic(), group, id)))
+                    .filter(
+                        id ->
+                            topics.stream()
+                                .anyMatch(topic -> store.isDone(new DedupeKey(topic, group, id))))
                     .forEach(
                         id ->
                             findings.add(

@@ -63,11 +63,7 @@ final class TopicSearch {
       String source,
       boolean onlyForOneGroup,
       boolean onlyForOtherGroups,
-      Set<String> headerIds) {
-    boolean isReplayOf(String group) {
-      return source.equals(TopicSpec.replayGroup(group));
-    }
-  }
+      Set<String> headerIds) {}
 
   TopicSearch(BrokerAdmin admin, MessageSearchState findings) {
     this.admin = admin;
@@ -228,7 +224,7 @@ final class TopicSearch {
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR),
-              MessageSearchState.candidateIdsFromHeaders(message)));
+              MessageSearchState.otherRecordedIds(message)));
       if (matchCount > findings.request.maxMatches()) {
         newestMatches.pollFirst();
       }
@@ -250,13 +246,17 @@ final class TopicSearch {
     }
     unacknowledgedByGroup.forEach(
         (group, waits) -> {
-          if (copy.isReplayOf(group) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
+          if (isReplayOf(group, copy) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
             State state = waits.test(copy.origin) ? State.WAITING : State.ACKNOWLEDGED;
             findings.add(
                 new MessageLocation(
                     state, copy.id, copy.key, group, null, where, "", copy.details));
           }
         });
+  }
+
+  private boolean isReplayOf(String group, MatchedMessage copy) {
+    return findings.spellings.areSame(copy.source, TopicSpec.replayGroup(group));
   }
 
   /**
@@ -268,7 +268,7 @@ final class TopicSearch {
   State stateOfRemovedLetter(String id, String group, int replays) {
     List<MatchedMessage> same = newestMatches.stream().filter(copy -> copy.id.equals(id)).toList();
     if (same.stream()
-        .anyMatch(copy -> copy.isReplayOf(group) && copy.details.replays() == replays + 1)) {
+        .anyMatch(copy -> isReplayOf(group, copy) && copy.details.replays() == replays + 1)) {
       return State.REPLAYED;
     }
     return topicWasRead

@@ -53,10 +53,11 @@ public record CloudEventId(Received message, String headerPrefix) {
 
   /**
    * Whether a plain client first sent the message. Senders that use Bowline identify duplicates by
-   * the message id, and not by the CloudEvent's attributes.
+   * the message id, and not by the CloudEvent's attributes. A message with a former id counts too,
+   * since earlier versions have recorded its event.
    */
   private static boolean isFromOtherClient(Received message) {
-    if (message.stamp().isEmpty() || message.stampMismatched()) {
+    if (message.stamp().isEmpty() || message.stampMismatched() || message.formerId().isPresent()) {
       return true;
     }
     Map<String, String> headers = message.headers();

@@ -3,6 +3,7 @@ package io.bowline.message.engine;
 
 import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.message.Received;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,19 @@ public record DedupeIdResolver(@Nullable String idHeader) {
         .filter(value -> !hasReplacementCharacter(value))
         .map(value -> dedupeIdOf(message.id(), Map.of(idHeader, value)))
         .orElse(message.id());
+  }
+
+  /**
+   * All ids under which a message is recorded: its {@linkplain Received#formerId former id} if that
+   * applies, and then {@link #dedupeIdOf(Received)}. It is a duplicate if any of them is known.
+   */
+  public List<String> allDedupeIdsOf(Received message) {
+    String id = dedupeIdOf(message);
+    return message
+        .formerId()
+        .filter(former -> id.equals(message.id()))
+        .map(former -> List.of(former, id))
+        .orElseGet(() -> List.of(id));
   }
 
   private static boolean hasReplacementCharacter(String value) {

@@ -3,24 +3,35 @@ package io.bowline.message.engine;
 
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.message.Received;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * The ids under which every inbox records a message, within its topic and group. The message is
  * skipped if its own id is recorded. Otherwise that is recorded, and the message is still skipped
- * if the id of its event is.
+ * if its sent id is, or after that the id of its event.
  *
- * @param ownId its id, or the value of the consumer's id header
+ * @param ownId its {@linkplain Received#formerId former id} or else its id, or the value of the
+ *     consumer's id header
+ * @param sentId its id, if the own id is the former one
  * @param eventId the id that all publications of a CloudEvent share
  */
-public record InboxDedupeIds(String ownId, Optional<String> eventId) {
+public record InboxDedupeIds(String ownId, Optional<String> sentId, Optional<String> eventId) {
+  /** The ids of a message without a former id. */
+  public InboxDedupeIds(String ownId, Optional<String> eventId) {
+    this(ownId, Optional.empty(), eventId);
+  }
+
   /**
    * The ids of a message. Must be called on the handler's thread, which knows the settings of its
    * consumer.
    */
   public static InboxDedupeIds of(Received message) {
+    List<String> ids =
+        new DedupeIdResolver(HandlerCallContext.dedupeIdHeader()).allDedupeIdsOf(message);
     return new InboxDedupeIds(
-        new DedupeIdResolver(HandlerCallContext.dedupeIdHeader()).dedupeIdOf(message),
+        ids.get(0),
+        ids.size() > 1 ? Optional.of(ids.get(1)) : Optional.empty(),
         CloudEventId.of(message).map(CloudEventId::deriveEventId));
   }
 }

@@ -28,7 +28,9 @@ public final class DeadLetterCriteria implements Predicate<Received> {
     selectsOneId |= ids.size() == 1;
     List<String> first = ids.stream().sorted().limit(MAX_IDS_IN_DESCRIPTION).toList();
     String more = first.size() < ids.size() ? " and " + (ids.size() - first.size()) + " more" : "";
-    addCondition("ids " + first + more, letter -> ids.contains(letter.id()));
+    addCondition(
+        "ids " + first + more,
+        letter -> ids.contains(letter.id()) || letter.formerId().filter(ids::contains).isPresent());
   }
 
   public void selectKey(String key) {
@@ -60,9 +62,10 @@ public final class DeadLetterCriteria implements Predicate<Received> {
         letter -> DeadLetterHeaderReader.deadLetteredAt(letter).filter(to::isAfter).isPresent());
   }
 
-  public void selectOriginalTopic(String topic) {
+  public void selectOriginalTopic(String topic, List<String> spellings) {
     addCondition(
-        "topic " + topic, letter -> topic.equals(letter.headers().get(DeadLetterHeaders.TOPIC)));
+        "topic " + topic,
+        letter -> spellings.contains(letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, "")));
   }
 
   public void selectWhere(Predicate<Received> condition) {

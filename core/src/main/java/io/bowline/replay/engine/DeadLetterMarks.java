@@ -6,17 +6,18 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
+import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Transport;
 import io.bowline.transport.engine.ExpiredPositionRecovery;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -52,9 +53,13 @@ final class DeadLetterMarks {
   private static final Pattern POSITION_PATTERN = Pattern.compile("([0-9]{1,18}) (.+)");
   private static final int MAX_ID_CHARS = 100;
 
+  private final ReplayRequest request;
   private final String topic;
-  private final String markSourceName;
-  private final Set<String> settledLetters = new HashSet<>();
+
+  /** The sources of this group's marks, one for each spelling of the group. */
+  private final List<String> markSourceNames;
+
+  private final NavigableSet<String> settledLetters = new TreeSet<>();
 
   /**
    * The broker's support for group positions that expire; null if it keeps them permanently, so
@@ -74,7 +79,13 @@ final class DeadLetterMarks {
   DeadLetterMarks(ReplayRequest selection, Transport transport) {
     this.expiringPositions = transport.capability(ExpiredPositionRecovery.class).orElse(null);
     this.topic = selection.topic();
-    this.markSourceName = selection.group() + ".settled";
+    this.request = selection;
+    this.markSourceNames =
+        selection.spellings().ofGroup().stream().map(DeadLetterMarks::markSourceNameOf).toList();
+  }
+
+  private static String markSourceNameOf(String group) {
+    return group + ".settled";
   }
 
   /**
@@ -87,7 +98,7 @@ final class DeadLetterMarks {
     }
     if (record.body().length > 0
         || record.key() != null
-        || !markSourceName.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
+        || !markSourceNames.contains(record.headers().getOrDefault(DeadLetterHeaders.GROUP, ""))) {
       return;
     }
     String letter = record.headers().get(SETTLED_HEADER);
@@ -159,15 +170,32 @@ final class DeadLetterMarks {
   /** Whether a record is a dead letter, of any group, that no known mark has settled. */
   boolean isUnsettledLetter(Received record) {
     return !Watermark.is(record)
-        && (settledLetters.isEmpty() || !settledLetters.contains(identityOf(record)))
+        && (settledLetters.isEmpty() || !hasLetterMark(record))
         && (settledBeforePositionByLane.isEmpty()
             || numericPosition(record) >= settledBeforePosition(record.origin().lane()));
+  }
+
+  private boolean hasLetterMark(Received letter) {
+    String identity = identityOf(letter);
+    if (settledLetters.contains(identity)) {
+      return true;
+    }
+    // Under another spelling of the topic, versions up to 1.4.0 marked the id with a suffix.
+    String suffixed =
+        request.spellings().ofTopic().size() > 1 ? settledLetters.ceiling(identity + "~") : null;
+    return suffixed != null && suffixed.startsWith(identity + "~");
   }
 
   /** Creates the record which says that this dead letter was replayed or discarded. */
   Outgoing createLetterMark(Received letter, Instant now) {
     Received.Origin at = letter.origin();
-    return createMarkRecord(at.lane(), at.position(), SETTLED_HEADER, identityOf(letter), now);
+    return createMarkRecord(
+        request.groupAsSpelledBy(letter),
+        at.lane(),
+        at.position(),
+        SETTLED_HEADER,
+        identityOf(letter),
+        now);
   }
 
   /**
@@ -175,11 +203,17 @@ final class DeadLetterMarks {
    */
   Outgoing createPositionMark(int lane, long position, Instant now) {
     return createMarkRecord(
-        lane, "before-" + position, SETTLED_BEFORE_HEADER, position + " " + topicLogId(), now);
+        request.group(),
+        lane,
+        "before-" + position,
+        SETTLED_BEFORE_HEADER,
+        position + " " + topicLogId(),
+        now);
   }
 
   private Outgoing createMarkRecord(
-      int lane, String name, String header, String value, Instant now) {
+      String group, int lane, String name, String header, String value, Instant now) {
+    String markSourceName = markSourceNameOf(group);
     LaneNumber nothingSent = new LaneNumber(lane, 1, 0, List.of(), 0, LaneNumber.NOT_KNOWN);
     Watermark last = new Watermark(markSourceName, 1, nothingSent, now.toEpochMilli(), 1, true);
     Map<String, String> headers =
@@ -199,6 +233,6 @@ final class DeadLetterMarks {
         + "/"
         + at.position()
         + " "
-        + LogSafeText.truncateAndEscape(letter.id(), MAX_ID_CHARS);
+        + LogSafeText.truncateAndEscape(FormerIdSuffix.idForStampOfCopy(letter), MAX_ID_CHARS);
   }
 }

@@ -32,7 +32,8 @@ final class OtherGroups {
   private static Optional<String> warningForTopic(BrokerAdmin admin, String topic, String group) {
     String advice = "To spare them, replay with onlyToGroup() or --only-group";
     try {
-      List<String> others = admin.groups(topic).stream().filter(one -> !one.equals(group)).toList();
+      List<String> own = admin.spellings(group);
+      List<String> others = admin.groups(topic).stream().filter(one -> !own.contains(one)).toList();
       return others.isEmpty()
           ? Optional.empty()
           : Optional.of(

@@ -8,8 +8,10 @@ import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
 import io.bowline.message.engine.DeadLetterHeaderReader;
+import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.TopicSpec;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param runId the id of this run, which all its messages contain
  * @param topic the topic of the dead letters
  * @param group the group whose dead letters are replayed
+ * @param spellings the names that mean that topic and that group
  * @param criteria the selected dead letters
  * @param maxReplays how often one may be replayed in total
  * @param action what happens to them
@@ -29,6 +32,7 @@ public record ReplayRequest(
     String runId,
     String topic,
     String group,
+    Spellings spellings,
     DeadLetterCriteria criteria,
     int maxReplays,
     ReplayAction action) {
@@ -41,6 +45,12 @@ public record ReplayRequest(
    */
   public record ReplayAction(
       boolean discards, boolean onlyToGroup, byte @Nullable [] correctedBody) {}
+
+  /**
+   * The {@linkplain io.bowline.transport.BrokerAdmin#spellings spellings} of the names. A dead
+   * letter has those of its consumer, which may not be the operator's.
+   */
+  public record Spellings(List<String> ofTopic, List<String> ofGroup) {}
 
   boolean isCorrection() {
     return action.correctedBody != null;
@@ -56,7 +66,7 @@ public record ReplayRequest(
         });
     // Unlike a replay, a discard does not report letters that have no original topic.
     return new ReplayRequest(
-        otherRunId, topic, group, none, maxReplays, new ReplayAction(true, false, null));
+        otherRunId, topic, group, spellings, none, maxReplays, new ReplayAction(true, false, null));
   }
 
   /** The consumer group under which replays read the dead-letter topic. */
@@ -79,7 +89,11 @@ public record ReplayRequest(
   Optional<String> idOfReplayThatWroteBack(Received letter) {
     return letter
         .stamp()
-        .filter(stamp -> stamp.source().equals(readingGroup()))
+        .filter(
+            stamp ->
+                spellings.ofGroup.stream()
+                    .map(TopicSpec::replayGroup)
+                    .anyMatch(stamp.source()::equals))
         .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
@@ -88,7 +102,15 @@ public record ReplayRequest(
    * its own.
    */
   boolean isOfOtherGroup(Received letter) {
-    return !letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group).equals(group);
+    return !spellings.ofGroup.contains(
+        letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group));
+  }
+
+  /** The group as the letter's consumer spells it, which recognises its replays by that name. */
+  String groupAsSpelledBy(Received letter) {
+    return isOfOtherGroup(letter)
+        ? group
+        : letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group);
   }
 
   /**
@@ -104,7 +126,7 @@ public record ReplayRequest(
       return criteria.test(letter) ? Fate.REPLAYED : Fate.NOT_SELECTED;
     }
     String origin = headers.get(DeadLetterHeaders.TOPIC);
-    if (origin == null || origin.isBlank() || origin.equals(topic)) {
+    if (origin == null || origin.isBlank() || spellings.ofTopic.contains(origin)) {
       return Fate.NO_ORIGIN;
     }
     if (!criteria.test(letter)) {
@@ -122,7 +144,7 @@ public record ReplayRequest(
   Message copyForOriginalTopic(Received letter) {
     String origin = letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, topic);
     Message message =
-        applyBodyAndGroupRestriction(Message.copyOf(letter, origin))
+        applyBodyAndGroupRestriction(FormerIdSuffix.copyWithIdsOfStamp(letter, origin), letter)
             .withoutHeaders(name -> name.startsWith(DeadLetterHeaders.PREFIX))
             .header(
                 DeadLetterHeaders.REPLAYS,
@@ -137,17 +159,18 @@ public record ReplayRequest(
         .orElse(message);
   }
 
-  private Message applyBodyAndGroupRestriction(Message copy) {
+  private Message applyBodyAndGroupRestriction(Message copy, Received letter) {
     Message corrected = action.correctedBody == null ? copy : copy.body(action.correctedBody);
-    return action.onlyToGroup ? restrictToGroup(corrected) : corrected;
+    return action.onlyToGroup ? restrictToGroup(corrected, letter) : corrected;
   }
 
-  Message restrictToGroup(Message replayed) {
-    return replayed.header(DeadLetterHeaders.REPLAY_FOR, group + " " + runId);
+  Message restrictToGroup(Message replayed, Received letter) {
+    return replayed.header(DeadLetterHeaders.REPLAY_FOR, groupAsSpelledBy(letter) + " " + runId);
   }
 
-  Message restrictToOtherGroups(Message replayed) {
-    return replayed.header(DeadLetterHeaders.REPLAY_NOT_FOR, group + " " + runId);
+  Message restrictToOtherGroups(Message replayed, Received letter) {
+    return replayed.header(
+        DeadLetterHeaders.REPLAY_NOT_FOR, groupAsSpelledBy(letter) + " " + runId);
   }
 
   /** Describes the run and its selection, for the log of changes. */
@@ -168,7 +191,8 @@ public record ReplayRequest(
 
   /** Copies a dead letter that stays, so that it can be appended to the dead-letter topic again. */
   Message copyForWriteBack(Received letter) {
-    return Message.copyOf(letter, topic).header(DeadLetterHeaders.REPLAY_RUN, runId);
+    return FormerIdSuffix.copyWithIdsOfStamp(letter, topic)
+        .header(DeadLetterHeaders.REPLAY_RUN, runId);
   }
 
   private static Optional<String> stampOfOriginal(Received letter) {
@@ -181,7 +205,8 @@ public record ReplayRequest(
     }
     try {
       KeyNumber of = number == null ? null : new KeyNumber(Long.parseLong(number), 0, false);
-      Stamp stamp = new Stamp(letter.id(), source, Long.parseLong(epoch, 16), of);
+      Stamp stamp =
+          new Stamp(FormerIdSuffix.idForStampOfCopy(letter), source, Long.parseLong(epoch, 16), of);
       return Optional.of(StampCodec.write(stamp));
     } catch (IllegalArgumentException garbled) { // another client wrote these headers
       return Optional.empty();

@@ -9,9 +9,12 @@ import io.bowline.producer.SendException;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Receipt;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -31,15 +34,29 @@ final class ReplaySender implements AutoCloseable {
   private final ReplayRequest request;
   private final ReplayResultCollector tally;
   private final ReplayRoutePreparer routes;
-  private final ReliableProducer producer;
+  private final Connected broker;
+
+  /** One producer for each spelling of the group, which is part of the producer's source. */
+  private final Map<String, ReliableProducer> producersByGroup = new HashMap<>();
+
   private final Set<String> refusedKeys = new HashSet<>();
 
   ReplaySender(Connected broker, ReplayRequest request, ReplayResultCollector tally) {
     this.request = request;
     this.tally = tally;
     this.routes = new ReplayRoutePreparer(broker.transport(), request);
-    this.producer =
-        new ProducerBuilder(broker, request.readingGroup()).window(10_000, 1L << 30).open();
+    this.broker = broker;
+    producersByGroup.put(request.group(), openProducer(request.group()));
+  }
+
+  private ReliableProducer openProducer(String group) {
+    return new ProducerBuilder(broker, TopicSpec.replayGroup(group))
+        .window(10_000, 1L << 30)
+        .open();
+  }
+
+  private ReliableProducer getOrOpenProducer(String group) {
+    return producersByGroup.computeIfAbsent(group, this::openProducer);
   }
 
   /**
@@ -70,18 +87,20 @@ final class ReplaySender implements AutoCloseable {
    */
   CompletableFuture<Receipt> sendToOriginalTopic(Received letter) {
     Message message = request.copyForOriginalTopic(letter);
+    ReliableProducer producer = getOrOpenProducer(request.groupAsSpelledBy(letter));
     if (request.action().onlyToGroup()
         || letter.tag().isEmpty()
         || !routes.mayBrokerFilterReplays()) {
       return producer.send(message);
     }
     return producer
-        .send(request.restrictToGroup(message))
-        .thenCombine(producer.send(request.restrictToOtherGroups(message)), (own, others) -> own);
+        .send(request.restrictToGroup(message, letter))
+        .thenCombine(
+            producer.send(request.restrictToOtherGroups(message, letter)), (own, others) -> own);
   }
 
   CompletableFuture<Receipt> sendBackToDeadLetters(Received letter) {
-    return producer.send(request.copyForWriteBack(letter));
+    return getOrOpenProducer(request.group()).send(request.copyForWriteBack(letter));
   }
 
   /**
@@ -102,6 +121,6 @@ final class ReplaySender implements AutoCloseable {
 
   @Override
   public void close() {
-    producer.close(Duration.ZERO);
+    producersByGroup.values().forEach(producer -> producer.close(Duration.ZERO));
   }
 }

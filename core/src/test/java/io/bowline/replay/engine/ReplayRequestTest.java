@@ -13,6 +13,7 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.replay.ReplayReport.Fate;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +28,7 @@ final class ReplayRequestTest {
         "run-1",
         "dead",
         "billing",
+        new ReplayRequest.Spellings(List.of("dead"), List.of("billing")),
         criteria,
         3,
         new ReplayRequest.ReplayAction(false, false, null));

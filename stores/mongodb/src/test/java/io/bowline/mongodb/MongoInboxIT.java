@@ -38,6 +38,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.bson.Document;
 import org.junit.jupiter.api.Tag;
@@ -326,5 +327,25 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
       handler.handle(messageWithId("1"));
       assertEquals(1, calls.get());
     }
+  }
+
+  @Test
+  void underAnotherSpellingOfItsTopicAMessageIsAppliedOnceBesideEarlierVersions() throws Exception {
+    List<String> handled = new ArrayList<>();
+    Handler handler = inbox.handler((order, session) -> handled.add(order.text()));
+    String dotted = topic + ".eu";
+    BiFunction<String, String, Received> earlier =
+        (id, nativeId) -> ReceivedMessageFactory.withRespelledTopic(dotted, id, nativeId, true);
+    BiFunction<String, String, Received> current =
+        (id, nativeId) -> ReceivedMessageFactory.withRespelledTopic(dotted, id, nativeId, false);
+
+    handler.handle(earlier.apply("before the upgrade", "N1"));
+    handler.handle(current.apply("before the upgrade", "N1"));
+    handler.handle(current.apply("side by side", "N2"));
+    handler.handle(earlier.apply("side by side", "N2"));
+    handler.handle(current.apply("sent twice", "N3"));
+    handler.handle(current.apply("sent twice", "N4"));
+
+    assertEquals(List.of("before the upgrade", "side by side", "sent twice"), handled);
   }
 }

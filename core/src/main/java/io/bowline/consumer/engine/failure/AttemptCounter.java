@@ -117,7 +117,7 @@ public final class AttemptCounter {
   private AttemptKey toAttemptKey(InFlightMessage inFlight) {
     Received message = inFlight.message;
     String database = databaseOf.apply(message);
-    return new AttemptKey(
-        message.topic(), group, database.isEmpty() ? message.id() : database + " " + message.id());
+    String id = message.formerId().orElseGet(message::id); // all versions share one count
+    return new AttemptKey(message.topic(), group, database.isEmpty() ? id : database + " " + id);
   }
 }

@@ -18,6 +18,7 @@ import static io.bowline.message.DeadLetterHeaders.TOPIC;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
+import io.bowline.message.engine.FormerIdSuffix;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -75,7 +76,7 @@ final class DeadLetterFactory {
     if (!received.headers().containsKey(TOPIC)) {
       putOriginHeaders(received, why);
     }
-    return Message.copyOf(received, deadLetterTopic).headers(why);
+    return FormerIdSuffix.copyWithFormerId(received, deadLetterTopic).headers(why);
   }
 
   /**

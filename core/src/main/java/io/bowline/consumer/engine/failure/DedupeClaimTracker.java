@@ -40,10 +40,10 @@ public final class DedupeClaimTracker {
 
   /**
    * The claims by which this consumer has reserved messages in the dedupe store. Each stays here
-   * while its handler runs, and until the store has recorded the message as processed. There are no
-   * more than messages in memory.
+   * while its handler runs, and until the store has recorded the message as processed. A message
+   * has one claim for each of its ids, and only messages in memory have any.
    */
-  private final Map<InFlightMessage, Claim> claimsByMessage = new ConcurrentHashMap<>();
+  private final Map<InFlightMessage, List<Claim>> claimsByMessage = new ConcurrentHashMap<>();
 
   /**
    * The claimed messages whose handlers have succeeded, but which the store has not yet recorded as
@@ -83,13 +83,9 @@ public final class DedupeClaimTracker {
     if (handledButUnrecordedMessages.contains(inFlight)) {
       return false;
     }
-    Claim brokenOff = claimsByMessage.remove(inFlight);
-    if (brokenOff != null) {
-      releaseClaim(inFlight, brokenOff);
-    }
-    Answer answer = requestClaim(inFlight);
-    if (answer instanceof Answer.Mine mine) {
-      claimsByMessage.put(inFlight, mine.claim());
+    releaseClaims(inFlight); // of a call that was broken off
+    Answer answer = claimAllIdsOrNone(inFlight);
+    if (answer instanceof Answer.Mine) {
       if (inFlight.attempts.lastFailureClass() == ClaimBusy.class
           || inFlight.attempts.lastFailureClass() == DedupeFailed.class) {
         // The wait for the claim is over; other back-offs keep growing.
@@ -106,12 +102,25 @@ public final class DedupeClaimTracker {
     return false;
   }
 
-  private Answer requestClaim(InFlightMessage inFlight) {
+  /** Returns the first answer that grants no claim, or else the last one. */
+  private Answer claimAllIdsOrNone(InFlightMessage inFlight) {
+    Received message = inFlight.message;
+    List<Claim> granted = new ArrayList<>(1);
     try {
-      Received message = inFlight.message;
-      DedupeKey key = new DedupeKey(message.topic(), group, identity.dedupeIdOf(message));
-      return Objects.requireNonNull(store.claim(key), "it answered nothing");
+      Answer answer = null;
+      for (String id : identity.allDedupeIdsOf(message)) {
+        DedupeKey key = new DedupeKey(message.topic(), group, id);
+        answer = Objects.requireNonNull(store.claim(key), "it answered nothing");
+        if (!(answer instanceof Answer.Mine mine)) {
+          granted.forEach(claim -> releaseClaim(inFlight, claim));
+          return answer;
+        }
+        granted.add(mine.claim());
+      }
+      claimsByMessage.put(inFlight, granted);
+      return Objects.requireNonNull(answer);
     } catch (RuntimeException | Error failure) { // the store may be user code
+      granted.forEach(claim -> releaseClaim(inFlight, claim));
       throw DedupeFailed.claimFailure(failure);
     }
   }
@@ -122,19 +131,20 @@ public final class DedupeClaimTracker {
    * @return why the message must not be acknowledged yet; null if it may be
    */
   public @Nullable Throwable completeClaim(InFlightMessage inFlight, @Nullable Throwable failure) {
-    Claim claim = claimsByMessage.get(inFlight);
-    if (claim == null) {
+    List<Claim> claims = claimsByMessage.get(inFlight);
+    if (claims == null) {
       return failure;
     }
     if (failure != null || handlersStopped.getAsBoolean()) {
-      claimsByMessage.remove(inFlight);
-      releaseClaim(inFlight, claim);
+      releaseClaims(inFlight);
       return failure;
     }
     handledButUnrecordedMessages.add(inFlight);
-    boolean ours;
+    boolean ours = true;
     try {
-      ours = store.done(claim);
+      for (Claim claim : claims) {
+        ours &= store.done(claim);
+      }
     } catch (RuntimeException | Error unknown) { // the store may be user code
       return DedupeFailed.completionFailure(unknown);
     }
@@ -155,6 +165,13 @@ public final class DedupeClaimTracker {
         inFlight.describeForLog(),
         store.memory(),
         store.lease());
+  }
+
+  private void releaseClaims(InFlightMessage inFlight) {
+    List<Claim> claims = claimsByMessage.remove(inFlight);
+    if (claims != null) {
+      claims.forEach(claim -> releaseClaim(inFlight, claim));
+    }
   }
 
   private void releaseClaim(InFlightMessage inFlight, Claim claim) {
@@ -179,12 +196,16 @@ public final class DedupeClaimTracker {
     Set<Claim> now = new HashSet<>();
     List<Claim> lasting = new ArrayList<>();
     claimsByMessage.forEach(
-        (inFlight, claim) -> {
+        (inFlight, claims) -> {
           if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
             handledButUnrecordedMessages.remove(inFlight);
-            claimsByMessage.remove(inFlight, claim); // no handler here will continue with it
-          } else if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
-            lasting.add(claim);
+            claimsByMessage.remove(inFlight, claims); // no handler here will continue with it
+            return;
+          }
+          for (Claim claim : claims) {
+            if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
+              lasting.add(claim);
+            }
           }
         });
     claimsAtLastExtension = now;

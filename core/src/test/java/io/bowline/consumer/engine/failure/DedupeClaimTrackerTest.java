@@ -15,6 +15,7 @@ import io.bowline.consumer.engine.health.DedupeMeters;
 import io.bowline.consumer.engine.held.Arrivals;
 import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.message.RespelledMessages;
 import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -111,5 +112,30 @@ class DedupeClaimTrackerTest {
     assertEquals(second, new ClaimBusy(Duration.ofMinutes(1)).capToRemainingLease(second));
     assertEquals(second, new ClaimBusy(second).capToRemainingLease(Duration.ofMinutes(1)));
     assertEquals(Duration.ofMillis(10), new ClaimBusy(Duration.ZERO).capToRemainingLease(second));
+  }
+
+  private InFlightMessage respelled(String nativeId) {
+    return new InFlightMessage(
+        inFlight.delivery, lane, RespelledMessages.order(nativeId), finished -> {});
+  }
+
+  @Test
+  void aMessageWithAFormerIdIsRecordedUnderBothIds() {
+    InFlightMessage order = respelled("N1");
+    assertTrue(claims.claimUnlessProcessed(order));
+    assertNull(claims.completeClaim(order, null));
+    Map<String, String> both =
+        Map.of("m", MemoryDedupe.DONE, order.message.formerId().orElseThrow(), MemoryDedupe.DONE);
+    assertEquals(both, store.states);
+
+    assertFalse(claims.claimUnlessProcessed(respelled("sent again")));
+    assertEquals(both, store.states, "a claim was left behind");
+  }
+
+  @Test
+  void whatAnEarlierVersionRecordedUnderTheFormerIdIsNotHandledAgain() {
+    InFlightMessage order = respelled("N1");
+    store.states.put(order.message.formerId().orElseThrow(), MemoryDedupe.DONE);
+    assertFalse(claims.claimUnlessProcessed(order));
   }
 }

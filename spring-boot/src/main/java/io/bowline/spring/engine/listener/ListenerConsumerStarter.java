@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
@@ -267,12 +266,9 @@ public record ListenerConsumerStarter(
 
   private static List<String> listMatchingTopics(Bowline broker, Listener listener) {
     String pattern = listener.settings().annotationValues().topics().pattern();
-    String deadLetters = listener.settings().deadLetters().orElse("");
     List<String> found =
-        broker.admin().topics().stream()
-            .filter(Pattern.compile(pattern).asMatchPredicate())
-            .filter(topic -> !topic.equals(deadLetters))
-            .toList();
+        ListenerTopics.listMatching(
+            broker.admin(), pattern, listener.settings().deadLetters().orElse(""));
     if (found.size() > MAX_TOPICS_PER_PATTERN) {
       throw listener
           .methods()

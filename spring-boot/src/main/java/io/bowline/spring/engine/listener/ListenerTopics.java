@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.spring.BowlineListener;
+import io.bowline.transport.BrokerAdmin;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -68,5 +69,17 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
 
   Optional<String> queueOf(String topic) {
     return queues.isEmpty() ? Optional.empty() : Optional.of(queues.get(names.indexOf(topic)));
+  }
+
+  /**
+   * Lists the topics that match a pattern, except the dead-letter topic in any spelling. They keep
+   * the spelling of the broker's list, since stores have recorded their messages under it.
+   */
+  static List<String> listMatching(BrokerAdmin admin, String pattern, String deadLetterTopic) {
+    List<String> deadLetters = admin.spellings(deadLetterTopic);
+    return admin.topics().stream()
+        .filter(Pattern.compile(pattern).asMatchPredicate())
+        .filter(topic -> !deadLetters.contains(topic))
+        .toList();
   }
 }

@@ -2,8 +2,13 @@
 package io.bowline.rocketmq.engine.message;
 
 import io.bowline.message.RawMessage;
+import io.bowline.message.Stamp;
+import io.bowline.message.StampCodec;
+import io.bowline.message.engine.Digest;
 import io.bowline.transport.Delivery;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +53,26 @@ public record RocketDelivery(
   @Override
   public RawMessage raw() {
     RawMessage text = Delivery.super.raw();
-    return new RawMessage(text.key(), text.headers(), true, properties);
+    Map<String, String> all = new HashMap<>(properties);
+    findOtherSpellingOfSender().ifPresent(sentTo -> all.put(RawMessage.SENT_TO, sentTo));
+    return new RawMessage(text.key(), text.headers(), true, all);
+  }
+
+  /** The sender's name for the topic, if it differs. Only the digest in the stamp reveals it. */
+  private Optional<String> findOtherSpellingOfSender() {
+    String stamp = headers.get(StampCodec.HEADER);
+    if (stamp == null || !RocketNames.hasOtherSpellings(topic)) {
+      return Optional.empty();
+    }
+    return StampCodec.read(stamp)
+        .filter(read -> read.digest() != Stamp.NO_DIGEST)
+        .map(read -> Digest.extractTopicCrc(read.digest(), body))
+        .filter(crc -> !Digest.matchesTopic(topic, crc))
+        .flatMap(
+            crc ->
+                RocketNames.spellings(topic).stream()
+                    .filter(name -> Digest.matchesTopic(name, crc))
+                    .findFirst());
   }
 
   @Override

@@ -3,6 +3,9 @@ package io.bowline.rocketmq.engine.message;
 
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -16,6 +19,9 @@ public final class RocketNames {
   private static final int MAX_TOPIC_LENGTH = 127;
   private static final int MAX_GROUP_LENGTH = 120;
   private static final String DOT_REPLACEMENT = "--";
+
+  /** The most spellings of one name that are listed: all those of a name with 8 dots. */
+  private static final int MAX_SPELLINGS = 256;
 
   private RocketNames() {}
 
@@ -40,6 +46,36 @@ public final class RocketNames {
   /** Converts a name at the broker back to the user's: two dashes become a dot. */
   public static String fromBrokerName(String name) {
     return name.replace(DOT_REPLACEMENT, ".");
+  }
+
+  /**
+   * The names that the broker stores as it stores this one. The first has dots wherever it can, and
+   * is followed by this name and the broker's.
+   */
+  public static List<String> spellings(String name) {
+    String stored = name.replace(".", DOT_REPLACEMENT);
+    Set<String> all = new LinkedHashSet<>(List.of(fromBrokerName(stored), name, stored));
+    addSpellings("", stored, all);
+    return List.copyOf(all);
+  }
+
+  private static void addSpellings(String spelledStart, String storedRest, Set<String> all) {
+    int dashes = storedRest.indexOf(DOT_REPLACEMENT);
+    if (all.size() >= MAX_SPELLINGS) {
+      return;
+    }
+    if (dashes < 0) {
+      all.add(spelledStart + storedRest);
+      return;
+    }
+    String before = spelledStart + storedRest.substring(0, dashes);
+    addSpellings(before + ".", storedRest.substring(dashes + DOT_REPLACEMENT.length()), all);
+    addSpellings(before + "-", storedRest.substring(dashes + 1), all);
+  }
+
+  /** Whether a name has several {@link #spellings}. */
+  static boolean hasOtherSpellings(String name) {
+    return name.contains(".") || name.contains(DOT_REPLACEMENT);
   }
 
   private static String toValidBrokerName(String resourceKind, String name, int maxLength) {

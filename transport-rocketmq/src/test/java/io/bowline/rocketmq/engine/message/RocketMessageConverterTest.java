@@ -161,4 +161,12 @@ final class RocketMessageConverterTest {
     assertThrows(TransportException.class, () -> RocketNames.toBrokerGroup("%RETRY%x"));
     assertEquals("a--b_c-d", RocketNames.toBrokerTopic("a.b_c-d"));
   }
+
+  @Test
+  void theSpellingsOfANameAreAllThatTheBrokerStoresAlike() {
+    assertEquals(List.of("a-b"), RocketNames.spellings("a-b"));
+    assertEquals(List.of("a.b.c", "a--b.c", "a--b--c", "a.b--c"), RocketNames.spellings("a--b.c"));
+    assertEquals(List.of("a.-b", "a---b", "a-.b"), RocketNames.spellings("a---b"));
+    assertEquals(256, RocketNames.spellings("-".repeat(127)).size());
+  }
 }

@@ -25,10 +25,12 @@ final class InboxEntry {
 
   private final String group;
   private final String id;
+  private final Optional<String> sentId;
   private final Optional<String> cloudEventId;
   private final Optional<DerivedMessageId> derivedId;
 
   InboxEntry(Received message, String group, InboxDedupeIds ids) {
+    this.sentId = ids.sentId();
     this.cloudEventId = ids.eventId();
     this.message = message;
     this.id = ids.ownId();
@@ -44,6 +46,12 @@ final class InboxEntry {
   Optional<InboxEntry> cloudEventEntry() {
     return cloudEventId.map(
         shared -> new InboxEntry(message, group, new InboxDedupeIds(shared, Optional.empty())));
+  }
+
+  /** Returns the entry for the message's id, if this one has its former id. */
+  Optional<InboxEntry> sentIdEntry() {
+    return sentId.map(
+        sent -> new InboxEntry(message, group, new InboxDedupeIds(sent, Optional.empty())));
   }
 
   private String baseId() {

@@ -79,7 +79,14 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
   @Override
   public List<Received> recordAndReturnNewMessages(Transaction transaction, List<Received> messages)
       throws SQLException {
-    List<InboxEntry> entries = messages.stream().map(this::toEntry).toList();
+    List<InboxEntry> fresh =
+        recordAndReturnNewEntries(transaction, messages.stream().map(this::toEntry).toList());
+    return recordCloudEventsAndSkipRepeated(
+        transaction, recordSentIdsAndSkipRepeated(transaction, fresh));
+  }
+
+  private List<InboxEntry> recordAndReturnNewEntries(
+      Transaction transaction, List<InboxEntry> entries) throws SQLException {
     Set<InboxEntry> fresh =
         new HashSet<>(insertAbsentEntries(transaction, entries, entry -> entry.baseIdRowKey));
     List<RowLocator> asked = new ArrayList<>();
@@ -103,8 +110,22 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
       }
     }
     fresh.addAll(insertAbsentEntries(transaction, further, InboxEntry::fullIdRowKey));
-    return recordCloudEventsAndSkipRepeated(
-        transaction, entries.stream().filter(fresh::contains).toList());
+    return entries.stream().filter(fresh::contains).toList();
+  }
+
+  /** Records the ids of messages that are new by their former ids, and leaves out known ones. */
+  private List<InboxEntry> recordSentIdsAndSkipRepeated(
+      Transaction transaction, List<InboxEntry> newEntries) throws SQLException {
+    Map<InboxEntry, InboxEntry> formerBySent = new LinkedHashMap<>();
+    newEntries.forEach(
+        entry -> entry.sentIdEntry().ifPresent(sent -> formerBySent.put(sent, entry)));
+    if (formerBySent.isEmpty()) {
+      return newEntries;
+    }
+    recordAndReturnNewEntries(transaction, List.copyOf(formerBySent.keySet()))
+        .forEach(formerBySent::remove);
+    Set<InboxEntry> repeated = new HashSet<>(formerBySent.values());
+    return newEntries.stream().filter(entry -> !repeated.contains(entry)).toList();
   }
 
   private InboxEntry toEntry(Received message) {

@@ -6,6 +6,7 @@ import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.message.engine.Digest;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -76,10 +77,9 @@ public final class VersionGuardMessageRows {
    * The row key of an applied message. It covers key and body too, since some senders use one id
    * for several messages.
    */
-  private byte[] appliedMessageRowKey(Received message) {
+  private byte[] appliedMessageRowKey(Received message, String id) {
     long body = new Digest(message.topic()).of(message.body());
-    return RowKey.of(
-        "applied", group, message.topic(), message.key().orElse(""), message.id(), body);
+    return RowKey.of("applied", group, message.topic(), message.key().orElse(""), id, body);
   }
 
   /**
@@ -95,8 +95,13 @@ public final class VersionGuardMessageRows {
    * @return false if it took effect before
    */
   boolean recordAppliedIfNew(Transaction transaction, Received message) throws SQLException {
-    return insertIfAbsent(
-        transaction, appliedMessageRowKey(message), message, MessageState.APPLIED);
+    for (String id : DedupeIdResolver.BY_MESSAGE_ID.allDedupeIdsOf(message)) {
+      if (!insertIfAbsent(
+          transaction, appliedMessageRowKey(message, id), message, MessageState.APPLIED)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
@@ -125,10 +130,17 @@ public final class VersionGuardMessageRows {
 
   /** Reads whether a message was applied, refused or admitted. */
   MessageState readState(Transaction transaction, Received message) throws SQLException {
-    MessageState applied = readState(transaction, appliedMessageRowKey(message));
-    return applied == MessageState.APPLIED
-        ? applied
-        : readState(transaction, refusedMessageRowKey(message.id()));
+    MessageState refusal = MessageState.UNKNOWN;
+    for (String id : DedupeIdResolver.BY_MESSAGE_ID.allDedupeIdsOf(message)) {
+      if (readState(transaction, appliedMessageRowKey(message, id)) == MessageState.APPLIED) {
+        return MessageState.APPLIED;
+      }
+      MessageState ofId = readState(transaction, refusedMessageRowKey(id));
+      if (refusal == MessageState.UNKNOWN || ofId == MessageState.ADMITTED) {
+        refusal = ofId;
+      }
+    }
+    return refusal;
   }
 
   private static MessageState readState(Transaction transaction, byte[] rowKey)

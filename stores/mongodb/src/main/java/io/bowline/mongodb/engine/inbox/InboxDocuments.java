@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -50,13 +51,22 @@ public final class InboxDocuments {
     List<MessageWithIds> entries =
         messages.stream().map(one -> new MessageWithIds(one, InboxDedupeIds.of(one))).toList();
     List<MessageWithIds> fresh = insertMissing(session, entries, entry -> entry.ids.ownId());
-    List<MessageWithIds> events =
-        fresh.stream().filter(entry -> entry.ids.eventId().isPresent()).toList();
-    Set<MessageWithIds> newEvents = Collections.newSetFromMap(new IdentityHashMap<>());
-    newEvents.addAll(insertMissing(session, events, entry -> entry.ids.eventId().orElseThrow()));
-    return fresh.stream()
-        .filter(entry -> entry.ids.eventId().isEmpty() || newEvents.contains(entry))
-        .map(MessageWithIds::message)
+    fresh = recordSharedIdsAndSkipRepeated(session, fresh, InboxDedupeIds::sentId);
+    fresh = recordSharedIdsAndSkipRepeated(session, fresh, InboxDedupeIds::eventId);
+    return fresh.stream().map(MessageWithIds::message).toList();
+  }
+
+  /** Records a further id of the entries that have one, and leaves out those where it was known. */
+  private List<MessageWithIds> recordSharedIdsAndSkipRepeated(
+      ClientSession session,
+      List<MessageWithIds> entries,
+      Function<InboxDedupeIds, Optional<String>> sharedId) {
+    List<MessageWithIds> sharing =
+        entries.stream().filter(entry -> sharedId.apply(entry.ids).isPresent()).toList();
+    Set<MessageWithIds> fresh = Collections.newSetFromMap(new IdentityHashMap<>());
+    fresh.addAll(insertMissing(session, sharing, entry -> sharedId.apply(entry.ids).orElseThrow()));
+    return entries.stream()
+        .filter(entry -> sharedId.apply(entry.ids).isEmpty() || fresh.contains(entry))
         .toList();
   }
 
@@ -67,7 +77,8 @@ public final class InboxDocuments {
             .flatMap(
                 message -> {
                   InboxDedupeIds ids = InboxDedupeIds.of(message);
-                  return Stream.concat(Stream.of(ids.ownId()), ids.eventId().stream())
+                  return Stream.of(Optional.of(ids.ownId()), ids.sentId(), ids.eventId())
+                      .flatMap(Optional::stream)
                       .map(id -> RowKeyDigest.of(message.topic(), group, id));
                 })
             .toList();
