@@ -5,25 +5,35 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.message.Message;
 import io.bowline.testkit.engine.broker.BreakableBroker;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
 import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.SampleMessages;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the backlog that the broker reports for a group. */
+/** Tests what tools read of a broker: the backlog of a group, and the list of topics. */
 abstract class BacklogConformance extends SharingConformance {
   private Backlog readBacklog(TopicAndGroups place) {
     return env().transport().admin().backlog(place.topic(), place.group());
@@ -167,5 +177,96 @@ abstract class BacklogConformance extends SharingConformance {
                 broker::heal,
                 () -> assertThrows(TransportException.class, question::get));
     assertFalse(failure.verdict() == Verdict.REFUSED, failure::toString);
+  }
+
+  /**
+   * Tools and patterns read a topic by its listed name, which a broker may spell differently. With
+   * another id, a replayed message would take effect twice.
+   */
+  @Test
+  final void aMessageHasTheSameIdUnderTheListedNameOfItsTopic() {
+    BrokerAdmin admin = env().transport().admin();
+    for (String ending : List.of("orders.dead", "orders--eu.dead")) {
+      String prefix = BrokerTestEnvironment.uniqueTopicName() + "_";
+      String topic = prefix + ending;
+      List<String> groups = List.of(prefix + "billing");
+      admin.ensure(new TopicSpec(topic, 1, groups));
+      env()
+          .sendByNewProducer(
+              "shop", List.of(Message.to(topic).key("anna").id("order-1").text("a")));
+
+      String listed = awaitListedTopic(prefix);
+      RecordingGroupMember member = env().startAcceptingMember(new TopicAndGroups(listed, groups));
+      env().awaitTexts(member, "a");
+
+      assertEquals(
+          "order-1", member.latestArrival("a").delivery().asReceived().id(), "in " + listed);
+      assertTrue(admin.spellings(listed).contains(topic), listed + " is no spelling of " + topic);
+    }
+  }
+
+  /** Skips the test if the transport cannot list topics. */
+  private String awaitListedTopic(String prefix) {
+    Supplier<Optional<String>> listed =
+        () ->
+            env().transport().admin().topics().stream()
+                .filter(name -> name.startsWith(prefix))
+                .findAny();
+    try {
+      env().await("the topic to be listed", () -> listed.get().isPresent(), listed);
+    } catch (TransportException unlisted) {
+      assumeTrue(unlisted.verdict() != Verdict.REFUSED, unlisted::getMessage);
+      throw unlisted;
+    }
+    return listed.get().orElseThrow();
+  }
+
+  @Test
+  final void afterASearchEachGroupGetsTheSameMessagesInTheSameOrder() {
+    TopicAndGroups place = env().createTopic(2, 2);
+    List<String[]> textsByLane =
+        List.of(SampleMessages.numberedTexts("a", 3), SampleMessages.numberedTexts("b", 3));
+    env().sendTextsAndConfirm(place, 0, textsByLane.get(0));
+    env().sendTextsAndConfirm(place, 1, textsByLane.get(1));
+    String[] all = textsByLane.stream().flatMap(Stream::of).toArray(String[]::new);
+    place.groups().forEach(group -> awaitBacklog(place.withGroup(group), all.length));
+
+    searchBacklog(place, all);
+
+    for (String group : place.groups()) {
+      RecordingGroupMember member = env().startAcceptingMember(place.withGroup(group));
+      env().awaitTexts(member, all);
+      for (String[] texts : textsByLane) {
+        List<String> sent = List.of(texts);
+        assertEquals(sent, member.receivedTexts().stream().filter(sent::contains).toList(), group);
+      }
+    }
+  }
+
+  /** Reads a backlog as a search does: by a cursor, or else as a member that accepts nothing. */
+  private void searchBacklog(TopicAndGroups place, String... texts) {
+    BrokerAdmin admin = env().transport().admin();
+    Optional<BacklogCursor> opened = admin.browse(place.topic(), place.group());
+    if (opened.isEmpty()) {
+      try (RecordingGroupMember searcher = env().startNonAckingMember(place)) {
+        env().awaitTexts(searcher, texts);
+      }
+      awaitBacklog(place, texts.length);
+      return;
+    }
+    try (BacklogCursor cursor = opened.get()) {
+      List<String> found = new ArrayList<>();
+      env()
+          .await(
+              "the end of the cursor",
+              () -> {
+                cursor
+                    .next(Duration.ofMillis(50))
+                    .forEach(one -> found.add(one.asReceived().text()));
+                return cursor.isAtEnd();
+              },
+              () -> found);
+      assertEquals(Set.of(texts), Set.copyOf(found));
+    }
   }
 }

@@ -6,11 +6,14 @@ import io.bowline.testkit.Forwarding.Reading;
 import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Outgoing;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
+import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
@@ -19,6 +22,8 @@ import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -173,6 +178,102 @@ final class BrokenBacklogs {
       } catch (TransportException failure) {
         return Backlog.ofAll(topic, group, 0, Quality.EXACT);
       }
+    }
+  }
+
+  /** An admin that does what another does. */
+  private static class ForwardingAdmin implements BrokerAdmin {
+    private final BrokerAdmin healthy;
+
+    ForwardingAdmin(BrokerAdmin healthy) {
+      this.healthy = healthy;
+    }
+
+    @Override
+    public Provisioning provide(TopicSpec topic, Mode mode) {
+      return healthy.provide(topic, mode);
+    }
+
+    @Override
+    public Backlog backlog(String topic, String group) {
+      return healthy.backlog(topic, group);
+    }
+
+    @Override
+    public List<String> topics() {
+      return healthy.topics();
+    }
+  }
+
+  /** Stores a dot as two dashes, and does not say to which spelling a message was sent. */
+  @CaughtBy("aMessageHasTheSameIdUnderTheListedNameOfItsTopic")
+  static final class ListsAnotherSpelling extends BrokenKit {
+    private static String stored(String topic) {
+      return topic.replace(".", "--");
+    }
+
+    @Override
+    Transport broken(Transport healthy) {
+      return new Forwarding(healthy) {
+        @Override
+        public int lanes(String topic) {
+          return healthy.lanes(stored(topic));
+        }
+
+        @Override
+        public CompletableFuture<Receipt> send(Outgoing sent) {
+          return healthy.send(
+              new Outgoing(
+                  sent.messageId(),
+                  stored(sent.topic()),
+                  sent.lane(),
+                  sent.key(),
+                  sent.headers(),
+                  sent.body(),
+                  sent.raw()));
+        }
+
+        @Override
+        public BrokerAdmin admin() {
+          return new ForwardingAdmin(healthy.admin()) {
+            @Override
+            public Provisioning provide(TopicSpec topic, Mode mode) {
+              return super.provide(
+                  new TopicSpec(stored(topic.topic()), topic.lanes(), topic.groups()), mode);
+            }
+
+            @Override
+            public List<String> spellings(String name) {
+              return List.of(
+                  name.replace("--", "."), name.replace("--dead", ".dead"), stored(name));
+            }
+          };
+        }
+      };
+    }
+  }
+
+  /** Its cursor finds everything, but opening it takes a message from the group. */
+  @CaughtBy("afterASearchEachGroupGetsTheSameMessagesInTheSameOrder")
+  static final class BrowsingMovesTheGroup extends BrokenKit {
+    @Override
+    Transport broken(Transport healthy) {
+      return new Forwarding(healthy) {
+        @Override
+        public BrokerAdmin admin() {
+          return new ForwardingAdmin(healthy.admin()) {
+            @Override
+            public Optional<BacklogCursor> browse(String topic, String group) {
+              Optional<BacklogCursor> cursor = healthy.admin().browse(topic, group);
+              SubscriptionSpec spec = new SubscriptionSpec(topic, group, 1);
+              try (Subscription reader = healthy.subscribe(spec, new IgnoringListener())) {
+                env().awaitAndAcceptOne(reader);
+              }
+              return cursor;
+            }
+          };
+        }
+      };
     }
   }
 }
