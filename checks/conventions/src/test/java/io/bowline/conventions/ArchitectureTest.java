@@ -72,6 +72,7 @@ final class ArchitectureTest {
                   "io.bowline.jdbc..",
                   "io.bowline.mongodb..",
                   "io.bowline.redis..",
+                  "io.bowline.rocketmq..",
                   "io.bowline.codec.jackson..",
                   "io.bowline.spring..",
                   "io.bowline.testkit..")),
