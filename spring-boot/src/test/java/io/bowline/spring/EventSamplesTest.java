@@ -29,6 +29,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.util.FileSystemUtils;
 
 /** The test kit's check of sample events, which is tested here to meet both Jacksons. */
 final class EventSamplesTest {
@@ -144,6 +145,20 @@ final class EventSamplesTest {
                                 EventSamples.verify(
                                     folder, context.getBean(ValueCodecs.class)::of, PLACED)))
                     .hasMessageContaining("'customerId' is null"));
+  }
+
+  /** Commit 7e0f0407 wrote these files, which are never changed. */
+  @Test
+  void theFilesOfAReleasedVersionAreRecognisedAndChecked() throws IOException {
+    FileSystemUtils.copyRecursively(Path.of("src/test/resources/released/event-samples-7"), folder);
+    verify(PLACED, new Placed("ben", "USD"), Rich.create());
+    assertEquals(
+        List.of(
+            "orders/placed/1.json",
+            "orders/placed/2.json",
+            "undeclared/EventSamplesTest.Rich/1.json"),
+        files());
+    assertFinds(new PlacedWithUnit("anna", "EUR"), "2.json: PlacedWithUnit loses [currency=USD]");
   }
 
   @Test

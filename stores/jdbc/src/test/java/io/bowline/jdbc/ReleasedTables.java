@@ -24,7 +24,10 @@ final class ReleasedTables {
   static final int FIRST = 1;
 
   /** The format of the newest released commit. */
-  static final int NEWEST = 6;
+  static final int NEWEST = 7;
+
+  /** The first format with unnumbered outbox rows on PostgreSQL, and the names of databases. */
+  static final int WITH_DATABASE_NAMES = 7;
 
   /** The first format in which a version guard records the numbers that have failed or waited. */
   static final int WITH_UNAPPLIED_NUMBERS = 6;

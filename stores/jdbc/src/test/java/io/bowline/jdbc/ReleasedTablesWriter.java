@@ -62,6 +62,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,6 +74,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class ReleasedTablesWriter {
   static final String TOPIC = "beans.deduct";
+  static final String ROUTED_TOPIC = "tenants";
   static final String GROUP = "bean-service";
   static final String OLD_RELAY = "relay-of-the-released-version";
   static final String OLD_OWNER = "owner-of-the-released-version";
@@ -172,6 +174,8 @@ final class ReleasedTablesWriter {
     storeScheduled(database);
     storeRetries(database);
     storeNumbered(database);
+    storeUnnumbered(database);
+    storeRetriesOfSeveralDatabases(database);
     PLACEMENTS.forEach(
         placement -> assertTrue(placements(database).compareAndSet(null, placement)));
     Path folder = Files.createDirectories(Path.of("target", "released"));
@@ -246,6 +250,23 @@ final class ReleasedTablesWriter {
     relay(outbox);
     outbox.recordNumbers(Map.of(SENT_CHAIN, Map.of(11L, "n11", 12L, "n12", 13L, "n13")));
     append(outbox, BINARY);
+  }
+
+  static JdbcOutbox deferredOutbox(DataSource database) {
+    return JdbcOutbox.in(database, "deferred").keySequences("till");
+  }
+
+  /** A row that its commit has numbered, and one whose process ended after other code's commit. */
+  private static void storeUnnumbered(DataSource database) throws Exception {
+    JdbcOutbox outbox = deferredOutbox(database);
+    try (DeferringTransaction transaction = new DeferringTransaction(database)) {
+      outbox.append(transaction.connection, message("user-1", "moved"));
+      transaction.commit();
+    }
+    try (DeferringTransaction transaction = new DeferringTransaction(database)) {
+      outbox.append(transaction.connection, message("user-1", "unnumbered"));
+      transaction.connection.commit();
+    }
   }
 
   static Message message(String key, String id) {
@@ -452,5 +473,50 @@ final class ReleasedTablesWriter {
     StoredKeys keys = JdbcRetryStore.in(database).keys(TOPIC, GROUP);
     assertTrue(keys.edit("edited", "bad-edited", "corrected".getBytes(UTF_8)));
     assertTrue(keys.skip("skipped", "bad-skipped"));
+  }
+
+  /** A consumer with several databases. The body of each message names its database. */
+  static ConsumerBuilder routing(Bowline bowline, DataSource database) {
+    bowline.admin().ensure(TopicSpec.of(ROUTED_TOPIC).lanes(1).groups(GROUP).deadLetters("dead"));
+    Duration backoff = Duration.ofMinutes(10);
+    ConsumerBuilder consumer =
+        bowline
+            .consumer(ROUTED_TOPIC, GROUP)
+            .retry(Retry.attempts(5).backoff(backoff, backoff))
+            .deadLetters("dead")
+            .attempts(JdbcAttemptStore.in(database));
+    consumer.scopeIdsByDatabase(Received::text);
+    return consumer;
+  }
+
+  static Message routed(String id, String databaseName) {
+    return Message.to(ROUTED_TOPIC).key("user-1").id(id).text(databaseName);
+  }
+
+  /** Messages of two databases that share an id, and a failed attempt that stays counted. */
+  private static void storeRetriesOfSeveralDatabases(DataSource database) {
+    InMemoryBroker broker = InMemoryBroker.named("released-" + UUID.randomUUID());
+    try (Bowline bowline = Bowline.connect(broker.address())) {
+      routing(bowline, database)
+          .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(1))
+          .start(
+              message -> {
+                throw new IllegalStateException("the partner is down");
+              });
+      List<Message> messages = List.of(routed("same", "north"), routed("same", "south"));
+      assertTrue(bowline.producer("shop").open().sendAll(messages).join().allConfirmed());
+      Patience.until("all are stored", () -> broker.unaccepted(ROUTED_TOPIC, GROUP) == 0);
+    }
+    try (Bowline bowline = Bowline.connect("memory://released-" + UUID.randomUUID())) {
+      AtomicBoolean failed = new AtomicBoolean();
+      routing(bowline, database)
+          .start(
+              message -> {
+                failed.set(true);
+                throw new IllegalStateException("the partner is down");
+              });
+      bowline.producer("shop").open().send(routed("counted", "north")).join();
+      Patience.until("it has failed", failed::get);
+    }
   }
 }

@@ -127,7 +127,10 @@ final class ReleasedWaitingMessagesIT {
       assertEquals(
           4,
           statement.executeUpdate(
-              "update bowline_retry_key set due_at = 1 where due_at is not null"));
+              "update bowline_retry_key set due_at = 1 where due_at is not null and group_key in"
+                  + " (select group_key from bowline_retry_lane where topic = '"
+                  + TOPIC
+                  + "')"));
     }
   }
 }
