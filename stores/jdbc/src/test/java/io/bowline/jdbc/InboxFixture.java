@@ -23,7 +23,7 @@ import javax.sql.DataSource;
 final class InboxFixture {
   final String topic = "beans-" + UUID.randomUUID();
   final DataSource database;
-  private final String table = "beans_" + UUID.randomUUID().toString().replace('-', '_');
+  final String table = "beans_" + UUID.randomUUID().toString().replace('-', '_');
 
   InboxFixture(DataSource database) throws SQLException {
     this.database = database;

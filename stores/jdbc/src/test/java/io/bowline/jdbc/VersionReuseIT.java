@@ -204,7 +204,7 @@ final class VersionReuseIT {
         .run(
             "a test",
             transaction -> {
-              new VersionGuardKeyRows(group).insertNewKey(transaction, row, of);
+              new VersionGuardKeyRows(group).lockOrCreate(transaction, row, of);
               return transaction.update(
                   "update bowline_version set last_number = ?, touched_at = ? where version_key ="
                       + " ?",

@@ -15,6 +15,7 @@ import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.LogSafeText;
+import io.bowline.engine.SerializationFailure;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
@@ -207,7 +208,10 @@ public final class ConsumerHealthMonitor {
 
   private BlockReason toPostponement(Postponed failure) {
     Throwable cause = failure.getCause();
-    String why = (cause == null ? failure : cause).getClass().getName();
+    String why =
+        cause instanceof SerializationFailure
+            ? String.valueOf(cause.getMessage())
+            : (cause == null ? failure : cause).getClass().getName();
     BlockReason before = postponement;
     return new BlockReason(why, before == null ? nanoClock.getAsLong() : before.sinceNanos());
   }

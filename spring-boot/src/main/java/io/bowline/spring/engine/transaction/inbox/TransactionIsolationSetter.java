@@ -70,6 +70,9 @@ final class TransactionIsolationSetter {
     if (choosesLevel) {
       // A manager may compare this level with that of a method that joins the transaction.
       TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(level());
+      if (work instanceof IsolationSettingWork own) {
+        own.recordIsolationLevel(level());
+      }
     }
     if (!needsIsolationStatement()) {
       work.in(connection);

@@ -8,6 +8,9 @@ import java.sql.Connection;
  * first statement.
  */
 public interface IsolationSettingWork {
+  /** Records the level of the transaction, before the work runs. Asking may take a round trip. */
+  void recordIsolationLevel(int level);
+
   /**
    * Works in a transaction that has no isolation level yet.
    *

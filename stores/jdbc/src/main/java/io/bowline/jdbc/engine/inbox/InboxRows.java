@@ -89,22 +89,28 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
       Transaction transaction, List<InboxEntry> entries) throws SQLException {
     Set<InboxEntry> fresh =
         new HashSet<>(insertAbsentEntries(transaction, entries, entry -> entry.baseIdRowKey));
+    // Where a read of a missing row would start the snapshot or lock a gap, it is inserted.
+    boolean insertsOwnRows =
+        fresh.stream().anyMatch(InboxEntry::hasDerivedId)
+            && transaction.isInnodbAboveReadCommitted();
     List<RowLocator> asked = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
         asked.add(entry.baseIdRowLocator());
-      } else if (entry.hasDerivedId()) {
+      } else if (entry.hasDerivedId() && !insertsOwnRows) {
         asked.add(entry.fullIdRowLocator());
       }
     }
-    // Reads after the inserts above: on MariaDB the first read fixes the transaction's snapshot.
-    Map<String, InboxRow> rows = readRows(transaction, asked);
+    Map<String, InboxRow> rows = readRowsBeforeHandler(transaction, asked);
     List<InboxEntry> further = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
         if (!isRecordedInBaseRow(rows.get(toHex(entry.baseIdRowKey)), entry)) {
           further.add(entry);
         }
+      } else if (entry.hasDerivedId() && insertsOwnRows) {
+        fresh.remove(entry);
+        further.add(entry);
       } else if (entry.hasDerivedId() && rows.containsKey(toHex(entry.fullIdRowKey()))) {
         fresh.remove(entry); // a duplicate: the base id's first row was purged before its own
       }
@@ -174,13 +180,29 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
     return same;
   }
 
+  /** As {@link #readRows}, but starts no snapshot. */
+  private Map<String, InboxRow> readRowsBeforeHandler(
+      Transaction transaction, List<RowLocator> locators) throws SQLException {
+    if (locators.isEmpty() || !transaction.isInnodbAboveReadCommitted()) {
+      return readRows(transaction, locators);
+    }
+    return indexByKey(
+        SqlInClause.queryInParts(
+            transaction,
+            transaction.selectWithoutSnapshotSql(READ_COLUMNS, TABLE_NAME, "message_key in (%s)"),
+            this::toRow,
+            locators.stream().map(RowLocator::rowKey).toList()));
+  }
+
   /** Reads these rows, by their keys in hexadecimal; missing rows are left out. */
   private Map<String, InboxRow> readRows(Transaction transaction, List<RowLocator> locators)
       throws SQLException {
+    return indexByKey(InboxTimeIndex.read(transaction, READ_COLUMNS, this::toRow, locators));
+  }
+
+  private static Map<String, InboxRow> indexByKey(List<InboxRow> found) {
     Map<String, InboxRow> rows = new HashMap<>();
-    for (InboxRow row : InboxTimeIndex.read(transaction, READ_COLUMNS, this::toRow, locators)) {
-      rows.put(row.rowKeyHex, row);
-    }
+    found.forEach(row -> rows.put(row.rowKeyHex, row));
     return rows;
   }
 

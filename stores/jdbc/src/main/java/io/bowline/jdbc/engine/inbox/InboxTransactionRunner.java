@@ -7,6 +7,7 @@ import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.InboxFailureAction;
 import io.bowline.engine.InboxFailureAction.TransactionPhase;
 import io.bowline.engine.RequiredStore;
+import io.bowline.engine.SerializationFailure;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.ManagedTransactions;
@@ -99,19 +100,27 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
    *
    * @param databaseInfo where the database is, if that is known
    * @param handlerTimedOut whether the handler had run for as long as the timeout
+   * @param observedFailure what ended the transaction, if the handler's connection has shown that
    */
   private record AttemptFailure(
       TransactionPhase phase,
       SqlFailureKind kind,
       Throwable thrown,
       @Nullable DatabaseInfo databaseInfo,
-      boolean handlerTimedOut) {
+      boolean handlerTimedOut,
+      @Nullable SQLException observedFailure) {
     AttemptFailure(
         TransactionPhase phase,
         SqlFailureKind kind,
         Throwable thrown,
         @Nullable DatabaseInfo databaseInfo) {
-      this(phase, kind, thrown, databaseInfo, false);
+      this(phase, kind, thrown, databaseInfo, false, null);
+    }
+
+    boolean isSerializationFailure() {
+      return databaseInfo != null
+          && TransactionConflictTracker.isSerializationFailure(
+              databaseInfo.dialect(), Objects.requireNonNullElse(observedFailure, thrown));
     }
   }
 
@@ -262,12 +271,18 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       Threads.pause(
           Machine.REAL,
           TransactionConflictTracker.randomBackOffAfter(attempt, Machine.REAL.random()));
+    } else if (conflict.isSerializationFailure()) {
+      conflicts.recordSerializationFailure(messages);
+      SerializationFailure cause = new SerializationFailure(conflict.thrown);
+      throw new Postponed(
+          "%s: the handler waits without using an attempt, after %s: %s"
+              .formatted(descriptionInErrors, cause.getMessage(), conflict.thrown.getMessage()),
+          cause);
     } else if (conflicts.tryPostpone(messages, now)) {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
                + " s. If that is frequent, key the messages by the contested row, or lock it first."
-               + " Atomic updates need only READ COMMITTED. If the message is outdated, throw"
-               + " Unprocessable: %s")
+               + " If the message is outdated, throw Unprocessable: %s")
               .formatted(
                   descriptionInErrors,
                   TransactionConflictTracker.MAX_POSTPONEMENT.toSeconds(),
@@ -404,7 +419,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     AttemptFailure failure = call.callHandler();
     failure = failure == null ? call.verifyTransaction() : failure;
     failure = failure == null ? commit(connection, databaseInfo, skipped) : failure;
-    return failure == null ? null : call.withTimedOutFlag(failure);
+    return failure == null ? null : call.withObservations(failure);
   }
 
   private @Nullable AttemptFailure commit(
@@ -472,7 +487,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       return null;
     } catch (Throwable thrown) { // the manager may throw whatever a handler throws
       AttemptFailure failure = work.classifyThrown(thrown);
-      return work.handlerCall == null ? failure : work.handlerCall.withTimedOutFlag(failure);
+      return work.handlerCall == null ? failure : work.handlerCall.withObservations(failure);
     }
   }
 
@@ -484,10 +499,16 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     private List<Received> newMessages = List.of();
     private @Nullable HandlerInvocation handlerCall;
     private @Nullable AttemptFailure failure;
+    private @Nullable Integer isolationLevel;
 
     ManagedAttempt(ManagedTransactions transactionManager, ProcessingTask task) {
       this.transactionManager = transactionManager;
       this.task = task;
+    }
+
+    @Override
+    public void recordIsolationLevel(int level) {
+      isolationLevel = level;
     }
 
     @Override
@@ -512,11 +533,18 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         throws Exception {
       phase = TransactionPhase.BEFORE_HANDLER;
       failure = null; // the manager may repeat its work
+      boolean checksTables = transactions.cachedDatabaseInfo() == null;
       DatabaseInfo kind = transactions.detectDatabaseInfo(connection);
       Transaction transaction =
           Transaction.joinManaged(
               connection, kind.dialect(), setupStatements, timeLimits.idleTimeout());
+      if (isolationLevel != null) {
+        transaction.recordIsolationLevel(isolationLevel);
+      }
       try {
+        if (checksTables) {
+          transaction.abortIfReadsStartedSnapshot();
+        }
         NoRollbackEvidence flag = transaction.raiseTransactionAliveFlag();
         newMessages = recordMessages(transaction, task);
         if (newMessages.isEmpty()) {
@@ -692,13 +720,18 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
 
     /**
      * Returns a copy of the failure that says whether the handler had run for as long as its
-     * timeout.
+     * timeout, and which failure its connection has shown.
      */
-    AttemptFailure withTimedOutFlag(AttemptFailure failure) {
+    AttemptFailure withObservations(AttemptFailure failure) {
       boolean overdue =
           (handlerDuration == null ? elapsed() : handlerDuration).compareTo(handlerTimeout) >= 0;
       return new AttemptFailure(
-          failure.phase, failure.kind, failure.thrown, failure.databaseInfo, overdue);
+          failure.phase,
+          failure.kind,
+          failure.thrown,
+          failure.databaseInfo,
+          overdue,
+          transactionCheck.fatalFailure());
     }
 
     /**

@@ -7,8 +7,10 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.HandlerCallContext;
+import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
@@ -16,6 +18,7 @@ import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -25,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Recognizes and tracks the conflicts of handlers with other transactions. A lost race is not the
  * fault of the message, so it uses no attempt. That ends after a minute, since an outdated message
- * fails its version check in the same way, and for good. Thread-safe.
+ * fails its version check in the same way, and for good. A serialization failure says nothing about
+ * the message, so it has no such limit. Thread-safe.
  */
 final class TransactionConflictTracker {
   /**
@@ -69,8 +73,9 @@ final class TransactionConflictTracker {
           "io.micronaut.data.exceptions.OptimisticLockException",
           LockWaitTimeout.Exceeded.class.getName());
 
-  /** When each message was first postponed. */
-  private final Map<ByteBuffer, Long> firstPostponedNanos = new BoundedMap<>(MAX_TRACKED_MESSAGES);
+  /** When the minute of each postponed message began; empty after only serialization failures. */
+  private final Map<ByteBuffer, OptionalLong> firstPostponedNanos =
+      new BoundedMap<>(MAX_TRACKED_MESSAGES);
 
   private @Nullable Long lastContentionNanos;
 
@@ -79,6 +84,15 @@ final class TransactionConflictTracker {
     return CauseChain.of(failure).stream()
         .flatMap(TransactionConflictTracker::withXaBranchFailures)
         .anyMatch(TransactionConflictTracker::isConflict);
+  }
+
+  /** Whether the database reports a serialization failure by this failure or one of its causes. */
+  static boolean isSerializationFailure(Dialect dialect, Throwable failure) {
+    return CauseChain.of(failure).stream()
+        .flatMap(TransactionConflictTracker::withXaBranchFailures)
+        .flatMap(one -> SqlFailureKind.findSqlException(one).stream())
+        .flatMap(sql -> SqlFailureKind.chainedFailures(sql).stream())
+        .anyMatch(dialect::isSerializationFailure);
   }
 
   /**
@@ -147,10 +161,18 @@ final class TransactionConflictTracker {
   synchronized boolean tryPostpone(List<Received> messages, long nowNanos) {
     boolean allowed = true;
     for (Received message : messages) {
-      long first = firstPostponedNanos.computeIfAbsent(messageDigest(message), any -> nowNanos);
+      ByteBuffer digest = messageDigest(message);
+      long first = firstPostponedNanos.getOrDefault(digest, OptionalLong.empty()).orElse(nowNanos);
+      firstPostponedNanos.put(digest, OptionalLong.of(first));
       allowed &= nowNanos - first < MAX_POSTPONEMENT.toNanos();
     }
     return allowed;
+  }
+
+  /** Records a postponement after a serialization failure, which does not begin the minute. */
+  synchronized void recordSerializationFailure(List<Received> messages) {
+    messages.forEach(
+        one -> firstPostponedNanos.putIfAbsent(messageDigest(one), OptionalLong.empty()));
   }
 
   /**

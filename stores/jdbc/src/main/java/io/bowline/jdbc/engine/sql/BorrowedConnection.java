@@ -81,12 +81,16 @@ public final class BorrowedConnection {
       connection.setAutoCommit(false);
     }
     try {
-      TransactionSettings settings =
+      boolean keepsLevel =
           limits.includesApplicationStatements()
-                  && database.dialect().preventsLostUpdates(database.defaultIsolation())
+              && database.dialect().preventsLostUpdates(database.defaultIsolation());
+      TransactionSettings settings =
+          keepsLevel
               ? dialect.setIdleTimeout(connection, limits.idleTimeout())
               : dialect.beginReadCommitted(connection, database.defaultIsolation(), limits);
       transaction = new Transaction(connection, dialect, limits.statementSeconds(), settings);
+      transaction.recordIsolationLevel(
+          keepsLevel ? database.defaultIsolation() : Connection.TRANSACTION_READ_COMMITTED);
     } catch (SQLException | RuntimeException failure) {
       JdbcTransactionRunner.abort(connection); // some of the settings may be in force
       throw failure;

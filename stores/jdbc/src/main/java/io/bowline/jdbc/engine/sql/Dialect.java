@@ -216,6 +216,14 @@ public abstract class Dialect {
     return "";
   }
 
+  /**
+   * Whether the generated keys of a batch with this many inserts are known to be the ids of its
+   * rows. Starts no snapshot.
+   */
+  public boolean returnsIdsOfBatch(Transaction transaction, int rowCount) throws SQLException {
+    return transaction.metaData().getDriverName().matches("(PostgreSQL|MariaDB|H2).*");
+  }
+
   /** What to pass to the driver for the value of a parameter. */
   public Object toDriverValue(Object value) {
     return value;
@@ -253,6 +261,14 @@ public abstract class Dialect {
    */
   public String ignoringDuplicates(String insert) {
     return insert;
+  }
+
+  /**
+   * An insert that locks an existing row with this key exclusively, and leaves it unchanged. Only
+   * for a transaction that {@linkplain Transaction#isInnodbAboveReadCommitted locks gaps}.
+   */
+  public String lockingDuplicates(String insert, String keyColumn) {
+    throw new UnsupportedOperationException(this + " locks no gaps");
   }
 
   /**
@@ -465,6 +481,14 @@ public abstract class Dialect {
   /** Whether a transaction lost against another: serialization failure, deadlock, lock timeout. */
   public boolean isConflict(SQLException failure) {
     return sqlStateOf(failure).equals("40001");
+  }
+
+  /**
+   * Whether the database has aborted a transaction only to uphold its isolation level. Deadlocks,
+   * lock timeouts and version checks are other conflicts.
+   */
+  public boolean isSerializationFailure(SQLException failure) {
+    return false;
   }
 
   /** Whether the database rolled a transaction back: serialization failure, deadlock. */

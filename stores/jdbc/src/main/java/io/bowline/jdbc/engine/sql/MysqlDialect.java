@@ -22,6 +22,11 @@ import java.util.stream.Stream;
 final class MysqlDialect extends Dialect {
   private static final Optional<Class<?>> MYSQL_STATEMENT_CLASS =
       findDriverClass("com.mysql.cj.jdbc.JdbcStatement");
+  private static final Optional<Class<?>> MYSQL_CONNECTION_CLASS =
+      findDriverClass("com.mysql.cj.jdbc.JdbcConnection");
+
+  /** Fewer inserts are sent one by one, since checking the ids of a batch takes a round trip. */
+  private static final int MIN_ROWS_TO_CHECK_BATCH = 4;
 
   /**
    * The statement that saves the session's timeouts, and sets how long the server waits for the
@@ -75,6 +80,8 @@ final class MysqlDialect extends Dialect {
 
   static final int DEADLOCK_CODE = 1213;
   static final int TABLE_DEFINITION_CHANGED_CODE = 1412;
+  static final int NO_SUCH_INDEX_CODE = 1176;
+  private static final int RECORD_CHANGED_CODE = 1020;
   private static final int DUPLICATE_ENTRY_CODE = 1062;
   private static final int NO_SUCH_SAVEPOINT_CODE = 1305;
   private static final int READ_ONLY_TRANSACTION_CODE = 1792;
@@ -85,7 +92,7 @@ final class MysqlDialect extends Dialect {
    * replication, lock refused by NOWAIT.
    */
   private static final Set<Integer> CONFLICT_CODES =
-      Set.of(1020, 1205, 1206, DEADLOCK_CODE, 1614, 3058, 3101, 3572);
+      Set.of(RECORD_CHANGED_CODE, 1205, 1206, DEADLOCK_CODE, 1614, 3058, 3101, 3572);
 
   /** The error codes for a server shutdown and a killed connection. */
   private static final Set<Integer> BROKEN_CONNECTION_CODES = Set.of(1053, 1927);
@@ -148,6 +155,44 @@ final class MysqlDialect extends Dialect {
     return returnsInsertedRows(transaction.metaData()) && !transaction.hasSqlFirewall()
         ? " returning sequence_key, last_number"
         : "";
+  }
+
+  /**
+   * MySQL's driver calculates the ids of a rewritten batch from the first one. It uses the {@code
+   * auto_increment_increment} that the session had when it connected, which may be outdated.
+   */
+  @Override
+  public boolean returnsIdsOfBatch(Transaction transaction, int rowCount) throws SQLException {
+    if (super.returnsIdsOfBatch(transaction, rowCount)) {
+      return true;
+    }
+    Optional<Object> ofDriver =
+        rowCount < MIN_ROWS_TO_CHECK_BATCH
+            ? Optional.empty()
+            : findIncrementOfMysqlDriver(transaction.metaData().getConnection());
+    return ofDriver.isPresent()
+        && ofDriver.equals(
+            transaction.queryFirst(
+                "select @@session.auto_increment_increment", row -> row.getInt(1)));
+  }
+
+  private static Optional<Object> findIncrementOfMysqlDriver(Connection connection)
+      throws SQLException {
+    Class<?> type = MYSQL_CONNECTION_CLASS.orElse(null);
+    if (type == null || !connection.isWrapperFor(type)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          type.getMethod("getAutoIncrementIncrement").invoke(connection.unwrap(type)));
+    } catch (ReflectiveOperationException otherVersion) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public String lockingDuplicates(String insert, String keyColumn) {
+    return "%s on duplicate key update %2$s = %2$s".formatted(insert, keyColumn);
   }
 
   /** Forces the primary key, since the optimizer prefers to scan a small table. */
@@ -436,8 +481,10 @@ final class MysqlDialect extends Dialect {
     List<String> ofThatTime =
         SqlInClause.queryInParts(
             transaction,
-            "select message_key from bowline_inbox where done_at = last_insert_id()"
-                + " and message_key in (%s)",
+            transaction.selectWithoutSnapshotSql(
+                "message_key",
+                "bowline_inbox",
+                "done_at = last_insert_id() and message_key in (%s)"),
             MysqlDialect::readHexKey,
             insert.rows().stream().map(InboxInsertBatch.Row::key).toList());
     if (ofThatTime.size() != count) {
@@ -634,6 +681,11 @@ final class MysqlDialect extends Dialect {
   @Override
   public boolean isConflict(SQLException failure) {
     return super.isConflict(failure) || CONFLICT_CODES.contains(failure.getErrorCode());
+  }
+
+  @Override
+  public boolean isSerializationFailure(SQLException failure) {
+    return failure.getErrorCode() == RECORD_CHANGED_CODE;
   }
 
   @Override

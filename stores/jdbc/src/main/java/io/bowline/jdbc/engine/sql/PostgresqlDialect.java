@@ -633,6 +633,12 @@ public final class PostgresqlDialect extends Dialect {
         || Set.of(DEADLOCK_SQL_STATE, LOCK_NOT_AVAILABLE_SQL_STATE).contains(sqlStateOf(failure));
   }
 
+  /** The drivers of other databases give a deadlock this state too, but with an error code. */
+  @Override
+  public boolean isSerializationFailure(SQLException failure) {
+    return sqlStateOf(failure).equals("40001") && failure.getErrorCode() == 0;
+  }
+
   @Override
   boolean isConnectionBroken(SQLException failure) {
     return BROKEN_CONNECTION_SQL_STATES.contains(sqlStateOf(failure));

@@ -80,6 +80,11 @@ public enum SqlFailureKind {
     return Dialect.sqlStateOf(failure).matches("42P01|42S0[234]");
   }
 
+  /** Whether MariaDB or MySQL does not know the index that a hint names. */
+  public static boolean isMissingIndex(SQLException failure) {
+    return failure.getErrorCode() == MysqlDialect.NO_SUCH_INDEX_CODE;
+  }
+
   /** Whether PostgreSQL, MariaDB or MySQL has ended a deadlock by aborting the transaction. */
   public static boolean isDeadlock(SQLException failure) {
     return Dialect.sqlStateOf(failure).equals(PostgresqlDialect.DEADLOCK_SQL_STATE)
@@ -92,7 +97,7 @@ public enum SqlFailureKind {
   }
 
   /** A failure and those that are chained to it: a batch may have one for each statement. */
-  static List<SQLException> chainedFailures(SQLException failure) {
+  public static List<SQLException> chainedFailures(SQLException failure) {
     List<SQLException> chain = new ArrayList<>();
     for (SQLException next = failure;
         next != null && chain.size() < MAX_CHAINED_FAILURES;

@@ -7,6 +7,7 @@ import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,9 @@ public final class Transaction {
    * null if there is none.
    */
   private @Nullable DeferredQuery queryToSendWithNext;
+
+  /** The isolation level; null while it is unknown. */
+  private @Nullable Integer isolationLevel;
 
   private record DeferredQuery(String sql, RowConsumer consumer) {}
 
@@ -112,6 +116,50 @@ public final class Transaction {
 
   public boolean isSerializable() throws SQLException {
     return connection.getTransactionIsolation() == Connection.TRANSACTION_SERIALIZABLE;
+  }
+
+  /** Records the level at which this transaction runs, which the connection may not know. */
+  public void recordIsolationLevel(int level) {
+    isolationLevel = level;
+  }
+
+  /**
+   * Whether this transaction runs on MariaDB or MySQL above READ COMMITTED. Its first plain read
+   * then starts the snapshot of all later ones, so that a handler would not see what was committed
+   * while it waited for a lock. And a locking statement that finds no row locks the gap, which
+   * holds up the inserts of other keys.
+   */
+  public boolean isInnodbAboveReadCommitted() throws SQLException {
+    if (!dialect.startsSnapshotAtFirstRead()) {
+      return false;
+    }
+    if (isolationLevel == null) {
+      isolationLevel = connection.getTransactionIsolation();
+    }
+    return isolationLevel > Connection.TRANSACTION_READ_COMMITTED;
+  }
+
+  /**
+   * A query by primary keys that starts no snapshot, since it locks its rows where a plain read
+   * would. It is for rows that exist, and that the transaction has already locked or guards.
+   */
+  public String selectWithoutSnapshotSql(String columns, String table, String condition)
+      throws SQLException {
+    return isInnodbAboveReadCommitted()
+        ? "select %s from %s where %s lock in share mode"
+            .formatted(columns, dialect.withPrimaryKeyHint(table), condition)
+        : "select %s from %s where %s".formatted(columns, table, condition);
+  }
+
+  /**
+   * Fails as a conflict if the plain reads so far have started a snapshot that a handler would
+   * inherit. The caller must repeat the transaction without them.
+   */
+  public void abortIfReadsStartedSnapshot() throws SQLException {
+    if (isInnodbAboveReadCommitted()) {
+      throw new SQLTransactionRollbackException(
+          "The transaction is repeated, since it has read before its handler", "40001");
+    }
   }
 
   /** Converts the current row of a result. */

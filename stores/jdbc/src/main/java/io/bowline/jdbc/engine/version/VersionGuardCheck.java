@@ -35,6 +35,9 @@ public final class VersionGuardCheck implements InboxTransactionRunner.MessageRe
   private Verdict verdict = Verdict.WAIT;
   private VersionGuardKeyState keyStateBeforeMessage = VersionGuardKeyState.NEW;
 
+  /** Whether an earlier transaction has read that an operator has admitted the message. */
+  private boolean admitted;
+
   /**
    * Creates the version guard's check of one delivery.
    *
@@ -114,7 +117,7 @@ public final class VersionGuardCheck implements InboxTransactionRunner.MessageRe
     keyStateBeforeMessage = known.state();
     NumberRanges unapplied =
         rule.maySkipAheadTo(keyStateBeforeMessage, keyNumber)
-            ? rows.lockAndReadUnappliedNumbers(transaction, rowKey)
+            ? rows.lockAndReadUnappliedNumbers(transaction, rowKey, key.topic())
             : NumberRanges.NONE;
     Decision step =
         rule.decide(
@@ -147,12 +150,17 @@ public final class VersionGuardCheck implements InboxTransactionRunner.MessageRe
       KeyStateRow lockedKeyRow,
       Verdict verdictIfUnrecorded)
       throws SQLException {
+    if (admitted) {
+      return Verdict.APPLY_ADMITTED;
+    }
     VersionGuardMessageRows.MessageState proof =
         processedMessageRecords.readState(transaction, message);
     if (proof == VersionGuardMessageRows.MessageState.APPLIED) {
       return Verdict.DUPLICATE;
     }
     if (proof == VersionGuardMessageRows.MessageState.ADMITTED) {
+      admitted = true;
+      transaction.abortIfReadsStartedSnapshot();
       return Verdict.APPLY_ADMITTED;
     }
     if (proof == VersionGuardMessageRows.MessageState.UNKNOWN
@@ -172,12 +180,7 @@ public final class VersionGuardCheck implements InboxTransactionRunner.MessageRe
   }
 
   private KeyStateRow lockOrCreateRow(Transaction transaction) throws SQLException {
-    Optional<KeyStateRow> known = rows.readAndLock(transaction, rowKey);
-    if (known.isPresent()) {
-      return known.get();
-    }
-    rows.insertNewKey(transaction, rowKey, key);
-    return rows.readAndLock(transaction, rowKey)
+    return rows.lockOrCreate(transaction, rowKey, key)
         .orElseThrow(
             () ->
                 new IllegalStateException(

@@ -34,10 +34,6 @@ public final class VersionGuardKeyRows {
           + TABLE_NAME
           + " set epoch = ?, last_number = ?, skipped = ?, waits_first = ?, waits_last = ?,"
           + " waits_since = ?, touched_at = %s where version_key = ?";
-  private static final String SELECT_NUMBERS_APPLIED_WITHOUT_ID =
-      "select last_number, skipped, epoch, waits_first from "
-          + TABLE_NAME
-          + " where version_key = ?";
   private static final String ADVANCE_TRACKED_NUMBER =
       "update "
           + TABLE_NAME
@@ -95,36 +91,55 @@ public final class VersionGuardKeyRows {
         row.getLong(6));
   }
 
-  /** Inserts the row of a new key; an existing one is not changed. */
-  public void insertNewKey(Transaction transaction, byte[] rowKey, KeyOfSource sourceKey)
-      throws SQLException {
-    insertIfAbsent(
-        transaction,
-        rowKey,
-        sourceKey,
-        new VersionGuardKeyState(sourceKey.epoch(), 0, NumberRanges.NONE, 0, 0, 0));
+  /**
+   * Reads the row of a key and locks it until the transaction ends. A new key gets its row. Empty
+   * if that was removed meanwhile.
+   */
+  public Optional<KeyStateRow> lockOrCreate(
+      Transaction transaction, byte[] rowKey, KeyOfSource sourceKey) throws SQLException {
+    VersionGuardKeyState initial =
+        new VersionGuardKeyState(sourceKey.epoch(), 0, NumberRanges.NONE, 0, 0, 0);
+    if (transaction.isInnodbAboveReadCommitted()) {
+      // A query would lock the gap of a missing row, and two new keys would deadlock in it.
+      transaction.update(
+          transaction.dialect().lockingDuplicates(insertSql(transaction), "version_key"),
+          columnValues(rowKey, sourceKey, initial));
+    } else {
+      Optional<KeyStateRow> known = readAndLock(transaction, rowKey);
+      if (known.isPresent()) {
+        return known;
+      }
+      insertIfAbsent(transaction, rowKey, sourceKey, initial);
+    }
+    return readAndLock(transaction, rowKey);
   }
 
   /** Inserts a row in which no number is waited for; false if it exists. */
   private boolean insertIfAbsent(
       Transaction transaction, byte[] rowKey, KeyOfSource sourceKey, VersionGuardKeyState state)
       throws SQLException {
-    Dialect dialect = transaction.dialect();
-    String insert =
-        "insert into %s (%s) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, %s)"
-            .formatted(TABLE_NAME, TABLE.columns(), dialect.nowMillisSql());
     return transaction.insertIfAbsent(
-        insert,
-        rowKey,
-        groupKey,
-        RowKey.truncateName(sourceKey.topic()),
-        RowKey.truncateName(group),
-        RowKey.truncateName(sourceKey.source()),
-        state.epoch(),
-        RowKey.truncateName(sourceKey.key()),
-        state.lastNumber(),
-        state.skippedNumbers().format(),
-        state.lowestWaitingNumber());
+        insertSql(transaction), columnValues(rowKey, sourceKey, state));
+  }
+
+  private static String insertSql(Transaction transaction) {
+    return "insert into %s (%s) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, %s)"
+        .formatted(TABLE_NAME, TABLE.columns(), transaction.dialect().nowMillisSql());
+  }
+
+  private Object[] columnValues(byte[] rowKey, KeyOfSource sourceKey, VersionGuardKeyState state) {
+    return new Object[] {
+      rowKey,
+      groupKey,
+      RowKey.truncateName(sourceKey.topic()),
+      RowKey.truncateName(group),
+      RowKey.truncateName(sourceKey.source()),
+      state.epoch(),
+      RowKey.truncateName(sourceKey.key()),
+      state.lastNumber(),
+      state.skippedNumbers().format(),
+      state.lowestWaitingNumber()
+    };
   }
 
   /**
@@ -144,8 +159,9 @@ public final class VersionGuardKeyRows {
     writeState(transaction, rowKey, nextState);
     byte[] second = legacyAppliedNumbersRowKey(rowKey);
     String follow = ADVANCE_TRACKED_NUMBER.formatted(transaction.dialect().nowMillisSql());
-    if (transaction.update(follow, nextState.lastNumber(), second, lockedRow.state().lastNumber())
-        == 0) {
+    long last = lockedRow.state().lastNumber();
+    // A new key has no second row, whose gap an update could lock.
+    if (last == 0 || transaction.update(follow, nextState.lastNumber(), second, last) == 0) {
       LegacyAppliedNumbers unproven =
           readNumbersAppliedWithoutId(transaction, rowKey, lockedRow)
               .withLastTrackedNumber(nextState.lastNumber());
@@ -175,7 +191,8 @@ public final class VersionGuardKeyRows {
     }
     return transaction
         .queryFirst(
-            SELECT_NUMBERS_APPLIED_WITHOUT_ID,
+            transaction.selectWithoutSnapshotSql(
+                "last_number, skipped, epoch, waits_first", TABLE_NAME, "version_key = ?"),
             row ->
                 new LegacyAppliedNumbers(
                     row.getLong(1),
@@ -191,11 +208,22 @@ public final class VersionGuardKeyRows {
    * Reads the numbers of a key that have failed or waited. Only numbers above the key's last
    * applied number are meaningful.
    */
-  NumberRanges lockAndReadUnappliedNumbers(Transaction transaction, byte[] rowKey)
+  NumberRanges lockAndReadUnappliedNumbers(Transaction transaction, byte[] rowKey, String topic)
       throws SQLException {
-    return readAndLock(transaction, unappliedNumbersRowKey(rowKey))
-        .map(row -> row.state().skippedNumbers())
-        .orElse(NumberRanges.NONE);
+    return numbersOf(
+        transaction.isInnodbAboveReadCommitted()
+            ? lockOrCreateUnappliedNumbers(transaction, rowKey, topic)
+            : readAndLock(transaction, unappliedNumbersRowKey(rowKey)));
+  }
+
+  private Optional<KeyStateRow> lockOrCreateUnappliedNumbers(
+      Transaction transaction, byte[] rowKey, String topic) throws SQLException {
+    return lockOrCreate(
+        transaction, unappliedNumbersRowKey(rowKey), new KeyOfSource(topic, "", 0, ""));
+  }
+
+  private static NumberRanges numbersOf(Optional<KeyStateRow> unappliedNumbersRow) {
+    return unappliedNumbersRow.map(row -> row.state().skippedNumbers()).orElse(NumberRanges.NONE);
   }
 
   /**
@@ -208,12 +236,7 @@ public final class VersionGuardKeyRows {
   void recordArrivedButUnapplied(
       Transaction transaction, byte[] rowKey, String topic, long lastAppliedNumber, long number)
       throws SQLException {
-    insertIfAbsent(
-        transaction,
-        unappliedNumbersRowKey(rowKey),
-        new KeyOfSource(topic, "", 0, ""),
-        VersionGuardKeyState.NEW);
-    NumberRanges known = lockAndReadUnappliedNumbers(transaction, rowKey);
+    NumberRanges known = numbersOf(lockOrCreateUnappliedNumbers(transaction, rowKey, topic));
     if (!known.contains(number)) {
       NumberRanges numbers = known.withRange(number, number).limitRangeCount(lastAppliedNumber);
       writeState(

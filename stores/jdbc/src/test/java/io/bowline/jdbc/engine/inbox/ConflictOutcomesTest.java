@@ -38,29 +38,35 @@ final class ConflictOutcomesTest {
 
   /**
    * @param jobSeconds how long another program keeps changing all rows
+   * @param foundBy whether a version check or the database finds the conflict
    */
   @ParameterizedTest(name = "{0} orders for {1} rows, {2} handlers of {3} ms, a job of {4} s")
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          # orders | rows | handlers | ms   | job  | attempts | dead | calls | seconds
+          # orders | rows | handlers | ms   | job  | attempts | found by | dead | calls | seconds
           # Races that end within a minute cost no order.
-               100 |    1 |        1 |  300 |    0 |        5 |    0 |   100 |      30
-               300 |    1 |       10 |   20 |    0 |        5 |    0 |  1302 |      16
-               600 |    3 |       10 |   20 |    0 |        5 |    0 |  1389 |       4
-               300 |    3 |       20 |  100 |    0 |        5 |    0 |  1674 |      11
-               300 |    3 |       10 |  100 |    0 |        3 |    0 |   994 |      11
-                15 |    1 |       10 | 3000 |    0 |        1 |    0 |    92 |      81
-                10 |   10 |       10 |  100 |   25 |        5 |    0 |   185 |      50
-                10 |   10 |       10 |  100 |   59 |        1 |    0 |   200 |      77
+               100 |    1 |        1 |  300 |    0 |        5 |  version |    0 |   100 |      30
+               300 |    1 |       10 |   20 |    0 |        5 |  version |    0 |  1302 |      16
+               600 |    3 |       10 |   20 |    0 |        5 |  version |    0 |  1389 |       4
+               300 |    3 |       20 |  100 |    0 |        5 |  version |    0 |  1674 |      11
+               300 |    3 |       10 |  100 |    0 |        3 |  version |    0 |   994 |      11
+                15 |    1 |       10 | 3000 |    0 |        1 |  version |    0 |    92 |      81
+                10 |   10 |       10 |  100 |   25 |        5 |  version |    0 |   185 |      50
+                10 |   10 |       10 |  100 |   59 |        1 |  version |    0 |   200 |      77
           # Accepted: longer contention can cost valid orders.
-               100 |    1 |       10 | 1000 |    0 |        5 |    8 |   794 |     115
-                30 |    1 |       10 | 3000 |    0 |        5 |    4 |   218 |      91
-                10 |   10 |       10 |  100 |  120 |        5 |   10 |   240 |      79
+               100 |    1 |       10 | 1000 |    0 |        5 |  version |    8 |   794 |     115
+                30 |    1 |       10 | 3000 |    0 |        5 |  version |    4 |   218 |      91
+                10 |   10 |       10 |  100 |  120 |        5 |  version |   10 |   240 |      79
           # Accepted: an outdated message blocks its key for more than a minute.
-                 1 |    1 |       10 |    1 | 9999 |        5 |    1 |    24 |      76
-                 1 |    1 |       10 |    1 | 9999 |        1 |    1 |    20 |      75
+                 1 |    1 |       10 |    1 | 9999 |        5 |  version |    1 |    24 |      76
+                 1 |    1 |       10 |    1 | 9999 |        1 |  version |    1 |    20 |      75
+          # Serialization failures cost no order, however long they last.
+                20 |    1 |        4 |  200 |  120 |        5 | database |    0 |   446 |     196
+               100 |    1 |       10 | 1000 |    0 |        5 | database |    0 |   783 |     220
+          # Accepted: a handler that always fails in that way blocks its key.
+                 1 |    1 |       10 |    1 | 9999 |        1 | database |    0 |   388 |   10017
           """)
   void eachRaceEndsAsListed(
       int orders,
@@ -69,12 +75,16 @@ final class ConflictOutcomesTest {
       int millis,
       int jobSeconds,
       int attempts,
+      String foundBy,
       int dead,
       int calls,
       long seconds) {
     Workload workload =
         new Workload(
-            Duration.ofMillis(millis), Duration.ofSeconds(jobSeconds), Retry.attempts(attempts));
+            Duration.ofMillis(millis),
+            Duration.ofSeconds(jobSeconds),
+            Retry.attempts(attempts),
+            foundBy.equals("database"));
     int[] versions = new int[rows];
     for (int i = 0; i < orders; i++) {
       waiting.add(new Order(i, versions, workload));
@@ -103,7 +113,7 @@ final class ConflictOutcomesTest {
     events.add(new Event(nowNanos + delay.toNanos(), action));
   }
 
-  private record Workload(Duration work, Duration job, Retry retry) {}
+  private record Workload(Duration work, Duration job, Retry retry, boolean failsSerialization) {}
 
   private final class Order {
     private final List<Received> message;
@@ -137,6 +147,9 @@ final class ConflictOutcomesTest {
             TransactionConflictTracker.randomBackOffAfter(attempt, random),
             () -> beginTransaction(attempt + 1, callBegunNanos));
         return;
+      } else if (workload.failsSerialization) {
+        conflicts.recordSerializationFailure(message);
+        schedule(workload.retry.delayAfter(++postponements, random), () -> waiting.add(this));
       } else if (conflicts.tryPostpone(message, nowNanos)) {
         schedule(workload.retry.delayAfter(++postponements, random), () -> waiting.add(this));
       } else if (workload.retry.allowsAfter(++failures)) {

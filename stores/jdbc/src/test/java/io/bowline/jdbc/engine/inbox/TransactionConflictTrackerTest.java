@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Unprocessable;
+import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import jakarta.transaction.RollbackException;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import javax.transaction.xa.XAException;
@@ -100,5 +102,39 @@ final class TransactionConflictTrackerTest {
     assertEquals(10, conflicts.maxTransactionAttempts(message("a"), 0));
     assertTrue(conflicts.tryPostpone(message("a"), 0));
     assertEquals(1, conflicts.maxTransactionAttempts(message("a"), 1));
+  }
+
+  @Test
+  void aSerializationFailureNeitherBeginsNorRenewsTheMinute() {
+    TransactionConflictTracker conflicts = new TransactionConflictTracker();
+    long minute = TransactionConflictTracker.MAX_POSTPONEMENT.toNanos();
+    conflicts.recordSerializationFailure(message("a"));
+    assertEquals(1, conflicts.maxTransactionAttempts(message("a"), 0));
+    assertTrue(conflicts.tryPostpone(message("a"), 5 * minute));
+    conflicts.recordSerializationFailure(message("a"));
+    assertFalse(conflicts.tryPostpone(message("a"), 6 * minute));
+  }
+
+  @Test
+  void onlyTheDatabasesOwnReportIsASerializationFailure() {
+    SQLException ofPostgresql = new SQLException("could not serialize access", "40001");
+    SQLException ofMariaDb = new SQLException("Record has changed", "HY000", 1020);
+    SQLException deadlockOfMysql = new SQLException("Deadlock found", "40001", 1213);
+    SQLException lockTimeoutOfMysql = new SQLException("Lock wait timeout", "40001", 1205);
+    List<SQLException> all = List.of(ofPostgresql, ofMariaDb, deadlockOfMysql, lockTimeoutOfMysql);
+    Map.of(
+            Dialects.POSTGRESQL, List.of(ofPostgresql),
+            Dialects.MYSQL, List.of(ofMariaDb),
+            Dialects.H2, List.of())
+        .forEach(
+            (dialect, expected) ->
+                assertEquals(
+                    expected,
+                    all.stream()
+                        .filter(
+                            one ->
+                                TransactionConflictTracker.isSerializationFailure(
+                                    dialect, new IllegalStateException(one)))
+                        .toList()));
   }
 }
