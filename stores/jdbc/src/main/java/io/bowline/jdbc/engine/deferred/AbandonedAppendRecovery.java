@@ -98,7 +98,7 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
             MIN_AGE_TO_COUNT_AS_ABANDONED.toMillis(),
             1);
     for (AbandonedRow row : oldest) {
-      if (transaction.update(UnnumberedRows.DELETE, row.rowId) > 0) {
+      if (transaction.update(RowsNumberedByCopy.DELETE, row.rowId) > 0) {
         new OutboxRowInserter(transaction, outboxName)
             .append(List.of(row.message), keySequenceSource);
         logRecovery(row.message);

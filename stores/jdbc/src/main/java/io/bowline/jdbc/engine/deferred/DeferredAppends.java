@@ -4,9 +4,8 @@ package io.bowline.jdbc.engine.deferred;
 import io.bowline.jdbc.engine.sql.Transaction;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -16,7 +15,7 @@ import java.util.function.Supplier;
  * transaction.
  */
 public final class DeferredAppends {
-  private final Map<DeferringOutboxAppender, List<UnnumberedRows.Row>> rowsByOutbox =
+  private final Map<DeferringOutboxAppender, UnnumberedRows> rowsByOutbox =
       new TreeMap<>(DeferringOutboxAppender.LOCK_ORDER);
   private boolean open = true;
 
@@ -29,8 +28,13 @@ public final class DeferredAppends {
     return rowsByOutbox.isEmpty();
   }
 
-  void add(DeferringOutboxAppender outbox, List<UnnumberedRows.Row> rows) {
-    rowsByOutbox.computeIfAbsent(outbox, first -> new ArrayList<>()).addAll(rows);
+  /** The rows that the transaction has appended to this outbox so far, if there are any. */
+  Optional<UnnumberedRows> findRowsOf(DeferringOutboxAppender outbox) {
+    return Optional.ofNullable(rowsByOutbox.get(outbox));
+  }
+
+  void setRowsOf(DeferringOutboxAppender outbox, UnnumberedRows rows) {
+    rowsByOutbox.put(outbox, rows);
   }
 
   /** Numbers the rows that no rollback has removed. Later appends are numbered at once. */
@@ -43,11 +47,9 @@ public final class DeferredAppends {
 
   /** Whether the row of this message has survived. Once it is numbered, that takes no query. */
   public boolean hasRow(Transaction transaction, String messageId) throws SQLException {
-    for (List<UnnumberedRows.Row> rows : rowsByOutbox.values()) {
-      for (UnnumberedRows.Row row : rows) {
-        if (row.mayHold(messageId) && UnnumberedRows.exists(transaction, row)) {
-          return true;
-        }
+    for (UnnumberedRows rows : rowsByOutbox.values()) {
+      if (rows.hasRow(transaction, messageId)) {
+        return true;
       }
     }
     return false;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +35,10 @@ public final class DeferringOutboxAppender {
   private final @Nullable String keySequenceSource;
   private final CommitStatementRunner statementRunner;
 
-  /** Whether the account and the table allow a row to be numbered later; null until it is tried. */
-  private volatile @Nullable Boolean canMoveRows;
+  /** Whether a trial has shown if the account and the table allow a row to be numbered later. */
+  private volatile boolean hasTriedMoving;
+
+  private final AtomicBoolean locksAtOnce = new AtomicBoolean();
 
   /** Runs the last statements of a transaction, with the outbox's time limit and errors. */
   public interface CommitStatementRunner {
@@ -71,15 +74,23 @@ public final class DeferringOutboxAppender {
         CallerTransactions.installed()
             .findDeferredAppends(connection)
             .filter(DeferredAppends::isOpen);
-    if (appends.isPresent() && canMoveRows == null) {
-      Optional<String> obstacle = rowsIn(transaction).findObstacleToMoving(connection, keyed.get());
-      obstacle.ifPresent(this::logEarlyLocking);
-      canMoveRows = obstacle.isEmpty();
+    // A message that is numbered at once would overtake those that wait for the commit.
+    if (appends.isEmpty() || appends.get().findRowsOf(this).isPresent()) {
+      return appends;
     }
-    return appends.filter(any -> Boolean.TRUE.equals(canMoveRows));
+    if (!hasTriedMoving) {
+      createRows(transaction)
+          .findObstacleToMoving(connection, transaction, keyed.get())
+          .ifPresent(this::switchToEarlyLocking);
+      hasTriedMoving = true;
+    }
+    return locksAtOnce.get() ? Optional.empty() : appends;
   }
 
-  private void logEarlyLocking(String obstacle) {
+  private void switchToEarlyLocking(String obstacle) {
+    if (locksAtOnce.getAndSet(true)) {
+      return;
+    }
     log.warn(
         "Appends to outbox {} lock their keys at once, which can cause deadlocks, since the commit"
             + " cannot move a row of table bowline_outbox: {}. Remove the cause and restart, or"
@@ -94,21 +105,21 @@ public final class DeferringOutboxAppender {
     Map<Boolean, List<Message>> byHasKey =
         messages.stream().collect(Collectors.partitioningBy(one -> one.key().isPresent()));
     List<Message> keyed = byHasKey.getOrDefault(true, List.of());
-    List<UnnumberedRows.Row> rows = rowsIn(transaction).insert(keyed);
-    if (rows.size() < keyed.size()) {
+    UnnumberedRows rows = appends.findRowsOf(this).orElseGet(() -> createRows(transaction));
+    if (!rows.tryInsert(transaction, keyed)) {
       throw stopDeferring(UnnumberedRows.REDIRECTED, null);
     }
-    appends.add(this, rows);
+    appends.setRowsOf(this, rows);
     new OutboxRowInserter(transaction, outboxName)
         .append(byHasKey.getOrDefault(false, List.of()), null);
   }
 
-  void numberRows(Connection connection, List<UnnumberedRows.Row> rows) throws SQLException {
+  void numberRows(Connection connection, UnnumberedRows rows) throws SQLException {
     statementRunner.run(
         connection,
         () ->
             "Appending "
-                + RowKey.summarizeNames(rows.stream().map(Object::toString).toList())
+                + RowKey.summarizeNames(rows.keys().stream().map(UnnumberedRows::describe).toList())
                 + " to outbox "
                 + outboxName,
         transaction -> {
@@ -116,7 +127,7 @@ public final class DeferringOutboxAppender {
                   connection, transaction.dialect(), NoRollbackEvidence.NONE)
               .verifyNotAborted();
           try {
-            rowsIn(transaction).number(rows);
+            rows.number(transaction);
           } catch (SQLException failure) {
             boolean isOutOfReach =
                 SqlFailureKind.isMissingTable(failure)
@@ -133,10 +144,11 @@ public final class DeferringOutboxAppender {
         });
   }
 
-  /** Has later appends lock at once, and returns the error for the transaction that showed why. */
+  /**
+   * Has later transactions lock at once, and returns the error for the transaction that showed why.
+   */
   private SQLException stopDeferring(String obstacle, @Nullable SQLException cause) {
-    canMoveRows = false;
-    logEarlyLocking(obstacle);
+    switchToEarlyLocking(obstacle);
     return new SQLTransactionRollbackException(
         "A message of outbox %s cannot be numbered at the commit, since %s. Repeat the transaction, and set bowline.outbox.immediate-appends=true"
             .formatted(outboxName, obstacle),
@@ -144,7 +156,8 @@ public final class DeferringOutboxAppender {
         cause);
   }
 
-  private UnnumberedRows rowsIn(Transaction transaction) {
-    return new UnnumberedRows(transaction, outboxName, Objects.requireNonNull(keySequenceSource));
+  private UnnumberedRows createRows(Transaction transaction) {
+    return UnnumberedRows.create(
+        transaction.dialect(), outboxName, Objects.requireNonNull(keySequenceSource));
   }
 }

@@ -112,9 +112,8 @@ public final class OutboxRowInserter {
       transaction.forEachRow(insert, consumer, values.apply(messages.get(0)).toArray());
       return;
     }
-    // MySQL's driver may calculate the ids of a batch, from an increment that is outdated.
     int rowsPerBatch =
-        transaction.metaData().getDriverName().matches("(PostgreSQL|MariaDB|H2).*")
+        transaction.dialect().returnsIdsOfBatch(transaction, messages.size())
             ? MAX_ROWS_PER_BATCH
             : 1;
     for (List<Message> some : SqlInClause.partition(messages, rowsPerBatch)) {

@@ -101,15 +101,22 @@ public final class KeySequenceRows {
     return one.bindValues(source);
   }
 
-  /** Sorts items in the order in which their counters are locked; those of a key keep theirs. */
-  public static <T> List<T> sortInLockOrder(
-      String source, List<T> items, Function<T, SequenceKey> keyOf) {
-
-    return items.stream()
-        .map(item -> Map.entry(new KeyNumberRequest(source, keyOf.apply(item)).rowKey, item))
-        .sorted(Map.Entry.comparingByKey(Arrays::compare))
-        .map(Map.Entry::getValue)
-        .toList();
+  /**
+   * Splits items into parts whose numbers can be assigned one part after the other, with all
+   * counters locked in one order. The items of a key keep theirs.
+   */
+  public static <T> List<List<T>> partitionInLockOrder(
+      String source, List<T> items, Function<T, SequenceKey> keyOf, int partSize) {
+    if (items.size() <= partSize) {
+      return List.of(items); // each assignment sorts its own counters
+    }
+    return SqlInClause.partition(
+        items.stream()
+            .map(item -> Map.entry(new KeyNumberRequest(source, keyOf.apply(item)).rowKey, item))
+            .sorted(Map.Entry.comparingByKey(Arrays::compare))
+            .map(Map.Entry::getValue)
+            .toList(),
+        partSize);
   }
 
   /** Locks the row of a key until the transaction ends, and creates it if it is missing. */

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
+import io.bowline.jdbc.engine.sequence.KeySequenceRows;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlInClause;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import io.bowline.sequence.SequenceKey;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/** Unnumbered rows on MariaDB, MySQL and H2, which are read, deleted and inserted again. */
+final class RowsNumberedByCopy implements UnnumberedRows {
+  static final String DELETE = "delete from bowline_outbox where id = ?";
+
+  /** How many bytes of bodies a step may read: 4 MiB, or one message. */
+  private static final int MAX_BYTES_PER_STEP = 4 << 20;
+
+  private final String outboxName;
+  private final String source;
+  private final List<Row> rows = new ArrayList<>();
+  private int largestBodyBytes;
+
+  /** What the commit needs of an appended row. It is small, since a job may append very many. */
+  private static final class Row {
+    private final long id;
+    private final SequenceKey key;
+    private final int messageIdHash;
+    private boolean numbered;
+
+    Row(long id, Message message) {
+      this.id = id;
+      key = UnnumberedRows.keyOf(message);
+      messageIdHash = message.id().orElseThrow().hashCode();
+    }
+
+    boolean mayHold(String messageId) {
+      return messageId.hashCode() == messageIdHash;
+    }
+  }
+
+  RowsNumberedByCopy(String outboxName, String source) {
+    this.outboxName = outboxName;
+    this.source = source;
+  }
+
+  /** Its statements can match no row, so they lock nothing and start no snapshot. */
+  @Override
+  public Optional<String> findObstacleToMoving(
+      Connection connection, Transaction transaction, Message sample) throws SQLException {
+    try {
+      transaction.update(DELETE + " and id < 0", 0L);
+      transaction.execute(selectMessagesSql(transaction) + " where 1 = 0");
+      return Optional.empty();
+    } catch (SQLException failure) {
+      if (SqlFailureKind.isAccessDenied(failure)) {
+        return Optional.of("the account may not delete it");
+      }
+      if (SqlFailureKind.isMissingIndex(failure)) {
+        return Optional.of("it is a view, or has no primary key");
+      }
+      throw failure;
+    }
+  }
+
+  @Override
+  public boolean tryInsert(Transaction transaction, List<Message> messages) throws SQLException {
+    List<Row> inserted = new ArrayList<>(messages.size());
+    new OutboxRowInserter(transaction, outboxName)
+        .insertUnnumbered(
+            messages,
+            "",
+            row -> inserted.add(new Row(row.getLong(1), messages.get(inserted.size()))));
+    for (Message message : messages) {
+      largestBodyBytes = Math.max(largestBodyBytes, message.body().length);
+    }
+    return inserted.size() == messages.size() && rows.addAll(inserted);
+  }
+
+  @Override
+  public void number(Transaction transaction) throws SQLException {
+    int rowsPerStep = Math.min(MAX_ROWS_PER_STEP, 1 + MAX_BYTES_PER_STEP / (1 + largestBodyBytes));
+    for (List<Row> step :
+        KeySequenceRows.partitionInLockOrder(source, rows, row -> row.key, rowsPerStep)) {
+      copyWithNumbers(transaction, step);
+    }
+  }
+
+  /** Deletes only what it has read, since InnoDB would lock the gap of a missing row. */
+  private void copyWithNumbers(Transaction transaction, List<Row> step) throws SQLException {
+    Map<Row, Message> messages = readMessages(transaction, step);
+    List<Row> found = List.copyOf(messages.keySet());
+    int[] deleted =
+        transaction.executeBatch(
+            transaction.withoutSnapshotCheck(DELETE), found, row -> List.of(row.id));
+    // The snapshot may still show a row that other code has committed, and a relay has adopted.
+    IntStream.range(0, found.size())
+        .filter(at -> deleted[at] == 0)
+        .forEach(at -> messages.remove(found.get(at)));
+    new OutboxRowInserter(transaction, outboxName).append(List.copyOf(messages.values()), source);
+    messages.keySet().forEach(row -> row.numbered = true);
+  }
+
+  /** Takes no query once the row is numbered. */
+  @Override
+  public boolean hasRow(Transaction transaction, String messageId) throws SQLException {
+    for (Row row : rows) {
+      if (row.mayHold(messageId)
+          && (row.numbered || !readMessages(transaction, List.of(row)).isEmpty())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static String selectMessagesSql(Transaction transaction) {
+    return "select id, message from " + transaction.dialect().withPrimaryKeyHint("bowline_outbox");
+  }
+
+  /** Reads the messages of those rows that exist, in the order of the list. */
+  private static Map<Row, Message> readMessages(Transaction transaction, List<Row> wanted)
+      throws SQLException {
+    Map<Long, byte[]> storedById = new HashMap<>();
+    SqlInClause.queryInParts(
+            transaction,
+            selectMessagesSql(transaction) + " where id in (%s)",
+            row -> Map.entry(row.getLong(1), row.getBytes(2)),
+            wanted.stream().map(row -> row.id).toList())
+        .forEach(stored -> storedById.put(stored.getKey(), stored.getValue()));
+    Map<Row, Message> messages = new LinkedHashMap<>();
+    for (Row row : wanted) {
+      // After a USE statement, the id may be that of another database's row.
+      Optional.ofNullable(storedById.get(row.id))
+          .map(OutboxCodec::decode)
+          .filter(message -> row.mayHold(message.id().orElseThrow()))
+          .ifPresent(message -> messages.put(row, message));
+    }
+    return messages;
+  }
+
+  @Override
+  public List<SequenceKey> keys() {
+    return rows.stream().map(row -> row.key).toList();
+  }
+}
