@@ -35,6 +35,7 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryInitializer;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -114,6 +115,7 @@ public final class BowlineJdbcAutoConfiguration {
   @Lazy(false)
   RequiredTablesCheck bowlineRequiredTables(
       DataSource database, BowlineProperties settings, ApplicationContext context) {
+    warnIfScoped(database);
     // ApplicationAvailability is created first so that it gets each event first. A readiness
     // that is published in reply then prevails.
     context.getBeanProvider(ApplicationAvailability.class).forEach(created -> {});
@@ -122,6 +124,17 @@ public final class BowlineJdbcAutoConfiguration {
             || ClassUtils.isPresent(ACTUATOR_CLASS, context.getClassLoader())
             || ClassUtils.isPresent(SPRING_TEST_CLASS, context.getClassLoader());
     return new RequiredTablesCheck(new MissingTableFinder(database), context, mayWait);
+  }
+
+  /** Spring binds a transaction to the target of a scoped proxy, which a refresh replaces. */
+  private static void warnIfScoped(DataSource database) {
+    if (CallerTransactionGuard.unwrapSpringProxy(database) instanceof ScopedObject) {
+      log.warn(
+          "The DataSource is a scoped proxy, as with @RefreshScope. After a refresh, the later"
+              + " statements of an open transaction commit alone on the new pool, which can double"
+              + " an effect or store a change without its message. Make a DelegatingDataSource"
+              + " around it the primary bean, as docs/operation/credentials.md shows");
+    }
   }
 
   @Bean

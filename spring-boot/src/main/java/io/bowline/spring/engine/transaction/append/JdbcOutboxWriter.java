@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.transaction.append;
 
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.OutboxFull;
 import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.message.Message;
@@ -23,6 +24,8 @@ public final class JdbcOutboxWriter implements OutboxWriter {
       " ended in a deadlock, since it locks its key at once. Append after your changes, or remove"
           + " the cause, such as bowline.outbox.immediate-appends=true, as"
           + " docs/reference/appends.md describes";
+  private static final String FULL_OUTBOX_ADVICE =
+      ", or have a full outbox accept messages with bowline.outbox.warn-when-full=true";
 
   private final String name;
   private final OutboxFinder outboxes;
@@ -157,8 +160,8 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     SQLException caught =
         new SQLTransactionRollbackException(
             "An append or a change of a scheduled message failed, but the exception was caught, so"
-                + " the change would be committed without its message. Let the exception propagate,"
-                + " or give the part that may fail the propagation REQUIRES_NEW",
+                + " the change would be committed without its message. Let the exception propagate"
+                + (cause instanceof OutboxFull ? FULL_OUTBOX_ADVICE : ""),
             "40000",
             cause instanceof SQLException ? cause : new SQLDataException("It was refused", cause));
     TrackedTransaction.current()
