@@ -304,6 +304,22 @@ final class AppendTransactionsIT {
   }
 
   @Test
+  void aLaterAppendDoesNotHideThatTheFirstWasRolledBack() {
+    run(
+        service -> {
+          Runnable continuing =
+              () -> {
+                service.append(KEY, 1);
+                service.jdbc.execute("rollback");
+                service.append(KEY, 2);
+              };
+          assertThatThrownBy(() -> commit(service.jdbcBean, continuing))
+              .hasMessageContaining("Committing messages");
+          assertEquals(List.of(), service.awaitSent());
+        });
+  }
+
+  @Test
   void anAppendStartsNoSnapshot() {
     assumeFalse(postgres, "each of its statements does");
     assumeFalse(

@@ -16,6 +16,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanWrapper;
 import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.context.ApplicationContext;
@@ -110,12 +111,17 @@ final class AppendingService {
     outbox.append(new ParcelStored(key, id));
   }
 
+  /** The message of a parcel, without a key if that is null. */
+  static Message message(@Nullable String key, long id) {
+    Message message = Message.to(Shop.TOPIC).text(Long.toString(id));
+    return key == null ? message : message.key(key);
+  }
+
   /** Appends through the JdbcOutbox, with the connection of the current transaction. */
   void appendDirectly(String key, long id) {
-    Message message = Message.to(Shop.TOPIC).key(key).text(Long.toString(id));
     Connection connection = DataSourceUtils.getConnection(context.getBean(DataSource.class));
     try {
-      context.getBean(JdbcOutbox.class).append(connection, message);
+      context.getBean(JdbcOutbox.class).append(connection, message(key, id));
     } catch (SQLException failure) {
       throw new UncategorizedSQLException("Appending", null, failure);
     }

@@ -8,6 +8,7 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import java.nio.BufferUnderflowException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -134,6 +135,34 @@ public final class DecodedClassRoutingTest {
               billing.handle(Billing.order("garbage"), Billing.order("placed")));
           assertEquals(List.of(), billing.deadLetters());
         });
+  }
+
+  /** Fails once, in a way that says nothing about the body. */
+  public static final class FailingOnce extends ParseStringDeserializer<Object> {
+    public FailingOnce() {
+      this(new AtomicBoolean());
+    }
+
+    private FailingOnce(AtomicBoolean failed) {
+      super(
+          body -> {
+            if (!failed.getAndSet(true)) {
+              throw new IllegalStateException("not ready");
+            }
+            return ByBody.parse(body);
+          });
+    }
+  }
+
+  @Test
+  void aBodyThatARetryMayReadIsNotSkipped() {
+    Billing billing =
+        new Billing(WithoutDeadLetters.class)
+            .with(
+                "bowline.values.deserializer=" + FailingOnce.class.getName(),
+                "bowline.listener.unknown-types=skip");
+    billing.run(
+        context -> assertEquals(List.of(new Placed()), billing.handle(Billing.order("placed"))));
   }
 
   @Test

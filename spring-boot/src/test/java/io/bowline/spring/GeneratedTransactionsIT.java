@@ -9,6 +9,7 @@ import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.testkit.Seed;
 import jakarta.persistence.PersistenceException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -189,6 +190,10 @@ final class GeneratedTransactionsIT {
           mayUndoPart = true;
           mayBeRefused |= errorsAbort && depth > 0;
           assertThrows(DataAccessException.class, () -> service.jdbc.execute("select no_column"));
+        } else if (draw("caught refusal", 25)) {
+          changeAndCatchRefusal();
+        } else if (draw("list", 5)) {
+          changeAndAppendList();
         } else {
           changeAndAppend(jpa);
         }
@@ -228,6 +233,38 @@ final class GeneratedTransactionsIT {
       }
     }
 
+    /** Each message may lack a key, also that of a list of one. */
+    private void changeAndAppendList() {
+      List<Long> ids = new ArrayList<>();
+      for (int left = 1 + random.nextInt(3); left > 0; left--) {
+        long id = nextId++;
+        steps.add("parcel " + id);
+        if (!draw("without a key", 3)) {
+          keysById.put(id, scope + "-" + random.nextInt(2));
+        }
+        service.insert(id);
+        ids.add(id);
+      }
+      if (byHand) {
+        ids.forEach(this::insertByHand);
+      } else {
+        service.outbox.append(
+            ids.stream().map(id -> AppendingService.message(keysById.get(id), id)).toList());
+      }
+    }
+
+    private void changeAndCatchRefusal() {
+      mayFail = true;
+      hasChangeWithoutMessage = true;
+      service.insert(nextId++);
+      assertThrows(
+          IllegalArgumentException.class, () -> service.outbox.append(Shop.TOPIC, "\uD83D", ""));
+    }
+
+    private void insertByHand(long id) {
+      service.jdbc.update("insert into own_outbox values (?, ?)", inserts++, id);
+    }
+
     private Runnable drawSend(String key, long id) {
       Runnable append = () -> service.append(key, id);
       if (mixesApis && draw("direct", 2)) {
@@ -236,9 +273,7 @@ final class GeneratedTransactionsIT {
         append = () -> service.publish(key, id);
       }
       keysById.put(id, key);
-      return byHand
-          ? () -> service.jdbc.update("insert into own_outbox values (?, ?)", inserts++, id)
-          : append;
+      return byHand ? () -> insertByHand(id) : append;
     }
 
     private void runInnerTransaction(boolean inJpa, int depth) {
@@ -297,11 +332,7 @@ final class GeneratedTransactionsIT {
               } else if (jpa && draw("entity that every flush writes", 5)) {
                 persistAlwaysDirty(nextId++);
               } else if (draw("caught refusal", 15)) {
-                mayFail = true;
-                service.insert(nextId++);
-                assertThrows(
-                    IllegalArgumentException.class,
-                    () -> service.outbox.append(Shop.TOPIC, "\uD83D", ""));
+                changeAndCatchRefusal();
               }
             }
           });
@@ -327,11 +358,12 @@ final class GeneratedTransactionsIT {
                   || String.valueOf(thrown).contains("second connection")));
     }
 
-    /** The stored parcels, and the messages of each key in their order. */
+    /** The stored parcels, and the messages of each key in their order. The others have none. */
     String describe(Outcome outcome) {
       return own(outcome.stored)
           + " "
           + own(outcome.sent).stream()
+              .sorted(Comparator.comparing(id -> keysById.containsKey(id) ? -1 : id))
               .collect(
                   Collectors.groupingBy(
                       id -> String.valueOf(keysById.get(id)), TreeMap::new, Collectors.toList()));
