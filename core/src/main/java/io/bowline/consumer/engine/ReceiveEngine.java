@@ -10,9 +10,11 @@ import io.bowline.consumer.engine.failure.OutOfTurnResender;
 import io.bowline.consumer.engine.failure.ParkedKeys;
 import io.bowline.consumer.engine.gap.GapReportingComponents;
 import io.bowline.consumer.engine.stored.RetryStoreCoordinator;
+import io.bowline.engine.CauseChain;
 import io.bowline.engine.Names;
 import io.bowline.engine.RequiredStore;
 import io.bowline.engine.TagFilteringConsumer;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.retry.Retry;
@@ -47,6 +49,9 @@ public final class ReceiveEngine
   private static final Retry REJOIN_BACKOFF =
       Retry.forever().backoff(Duration.ofMillis(500), Duration.ofSeconds(30));
 
+  /** How long a subscription without messages must last to count as having worked. */
+  private static final Duration WORKING_SUBSCRIPTION_AGE = Duration.ofSeconds(30);
+
   /** How often a consumer that stays out of its group looks whether it may join. */
   private static final Duration STANDBY_CHECK_INTERVAL = Duration.ofMillis(100);
 
@@ -54,6 +59,7 @@ public final class ReceiveEngine
   private final GroupMembershipGuard membership;
   private final ConsumerSettings settings;
   private final ConsumerComponents parts;
+  private final SteadyClock clock;
   private final List<DeadLetterSender> deadLetterAndParkingSenders;
   private final OutOfTurnResender outOfTurnResender;
   private final CountDownLatch closeRequested = new CountDownLatch(1);
@@ -61,11 +67,22 @@ public final class ReceiveEngine
   private final CompletableFuture<DrainReport> drainResult = new CompletableFuture<>();
   private volatile Duration drainTimeout = DEFAULT_DRAIN;
   private final AtomicLong settledByEarlierSubscriptions = new AtomicLong();
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final GapReportingComponents gaps;
   private final @Nullable RetryStoreCoordinator storedRetries;
 
   /** Whether the consumer has ever joined its group. Confined to the polling thread. */
   private boolean hasJoined;
+
+  /** When the current subscription began. Confined to the polling thread. */
+  private long joinedAtNanos;
+
+  /**
+   * The attempts to join since a subscription last worked. A join alone does not reset the count,
+   * since a broker may accept the member and then refuse each read, as Kafka does without the right
+   * to read the topic. Confined to the polling thread.
+   */
+  private int rejoinAttempts;
 
   ReceiveEngine(
       Transport transport,
@@ -81,6 +98,7 @@ public final class ReceiveEngine
     this.transport = transport;
     this.settings = settings;
     this.parts = parts;
+    this.clock = parts.machine().clock();
     this.storedRetries = storedRetries;
     this.gaps =
         new GapReportingComponents(
@@ -168,6 +186,7 @@ public final class ReceiveEngine
     }
     PollLoop loop = new PollLoop(transport, settings, parts, gaps);
     hasJoined = true;
+    joinedAtNanos = clock.nanos();
     return loop;
   }
 
@@ -228,6 +247,7 @@ public final class ReceiveEngine
       if (lost.isPresent()) {
         loop.drainer().leaveForLostStore(lost.get());
         settledByEarlierSubscriptions.addAndGet(loop.settledCount());
+        rejoinAttempts = 0;
         return rejoinWithBackoff();
       }
       if (!membership.mustLeave(parts.healthMonitor().heldMessageCount() == 0)) {
@@ -235,25 +255,44 @@ public final class ReceiveEngine
       }
       settledByEarlierSubscriptions.addAndGet(
           loop.drainer().drainAndLeaveGroup(settings.leaveWithin(), 0).settled());
+      rejoinAttempts = 0;
       return rejoinWithBackoff();
     } catch (RuntimeException | Error broken) {
-      log.atLevel(broken instanceof Error ? Level.ERROR : Level.WARN)
-          .setCause(broken)
-          .log(
-              "The subscription of group {} to {} broke; what is unsettled will come again, and"
-                  + " the group is joined anew",
-              settings.group(),
-              settings.topic());
+      if (hasWorked(loop)) {
+        rejoinAttempts = 0;
+      }
+      if (shouldLog(broken)) {
+        log.atLevel(broken instanceof Error ? Level.ERROR : Level.WARN)
+            .setCause(broken)
+            .log(
+                "The subscription of group {} to {} broke; what is unsettled will come again, and"
+                    + " the group is joined anew. Logged at most once a minute",
+                settings.group(),
+                settings.topic());
+      }
       loop.drainer().abandonSubscription(broken, () -> !awaitCloseRequest(REJOIN_BACKOFF.first()));
       settledByEarlierSubscriptions.addAndGet(loop.settledCount());
       return rejoinWithBackoff();
     }
   }
 
+  private boolean hasWorked(PollLoop loop) {
+    return loop.settledCount() > 0
+        || clock.nanos() - joinedAtNanos >= WORKING_SUBSCRIPTION_AGE.toNanos();
+  }
+
+  /**
+   * Whether no failure with this verdict and root cause was logged within a minute. Messages are
+   * not compared, since they may contain times and connection numbers.
+   */
+  private boolean shouldLog(Throwable failure) {
+    String verdict = failure instanceof TransportException known ? known.verdict().name() : "";
+    return throttledLog.allows(verdict + CauseChain.root(failure).getClass().getName());
+  }
+
   private @Nullable PollLoop rejoinWithBackoff() {
-    for (int tries = 1;
-        !awaitCloseRequest(REJOIN_BACKOFF.delayAfter(tries, parts.machine().random()));
-        tries++) {
+    while (!awaitCloseRequest(
+        REJOIN_BACKOFF.delayAfter(++rejoinAttempts, parts.machine().random()))) {
       try {
         if (!awaitPermissionToJoin()) {
           return null;
@@ -263,12 +302,14 @@ public final class ReceiveEngine
         return loop;
       } catch (RuntimeException | Error failure) {
         parts.healthMonitor().onJoinFailed(failure);
-        log.warn(
-            "Joining group {} of {} failed, attempt {}",
-            settings.group(),
-            settings.topic(),
-            tries,
-            failure);
+        if (shouldLog(failure)) {
+          log.warn(
+              "Joining group {} of {} failed, attempt {}. Logged at most once a minute",
+              settings.group(),
+              settings.topic(),
+              rejoinAttempts,
+              failure);
+        }
       }
     }
     return null;
@@ -291,8 +332,7 @@ public final class ReceiveEngine
     DrainReport report =
         new DrainReport(settledByEarlierSubscriptions.get(), 0, 0, Map.of(), List.of());
     parts.healthMonitor().onClosing();
-    SteadyClock elapsed = parts.machine().clock();
-    long began = elapsed.nanos();
+    long began = clock.nanos();
     try {
       if (storedRetries != null) {
         storedRetries.stopStartingRetries();
@@ -305,7 +345,7 @@ public final class ReceiveEngine
       log.warn("Closing consumer {} of {} failed", settings.group(), settings.topic(), failure);
     } finally {
       if (storedRetries != null) {
-        int running = storedRetries.close(drainTimeout.minusNanos(elapsed.nanos() - began));
+        int running = storedRetries.close(drainTimeout.minusNanos(clock.nanos() - began));
         report =
             new DrainReport(
                 report.settled(),
