@@ -97,6 +97,13 @@ final class BrokerMoveRunner {
                   oldBroker,
                   topic.lanes(),
                   newBroker));
+      if (topic.lanes() == 1
+          && request.lanes().isEmpty()
+          && newBroker.laneCount(topic.topic()).isEmpty()) {
+        progress.accept(
+            "  a single lane is one partition on Kafka and one queue on RabbitMQ, so only one"
+                + " instance of each group works: choose more with --lanes");
+      }
       long limit = newBrokerMaxMessageBytes(topic.topic());
       if (limit == Long.MAX_VALUE && !alreadyMoved) {
         findings.add(

@@ -73,8 +73,14 @@ record MovePlan(
     MovePlan plan =
         new MovePlan(topics, letters, services.affectedOutboxes(request.outboxes), findings);
     plan.addGroupsOfDeadLetterTopics(request, from);
-    requireAllFound("No topic has the group", request.groups, plan.groups());
-    requireAllFound("No --store has the outbox", request.outboxes, plan.outboxes);
+    requireAllFound(
+        "No topic has the group",
+        request.groups,
+        plan.groups(),
+        from.hasSharedLog()
+            ? ""
+            : ". If it reads an existing queue, add queue.TOPIC/GROUP=QUEUE to the old address");
+    requireAllFound("No --store has the outbox", request.outboxes, plan.outboxes, "");
     requireAllOutboxTopicsMove(request, from, services);
     plan.requiredTopicSpecs().forEach(to.admin()::plan);
     return plan;
@@ -253,10 +259,12 @@ record MovePlan(
     }
   }
 
-  private static void requireAllFound(String errorPrefix, Set<String> named, Set<String> found) {
+  private static void requireAllFound(
+      String errorPrefix, Set<String> named, Set<String> found, String furtherAdvice) {
     for (String name : named) {
       if (!found.contains(name)) {
-        throw new IllegalStateException("%s %s: check its name".formatted(errorPrefix, name));
+        throw new IllegalStateException(
+            "%s %s: check its name%s".formatted(errorPrefix, name, furtherAdvice));
       }
     }
   }

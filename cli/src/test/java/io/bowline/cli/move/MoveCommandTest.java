@@ -157,6 +157,13 @@ final class MoveCommandTest {
     assertTrue((result.out() + result.err()).contains(text), result.toString());
   }
 
+  private static void assertSafeAdviceComesFirst(String advice, String command) {
+    int first = advice.indexOf("bowline move");
+    assertTrue(advice.startsWith(command, first), advice);
+    assertTrue(advice.indexOf("--old-is-gone") > first, advice);
+    assertTrue(advice.indexOf("bowline.accept-broker-change") > first, advice);
+  }
+
   private static long letters(Bowline on) {
     return on.replay("dead", "billing").summary(Patience.limit()).letters();
   }
@@ -313,6 +320,19 @@ final class MoveCommandTest {
   }
 
   @Test
+  void thePlanSaysThatASingleLaneStaysOneUnlessLanesAreChosen() {
+    old.admin().ensure(TopicSpec.of("mails").lanes(1));
+    String advice = "choose more with --lanes";
+    assertSays(ExitStatus.OK, advice, Shell.run("move", from, to, "mails", "--dry-run"));
+    for (Result chosen :
+        List.of(
+            Shell.run("move", from, to, "mails", "--dry-run", "--lanes=1"),
+            Shell.run("move", from, to, "orders", "--dry-run"))) {
+      assertTrue(chosen.out().contains("Topic ") && !chosen.out().contains(advice), chosen.out());
+    }
+  }
+
+  @Test
   void aConsumerDoesNotJoinBeforeItsStoreHasAnswered() {
     JdbcDataSource away = new JdbcDataSource();
     away.setURL(store + "-absent;IFEXISTS=TRUE");
@@ -376,7 +396,8 @@ final class MoveCommandTest {
     String switched = address("old", "new");
     String reason = billing(withTopic(switched)).health().reason();
     assertTrue(reason.contains("now leads to another cluster"), reason);
-    assertTrue(reason.matches("(?s).*bowline.accept-broker-change.*bowline move.*"), reason);
+    assertSafeAdviceComesFirst(
+        reason, "bowline move OLD identified://old orders --store STORE --dry-run");
     assertSays(
         ExitStatus.OK,
         "group billing of orders continues",
@@ -581,13 +602,12 @@ final class MoveCommandTest {
             .start(this::bill)
             .health()
             .reason();
-    assertTrue(
-        advice
-            .substring(advice.indexOf("bowline move"))
-            .startsWith(
-                "bowline move identified://old identified://new orders --store STORE"
-                    + " --old-is-gone"),
-        advice);
+    String command = "bowline move identified://old identified://new orders --store STORE";
+    assertSafeAdviceComesFirst(advice, command + " --dry-run");
+    assertTrue(advice.contains(command + " --old-is-gone"), advice);
+
+    moveFrom(from, staging, "--dry-run");
+    assertEquals(List.of(1L, 0L), List.of(letters(old), letters(fresh)));
 
     assertSays(ExitStatus.OK, "continues", moveFrom(from, staging, "--old-is-gone"));
 

@@ -308,9 +308,9 @@ final class TopicBrokerPlacementCheck {
   }
 
   /**
-   * Explains that a topic is being moved or is recorded on another broker, and what to do. Most
-   * often the earlier broker is gone, so the remedy for that comes first; it cannot harm another
-   * environment.
+   * Explains that a topic is being moved or is recorded on another broker, and what to do. The
+   * first command is a dry run, since each remedy does harm in the wrong case: a move takes the
+   * dead letters of another environment, and the others abandon messages.
    */
   String describeProblem(TopicBrokerPlacement placement) {
     String topic = placement.topic();
@@ -350,25 +350,25 @@ final class TopicBrokerPlacementCheck {
     if (here != null && here.isOtherClusterAtSameAddress(placement.broker())) {
       return describeClusterChange(placement);
     }
-    return ("its store has topic %1$s on %2$s, and this instance uses %3$s. If the other broker is"
-            + " gone, "
+    return ("its store has topic %1$s on %2$s, and this instance uses %3$s. If this address is a"
+            + " mistake, correct it. If you are replacing the other broker, run: bowline move %2$s"
+            + " %3$s %1$s --store STORE --dry-run. Without --dry-run, that drains the other broker"
+            + " and takes its dead letters. If the other broker is gone, "
             + ACCEPT_CHANGE_ADVICE
-            + " If this address is a mistake, correct it. If the store is a copy, as in staging, or"
-            + " to continue without a restart, change only the store; run: bowline move %2$s %3$s"
-            + " %1$s --store STORE --old-is-gone. If you are replacing the other broker, leave out"
-            + " --old-is-gone: the command then drains that broker, and takes its dead letters")
+            + " To give that up without a restart, or if the store is a copy, as in staging, change"
+            + " only the store; run: bowline move %2$s %3$s %1$s --store STORE --old-is-gone")
         .formatted(topic, placement.broker(), here);
   }
 
   private String describeClusterChange(TopicBrokerPlacement placement) {
     return ("%1$s now leads to another cluster, and the earlier one may still have messages of"
-            + " topic %2$s. If the earlier cluster is gone, "
+            + " topic %2$s. If the change is a mistake, correct it. If you are replacing that"
+            + " cluster, run the consumers with an address OLD of it, and: bowline move OLD %1$s"
+            + " %2$s --store STORE --dry-run. Without --dry-run, that drains the earlier cluster"
+            + " and takes its dead letters. If that cluster is gone, "
             + ACCEPT_CHANGE_ADVICE
-            + " If the change is a mistake, correct it. If the store is a copy, or the"
-            + " earlier cluster is mirrored, change only the store; run: bowline move"
-            + " %1$s %1$s %2$s --store STORE --old-is-gone. If you are replacing that cluster,"
-            + " run the consumers with an address OLD of it, and: bowline move OLD %1$s %2$s"
-            + " --store STORE")
+            + " If it is mirrored, or the store is a copy, change only the store; run: bowline move"
+            + " %1$s %1$s %2$s --store STORE --old-is-gone")
         .formatted(connectedIdentity, placement.topic());
   }
 }
