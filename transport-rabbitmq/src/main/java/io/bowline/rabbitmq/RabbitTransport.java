@@ -181,7 +181,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
             spec.topic(), spec.group(), topic, byTags ? BindingKeys.NONE : BindingKeys.ALL);
     groups
         .lateGroupWarner()
-        .warnIfAddedLate(spec, () -> admin.isOnlyGroup(spec.topic(), spec.group()));
+        .warnIfAddedLate(spec, topic, () -> admin.isOnlyGroup(spec.topic(), spec.group()));
     boolean filtered = bindings.addBindings(queues.get(0));
     GroupQueueAccess membership =
         new GroupQueueAccess(

@@ -24,6 +24,7 @@ import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
@@ -115,6 +116,43 @@ final class RabbitNamedQueuesIT {
     try (CapturedLog log = CapturedLog.begin()) {
       transport.subscribe(spec, new Diary()).close();
       assertEquals(1, log.with("If [" + misspelled + "] was meant").size());
+    }
+  }
+
+  private void declareOldQueueOnAnExchange() throws IOException {
+    env.plain().exchangeDeclare(topic, "direct", true);
+    env.plain().queueDeclare(queue, true, false, false, Map.of());
+    env.plain().queueBind(queue, topic, "placed");
+  }
+
+  @Test
+  void aGroupThatStopsNamingItsQueueIsWarnedOnce() throws IOException {
+    declareOldQueueOnAnExchange();
+    try (CapturedLog log = CapturedLog.begin();
+        Bowline bowline = Patience.connect(env.server().address())) {
+      bowline.consumer(topic, "g").start(message -> {}).close();
+      bowline.consumer(topic, "g").start(message -> {}).close();
+      bowline.consumer(topic, "newest").fromNewest().start(message -> {}).close();
+
+      List<String> warnings =
+          log.with(topic).stream().filter(line -> line.startsWith("WARN")).toList();
+      assertEquals(1, warnings.size(), warnings::toString);
+      assertTrue(warnings.get(0).contains("If it has read another queue"), warnings::toString);
+    }
+  }
+
+  @Test
+  void aQueueThatNoGroupNamesIsNamedWhenItsBacklogIsAskedFor() throws IOException {
+    declareOldQueueOnAnExchange();
+    try (Bowline bowline = Patience.connect(env.server().address())) {
+      BrokerAdmin admin = bowline.admin();
+      assertEquals(List.of(queue), admin.groups(topic));
+      for (String group : List.of(queue, "g")) {
+        String error =
+            assertThrows(TransportException.class, () -> admin.backlog(topic, group)).toString();
+        assertTrue(error.contains("queue." + topic + "/GROUP=" + queue), error);
+        assertFalse(error.contains("does not exist"), error);
+      }
     }
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.cli.RabbitTools;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.StoreConnector;
@@ -189,6 +190,25 @@ final class MoveServersIT {
           move(from, to, topic, "--dead-letters", dead, "--dry-run"));
       assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
     }
+  }
+
+  @Test
+  void anExistingQueueIsNamedAndMovesOnceTheAddressGivesItsGroup() throws Exception {
+    String from = Servers.rabbitmq().address();
+    String to = "identified://new?cluster=" + topic;
+    String queue = topic + "-old";
+    RabbitTools.declareTopicExchange(from, topic, queue);
+
+    String property = "queue." + topic + "/GROUP=" + queue;
+    assertSays(ExitStatus.PROBLEMS_FOUND, property, move(from, to, topic));
+    assertSays(
+        ExitStatus.PROBLEMS_FOUND,
+        "queue.TOPIC/GROUP=QUEUE",
+        move(from.replaceFirst("\\?.*", ""), to, topic, "--group=billing"));
+
+    Result moved = move(from + "&" + property.replace("GROUP", "billing"), to, topic);
+    assertSays(ExitStatus.OK, "the consumers of group billing", moved);
+    assertSays(ExitStatus.OK, "choose more with --lanes", moved);
   }
 
   @Test

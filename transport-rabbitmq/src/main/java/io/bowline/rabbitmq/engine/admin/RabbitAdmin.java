@@ -5,6 +5,7 @@ import com.rabbitmq.client.BuiltinExchangeType;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.Plural;
+import io.bowline.engine.ReplayGroups;
 import io.bowline.rabbitmq.engine.audit.RabbitAudit;
 import io.bowline.rabbitmq.engine.connect.AmqpChannels;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
@@ -322,13 +323,10 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessageCheck {
     Map<Integer, Long> ready =
         topics.withChannel(
             "count what is left of topic " + topic + " for group " + group,
-            channels -> {
-              Map<Integer, Long> counted = new HashMap<>();
-              for (int lane = 0; lane < queues.size(); lane++) {
-                counted.put(lane, countReadyMessages(channels, queues.get(lane)));
-              }
-              return counted;
-            });
+            channels -> countReadyMessages(channels, queues));
+    if (ready.size() < queues.size()) {
+      throw missingQueueFailure(topic, group, queues.get(ready.size()));
+    }
     return Backlog.ofLanes(topic, group, ready, Quality.AT_LEAST);
   }
 
@@ -377,18 +375,57 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessageCheck {
     return audit.auditTopic(topic);
   }
 
-  private static long countReadyMessages(AmqpChannels channels, String queue) {
-    AtomicLong messages = new AtomicLong();
-    String what = "count the messages of queue " + queue;
-    if (!channels.exists(what, channel -> messages.set(channel.messageCount(queue)))) {
-      throw new TransportException(
-          Verdict.REFUSED,
-          "Queue '%s' does not exist, so no messages are stored for its group. Check the group's name."
-                  .formatted(queue)
-              + " The queue is created with the topic, by TopicSpec.groups, or by the first"
-              + " member");
+  /** Counts the ready messages by lane, up to the first queue that does not exist. */
+  private static Map<Integer, Long> countReadyMessages(AmqpChannels channels, List<String> queues) {
+    Map<Integer, Long> counted = new HashMap<>();
+    for (int lane = 0; lane < queues.size(); lane++) {
+      String queue = queues.get(lane);
+      AtomicLong messages = new AtomicLong();
+      String what = "count the messages of queue " + queue;
+      if (!channels.exists(what, channel -> messages.set(channel.messageCount(queue)))) {
+        break;
+      }
+      counted.put(lane, messages.get());
     }
-    return messages.get();
+    return counted;
+  }
+
+  /**
+   * The queues on a topic's exchange that are neither Bowline's nor named for a group, if known.
+   */
+  private List<String> listUnnamedQueues(String topic) {
+    return audit.queueNames(topic).value().orElse(List.of()).stream()
+        .filter(queue -> RabbitNames.groupOf(topic, queue).equals(queue))
+        .filter(queue -> !mapping.isMappedToTopic(topic, queue))
+        .sorted()
+        .toList();
+  }
+
+  /** The group may read an existing queue, which only its own service names. */
+  private TransportException missingQueueFailure(String topic, String group, String queue) {
+    // Consumers keep counting their dead letters, which must not load the management API.
+    List<String> unnamed = ReplayGroups.isReplayGroup(group) ? List.of() : listUnnamedQueues(topic);
+    if (unnamed.isEmpty()) {
+      return new TransportException(
+          Verdict.REFUSED,
+          ("Group '%1$s' has no queue '%2$s', so Bowline stores no messages for it. Check the"
+                  + " group's name. If it reads an existing queue, add queue.%3$s/%1$s=QUEUE to the"
+                  + " address. Otherwise its queue is created with the topic, by TopicSpec.groups,"
+                  + " or by the first member")
+              .formatted(group, queue, topic));
+    }
+    boolean isQueue = unnamed.contains(group);
+    return new TransportException(
+        Verdict.REFUSED,
+        ("%sExchange '%s' feeds %s, which Bowline did not create. Name the group that reads each:"
+                + " add queue.%2$s/GROUP=%s to the address")
+            .formatted(
+                isQueue
+                    ? ""
+                    : "Group '%s' has no queue of its own: check its name. ".formatted(group),
+                topic,
+                (unnamed.size() == 1 ? "the queue " : "the queues ") + String.join(", ", unnamed),
+                isQueue ? group : unnamed.get(0)));
   }
 
   private void createTopic(AmqpChannels channels, TopicSpec spec) {

@@ -233,9 +233,8 @@ public final class GroupQueueProvisioner {
     RabbitNames.requireValidNames(topic, group);
     if (!ReplayGroups.isReplayGroup(group)) {
       ProvisionedQueues provided = provideQueues(topic, group, topicInfo, Mode.MAKE, keys);
-      // Only on Bowline's own topics is a new group warned that it misses earlier messages. The
-      // owner of a foreign exchange knows RabbitMQ, and expects that.
-      if (topicInfo.createdByBowline()
+      // A queue that expires belongs to a tool, which has left no queue on a foreign exchange.
+      if ((topicInfo.createdByBowline() || queueExpiry.isEmpty())
           && provided.parts().stream().allMatch(part -> part.state() == State.MADE)) {
         lateGroupWarner.onGroupAdded(topic, group);
       }

@@ -2,6 +2,7 @@
 package io.bowline.rabbitmq.engine.topology;
 
 import io.bowline.engine.BoundedMap;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import io.bowline.transport.SubscriptionSpec;
 import java.util.List;
 import java.util.Map;
@@ -40,17 +41,30 @@ public final class LateGroupWarner {
   /**
    * Warns once if this connection has added the group to an existing topic.
    *
-   * @param isOnlyGroup whether the topic is known to have no other group. It has then refused all
-   *     earlier messages, so none was missed
+   * @param isOnlyGroup whether the topic is known to have no other group. It has then stored no
+   *     earlier message in any queue
    */
-  public void warnIfAddedLate(SubscriptionSpec spec, BooleanSupplier isOnlyGroup) {
-    if (takePendingWarning(spec) && !isOnlyGroup.getAsBoolean()) {
+  public void warnIfAddedLate(
+      SubscriptionSpec spec, TopicLayout topic, BooleanSupplier isOnlyGroup) {
+    if (!takePendingWarning(spec) || isOnlyGroup.getAsBoolean()) {
+      return;
+    }
+    if (topic.createdByBowline()) {
       log.warn(
           "Group {} was added to the existing topic {}, and does not receive earlier messages:"
               + " RabbitMQ keeps none for it. If it is the topic's first group, it has missed"
               + " nothing, since sends failed until now. If it needs no earlier messages, start it"
               + " with fromNewest(). Otherwise check its name, and name all groups when the topic"
               + " is created",
+          spec.group(),
+          spec.topic());
+    } else {
+      log.warn(
+          "Group {} got a new queue on the existing exchange {}, and does not receive earlier"
+              + " messages. If it has read another queue until now, they wait there, and that queue"
+              + " keeps filling: name it again, and follow \"Leave the old queues\" in"
+              + " docs/migration/spring-amqp.md. If the group is new and needs no earlier messages,"
+              + " start it with fromNewest()",
           spec.group(),
           spec.topic());
     }
