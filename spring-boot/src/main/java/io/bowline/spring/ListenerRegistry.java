@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.context.SmartLifecycle;
 
@@ -32,6 +33,13 @@ public class ListenerRegistry implements SmartLifecycle {
   private final ListenerConsumerStarter consumers;
   private final EventClassRegistry events;
   private final List<ListenerLifecycle> listenerLifecycles = new CopyOnWriteArrayList<>();
+
+  /**
+   * The listeners that run whenever this registry does: those with {@code auto-startup}, as changed
+   * by later starts and stops by id. It outlasts a stop of the context, which may be restarted.
+   */
+  private final Set<ListenerLifecycle> enabledListeners = ConcurrentHashMap.newKeySet();
+
   private volatile boolean scanned;
   private volatile boolean started;
 
@@ -80,7 +88,10 @@ public class ListenerRegistry implements SmartLifecycle {
    * the topics of its pattern again, in the background.
    */
   public void start(String id) {
-    requireListenersWithId(id).forEach(ListenerLifecycle::start);
+    for (ListenerLifecycle listener : requireListenersWithId(id)) {
+      listener.start();
+      enabledListeners.add(listener);
+    }
   }
 
   /**
@@ -88,7 +99,9 @@ public class ListenerRegistry implements SmartLifecycle {
    * does, 15 s by default, so a listener should {@link #pause} itself instead.
    */
   public void stop(String id) {
-    ParallelTasks.closeConcurrently(requireListenersWithId(id), ListenerLifecycle::stop);
+    List<ListenerLifecycle> listeners = requireListenersWithId(id);
+    listeners.forEach(enabledListeners::remove);
+    ParallelTasks.closeConcurrently(listeners, ListenerLifecycle::stop);
   }
 
   private List<ListenerLifecycle> requireListenersWithId(String id) {
@@ -106,14 +119,20 @@ public class ListenerRegistry implements SmartLifecycle {
     return found;
   }
 
-  /** Starts all listeners, except those with {@code auto-startup=false}. Spring calls this. */
+  /**
+   * Starts all listeners, except those with {@code auto-startup=false}. After {@link #stop()}, it
+   * starts those that were running before. Spring calls this.
+   */
   @Override
   public void start() {
     findAndRegisterListenersOnce();
+    if (started) {
+      enableAutoStartupListeners(listenerLifecycles);
+    }
     started = true;
     try {
       consumers.brokers().createTopics();
-      startAutoStartupListeners(listenerLifecycles);
+      startEnabledListeners(listenerLifecycles);
     } catch (RuntimeException | Error failure) {
       stop();
       throw failure;
@@ -137,6 +156,7 @@ public class ListenerRegistry implements SmartLifecycle {
         listeners.stream()
             .map(one -> new ListenerLifecycle(one, () -> consumers.start(one)))
             .toList();
+    enableAutoStartupListeners(fresh);
     listenerLifecycles.addAll(fresh);
     return fresh;
   }
@@ -157,14 +177,18 @@ public class ListenerRegistry implements SmartLifecycle {
     }
     List<ListenerLifecycle> fresh = registerListeners(methods);
     if (started) {
-      startAutoStartupListeners(fresh);
+      startEnabledListeners(fresh);
     }
   }
 
-  private static void startAutoStartupListeners(List<ListenerLifecycle> candidates) {
+  private void enableAutoStartupListeners(List<ListenerLifecycle> candidates) {
     candidates.stream()
         .filter(run -> run.listener.settings().isAutoStartup())
-        .forEach(ListenerLifecycle::start);
+        .forEach(enabledListeners::add);
+  }
+
+  private void startEnabledListeners(List<ListenerLifecycle> candidates) {
+    candidates.stream().filter(enabledListeners::contains).forEach(ListenerLifecycle::start);
   }
 
   /** The consumers that run or wait for the broker. */

@@ -9,11 +9,16 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -182,6 +187,108 @@ final class ListenerRegistryTest {
           listeners.stop("billing");
           assertEquals(Health.Status.CLOSED, consumer.health().status());
           assertThrows(IllegalArgumentException.class, () -> listeners.resume("shipping"));
+        });
+  }
+
+  static class FourListeners {
+    @BowlineListener(topic = Billing.TOPIC, group = "automatic")
+    void automatic(String body) {}
+
+    @BowlineListener(topic = Billing.TOPIC, group = "stopped")
+    void stopped(String body) {}
+
+    @BowlineListener(topic = Billing.TOPIC, group = "started")
+    void started(String body) {}
+
+    @BowlineListener(topic = Billing.TOPIC, group = "off")
+    void off(String body) {}
+  }
+
+  private static List<String> runningIds(ListenerRegistry listeners) {
+    return listeners.ids().stream().filter(id -> !listeners.consumers(id).isEmpty()).toList();
+  }
+
+  @Test
+  void aRestartOfTheContextStartsTheListenersThatWereRunning() {
+    new Billing(FourListeners.class)
+        .with(
+            "bowline.listeners.started.auto-startup=false",
+            "bowline.listeners.off.auto-startup=false")
+        .run(
+            context -> {
+              ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+              listeners.start("started");
+              listeners.stop("stopped");
+              for (int restart = 0; restart < 2; restart++) {
+                ((ConfigurableApplicationContext) context).stop();
+                assertEquals(List.of(), runningIds(listeners));
+                ((ConfigurableApplicationContext) context).start();
+                assertEquals(List.of("automatic", "started"), runningIds(listeners));
+              }
+              listeners.start();
+              assertEquals(List.of("automatic", "started", "stopped"), runningIds(listeners));
+            });
+  }
+
+  /** Does what Spring Cloud does to a bean with configuration properties at each refresh. */
+  private static void rebind(ApplicationContext context, String name) {
+    Object bean = context.getBean(name);
+    Object target = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean);
+    context.getAutowireCapableBeanFactory().destroyBean(target);
+    context.getAutowireCapableBeanFactory().initializeBean(target, name);
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  static class Rebound {
+    @Bean
+    Plain early() {
+      return new Plain();
+    }
+
+    @Bean
+    Plain proxied() {
+      return (Plain) new ProxyFactory(new Plain()).getProxy();
+    }
+
+    @Bean
+    @Lazy
+    Billing.Noting late() {
+      return new Plain();
+    }
+  }
+
+  @Test
+  void aBeanThatIsInitializedAgainKeepsItsOneConsumer() {
+    new Billing(Rebound.class)
+        .run(
+            context -> {
+              List.of("early", "proxied", "late").forEach(name -> rebind(context, name));
+              assertEquals(3, context.getBean(ListenerRegistry.class).consumers("billing").size());
+            });
+  }
+
+  static class TwoQueues extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, queues = "q1", group = "billing", tags = "order.placed")
+    void bill(String body) {
+      seen().add("bill " + body);
+    }
+
+    @BowlineListener(topic = Billing.TOPIC, queues = "q2", group = "mail", tags = "order.shipped")
+    void mail(String body) {
+      seen().add("mail " + body);
+    }
+  }
+
+  @Test
+  void inMemoryTheTagsOfAListenerStandForTheBindingsOfItsQueue() {
+    Billing billing = new Billing(TwoQueues.class);
+    billing.run(
+        context -> {
+          billing.handle(
+              Billing.order("1").tag("order.placed"), Billing.order("2").tag("order.shipped"));
+          Patience.until(
+              "mail is done", () -> billing.broker.unaccepted(Billing.TOPIC, "mail") == 0);
+          assertEquals(Set.of("bill 1", "mail 2"), Set.copyOf(billing.seen()));
         });
   }
 

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
@@ -38,6 +39,13 @@ public final class ListenerMethodScanner implements BeanPostProcessor {
   /** The beans with listeners that were created before the start. */
   private final List<ListenerBean> listenerBeansBeforeStart = new CopyOnWriteArrayList<>();
 
+  /**
+   * The beans whose methods were reported, without their proxies. Spring Cloud initializes a bean
+   * with configuration properties again at each refresh, which must not add a consumer.
+   */
+  private final Set<Object> reportedBeans =
+      Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+
   private volatile @Nullable Consumer<List<ListenerMethod>> lateMethodsCallback;
 
   private record ListenerBean(String name, Object bean) {}
@@ -52,7 +60,7 @@ public final class ListenerMethodScanner implements BeanPostProcessor {
       Consumer<List<ListenerMethod>> started = lateMethodsCallback;
       if (started == null) {
         listenerBeansBeforeStart.add(new ListenerBean(name, bean));
-      } else {
+      } else if (markReported(bean)) {
         started.accept(methodsOf(bean));
       }
     }
@@ -89,10 +97,17 @@ public final class ListenerMethodScanner implements BeanPostProcessor {
       boolean shared = names.contains(one.name) && beans.isSingleton(one.name);
       found.add(shared ? beans.getBean(one.name) : one.bean);
     }
+    found.forEach(this::markReported);
     lateMethodsCallback = onLateMethods;
     listenerBeansBeforeStart.clear();
     Set<Object> distinct = Collections.newSetFromMap(new IdentityHashMap<>());
     return found.stream().filter(distinct::add).flatMap(bean -> methodsOf(bean).stream()).toList();
+  }
+
+  /** Returns false if this bean was reported before, with whatever proxies around it. */
+  private boolean markReported(Object bean) {
+    Object target = AopProxyUtils.getSingletonTarget(bean);
+    return target == null ? reportedBeans.add(bean) : markReported(target);
   }
 
   /**
