@@ -57,6 +57,9 @@ import org.slf4j.LoggerFactory;
 public final class KafkaSubscription implements Subscription, LanePausing, LossFacts, DryRunning {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSubscription.class);
 
+  /** Shared by all subscriptions, since a consumer makes a new one after each failure. */
+  private static final ThrottledLog FINAL_COMMIT_LOG = new ThrottledLog(LOG);
+
   /** The pause after an exception from which the client may recover. */
   private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -597,7 +600,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   private void warnOfFailedFinalCommit(RuntimeException e) {
-    LOG.warn(
+    FINAL_COMMIT_LOG.warnFor(
+        topicAndGroup + " " + e.getClass().getName(),
         "The last commit of {} failed; messages will be redelivered: {}",
         topicAndGroup,
         e.toString());
