@@ -22,28 +22,28 @@ import org.junit.jupiter.api.Test;
 /** A consumer warns if its handler sends in another transaction than that of its inbox. */
 final class OutboxInHandlerTest {
   private static final Message INVOICE = Message.to("invoices").text("1");
+  private static final ThreadLocal<Connection> MANAGED_CONNECTION = new ThreadLocal<>();
 
   private final DataSource database = TestDatabases.h2();
   private final Bowline bowline = Bowline.connect("memory://" + UUID.randomUUID());
   private final String name = "billing-" + UUID.randomUUID();
   private final JdbcOutbox outbox = JdbcOutbox.in(database, name);
   private final JdbcInboxBuilder inbox = JdbcInbox.in(database, "billing").purgeByHand();
-  private final ThreadLocal<Connection> managedConnection = new ThreadLocal<>();
 
   /** Joins the transaction of the calling thread, as the manager of a framework does. */
   private final ManagedTransactions manager =
       (silence, work) -> {
-        if (managedConnection.get() != null) {
-          work.in(managedConnection.get());
+        if (MANAGED_CONNECTION.get() != null) {
+          work.in(MANAGED_CONNECTION.get());
           return;
         }
         try (Connection connection = database.getConnection()) {
           connection.setAutoCommit(false);
-          managedConnection.set(connection);
+          MANAGED_CONNECTION.set(connection);
           work.in(connection);
           connection.commit();
         } finally {
-          managedConnection.remove();
+          MANAGED_CONNECTION.remove();
         }
       };
 
