@@ -107,7 +107,7 @@
 
   <profiles>
     <profile>
-      <!-- Only the long tier downloads the OpenTelemetry Java agent. -->
+      <!-- Only the long tier needs the command line and the OpenTelemetry Java agent. -->
       <id>long</id>
       <activation>
         <property>
@@ -115,6 +115,22 @@
           <value>true</value>
         </property>
       </activation>
+      <dependencies>
+        <!-- SameDayIT runs its jar, which Maven must therefore build first. -->
+        <dependency>
+          <groupId>io.bowline</groupId>
+          <artifactId>bowline-cli</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
       <build>
         <plugins>
           <plugin>
