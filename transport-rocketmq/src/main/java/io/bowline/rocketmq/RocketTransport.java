@@ -8,6 +8,7 @@ import io.bowline.rocketmq.engine.admin.RocketTopicAdmin;
 import io.bowline.rocketmq.engine.connect.NamespaceCheck;
 import io.bowline.rocketmq.engine.connect.ProxyTopicRoute;
 import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.rocketmq.engine.connect.RocketErrorClassifier;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.group.ProxyConsumer;
 import io.bowline.rocketmq.engine.group.RetryAndLossMailbox;
@@ -117,6 +118,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
       return known;
     }
     if (!client.topicExists(RocketNames.toBrokerTopic(topic))) {
+      admin.requireTopicIsMissing(RocketNames.toBrokerTopic(topic));
       throw missingTopicFailure(topic);
     }
     onTopicFound(topic);
@@ -131,6 +133,18 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     }
     laneCountsByTopic.put(topic, asked);
     return asked;
+  }
+
+  /** Looks up the masters of a topic, which may have left since its lanes were cached. */
+  private ProxyTopicRoute awaitRoute(String brokerTopic) {
+    try {
+      return routes.awaitFreshPlacement(brokerTopic).route();
+    } catch (TransportException e) {
+      if (e.getCause() != null && RocketErrorClassifier.isNotFound(e.getCause())) {
+        admin.requireTopicIsMissing(brokerTopic);
+      }
+      throw e;
+    }
   }
 
   @Override
@@ -155,7 +169,11 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
         "RocketMQ at %s has no topic '%s': create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, admin().ensure(…) or mqadmin updateTopic -a"
                 .formatted(settings.endpoints(), RocketNames.toBrokerTopic(topic))
             + " +message.type=FIFO. If the broker has lost it, restart the service that creates"
-            + " it");
+            + " it"
+            + (settings.nameServers().isPresent()
+                ? ""
+                : ". A topic also looks missing while its brokers are down: add namesrv=host:9876"
+                    + " to the address to wait for them"));
   }
 
   @Override
@@ -190,7 +208,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     String topic = RocketNames.toBrokerTopic(spec.topic());
     String group = RocketNames.toBrokerGroup(spec.group());
     SubscribedTopic subscribed = new SubscribedTopic(spec.topic(), lanes(spec.topic()));
-    ProxyTopicRoute route = routes.awaitFreshPlacement(topic).route();
+    ProxyTopicRoute route = awaitRoute(topic);
     namespaceCheck.checkWithTopic(topic);
     Predicate<String> prepared = admin.prepareGroup(topic, group);
     ProxyConsumer consumer = new ProxyConsumer(client, topic, group, spec.tags());
@@ -310,7 +328,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
       Provisioning found = admin.provide(spec, mode);
       if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
         // The lookup records the topic's masters.
-        routes.awaitFreshPlacement(RocketNames.toBrokerTopic(spec.topic()));
+        awaitRoute(RocketNames.toBrokerTopic(spec.topic()));
         onTopicFound(spec.topic());
         laneCountsByTopic.put(spec.topic(), spec.lanes());
         ensuredGroups.add(spec);

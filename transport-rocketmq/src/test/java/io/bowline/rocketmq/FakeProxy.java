@@ -92,6 +92,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   private volatile String accessKey = "";
   private volatile Predicate<String> namespaces = any -> true;
   private volatile Map<String, StatusRuntimeException> failing = Map.of();
+  private volatile boolean findsNoTopic;
   private volatile UnaryOperator<Endpoints> routedTo = asked -> asked;
   private final Queue<StreamObserver<TelemetryCommand>> sessions = new ConcurrentLinkedQueue<>();
 
@@ -224,6 +225,10 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
     return !header(Signature.AUTHORIZATION_KEY).contains(accessKey);
   }
 
+  public void findsNoTopic() {
+    findsNoTopic = true;
+  }
+
   public int port() {
     return server.getPort();
   }
@@ -276,6 +281,13 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
 
   @Override
   public void queryRoute(QueryRouteRequest asked, StreamObserver<QueryRouteResponse> to) {
+    if (findsNoTopic) {
+      QueryRouteResponse.Builder missing = QueryRouteResponse.newBuilder();
+      missing.getStatusBuilder().setCode(Code.TOPIC_NOT_FOUND);
+      to.onNext(missing.build());
+      to.onCompleted();
+      return;
+    }
     if (!namespaces.test(asked.getTopic().getResourceNamespace())
         || !namespaces.test(header(Signature.NAMESPACE_KEY))) {
       reply(to, QueryRouteResponse.newBuilder().setStatus(status(Code.TOPIC_NOT_FOUND)).build());

@@ -48,6 +48,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
@@ -65,6 +67,9 @@ import org.slf4j.LoggerFactory;
  */
 final class RocketAdmin implements RocketTopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(RocketAdmin.class);
+
+  private static final Pattern CONNECT_FAILURE_PATTERN =
+      Pattern.compile("connect to (\\S+:\\d+) failed");
 
   private final RocketSettings settings;
   private final RocketClient client;
@@ -174,18 +179,75 @@ final class RocketAdmin implements RocketTopicAdmin {
   private TransportException requestFailure(Verdict verdict, String operation, Exception cause) {
     return new TransportException(
         verdict,
-        "%s by name server %s failed: %s"
+        "%s by name server %s failed: %s%s"
             .formatted(
                 operation,
                 settings.nameServers().orElse(""),
-                RocketErrorClassifier.describe(cause)),
+                RocketErrorClassifier.describe(cause),
+                adviceForUnreachableBroker(cause)),
         cause);
+  }
+
+  /** The client names the address that it could not connect to only in its exception's text. */
+  private String adviceForUnreachableBroker(Exception failure) {
+    Matcher address = CONNECT_FAILURE_PATTERN.matcher(String.valueOf(failure.getMessage()));
+    if (!(failure instanceof RemotingConnectException)
+        || !address.matches()
+        || admin.getNameServerAddressList().contains(address.group(1))) {
+      return "";
+    }
+    return ". The name server announces a broker at %s. If that broker runs, set its brokerIP1 and listenPort to an address that this service can reach"
+        .formatted(address.group(1));
   }
 
   @Override
   public OptionalInt storedLaneCount(String topic) {
     return runRequest(
         "Asking for the lanes of " + topic, admin -> LaneCountRecord.readLaneCount(admin, topic));
+  }
+
+  @Override
+  public void requireTopicIsMissing(String topic) {
+    boolean registered =
+        runRequest("Asking for topic " + topic, admin -> !brokersUnlessAway(topic).isEmpty());
+    // A proxy that honours a namespace has other topics than the name server.
+    if (registered && settings.namespace().isEmpty()) {
+      throw new TransportException(
+          Verdict.UNKNOWN,
+          "The name server has topic %s, but the proxy at %s does not report it yet. If that lasts, check that the proxy uses the name server %s"
+              .formatted(topic, settings.endpoints(), settings.nameServers().orElse("")));
+    }
+  }
+
+  /**
+   * The brokers of a topic; none if it does not exist.
+   *
+   * @throws TransportException UNKNOWN if the brokers that would have it are away
+   */
+  private Collection<BrokerData> brokersUnlessAway(String topic) throws Exception {
+    // The brokers are listed first, so that one which returns meanwhile has its topics registered.
+    Collection<BrokerData> running = requireRunningBrokers("Whether topic " + topic + " exists");
+    Collection<BrokerData> brokers = RocketBrokerLookup.brokersOfTopic(admin, topic);
+    if (brokers.isEmpty()) {
+      QueueLayoutRecord.requireAllRecordedBrokers(admin, topic, running);
+    }
+    return brokers;
+  }
+
+  /** The brokers of all clusters, if the configured cluster has one. */
+  private Collection<BrokerData> requireRunningBrokers(String question) throws Exception {
+    Collection<BrokerData> brokers = admin.examineBrokerClusterInfo().getBrokerAddrTable().values();
+    if (brokers.stream()
+        .noneMatch(broker -> settings.cluster().map(broker.getCluster()::equals).orElse(true))) {
+      throw new TransportException(
+          Verdict.UNKNOWN,
+          "%s is not known, since name server %s lists no broker%s. Start the broker, or wait until it is back"
+              .formatted(
+                  question,
+                  settings.nameServers().orElse(""),
+                  settings.cluster().map(name -> " of cluster " + name).orElse("")));
+    }
+    return brokers;
   }
 
   @Override
@@ -314,8 +376,7 @@ final class RocketAdmin implements RocketTopicAdmin {
           Set<String> recorded =
               LaneCountRecord.recordedTopics(
                   admin,
-                  RocketBrokerLookup.availableMasters(
-                      admin.examineBrokerClusterInfo().getBrokerAddrTable().values()));
+                  RocketBrokerLookup.availableMasters(requireRunningBrokers("Which topics exist")));
           return admin.fetchAllTopicList().getTopicList().stream()
               .filter(recorded::contains)
               .sorted()
@@ -444,8 +505,7 @@ final class RocketAdmin implements RocketTopicAdmin {
         admin ->
             cursor.open(
                 admin,
-                QueueLayoutRecord.requireAllRecordedBrokers(
-                    admin, asked, RocketBrokerLookup.brokersOfTopic(admin, asked)),
+                QueueLayoutRecord.requireAllRecordedBrokers(admin, asked, requireBrokers(asked)),
                 reader));
   }
 
@@ -457,8 +517,7 @@ final class RocketAdmin implements RocketTopicAdmin {
         "Listing the groups of topic " + asked,
         admin -> {
           Set<String> groups = new TreeSet<>();
-          for (String master :
-              RocketBrokerLookup.requireMasters(RocketBrokerLookup.brokersOfTopic(admin, asked))) {
+          for (String master : RocketBrokerLookup.requireMasters(brokersUnlessAway(asked))) {
             RocketBrokerLookup.internalApi(admin)
                 .queryTopicConsumeByWho(master, asked, settings.connectTimeout().toMillis())
                 .getGroupList()
@@ -537,6 +596,9 @@ final class RocketAdmin implements RocketTopicAdmin {
   /** The brokers of a topic that must exist. */
   private Collection<BrokerData> requireBrokers(String topic) throws Exception {
     Collection<BrokerData> brokers = RocketBrokerLookup.brokersOfTopic(admin, topic);
+    if (brokers.isEmpty()) {
+      brokers = brokersUnlessAway(topic);
+    }
     if (brokers.isEmpty()) {
       throw new TransportException(
           Verdict.REFUSED,

@@ -27,6 +27,14 @@ public interface RocketTopicAdmin extends BrokerAdmin, AutoCloseable {
   /** The stored number of lanes of a topic; empty if there is none. */
   OptionalInt storedLaneCount(String topic);
 
+  /**
+   * Checks that a topic which a proxy does not find is missing. Name servers forget the topics of a
+   * broker that stops, and a proxy remembers for a while that it found none.
+   *
+   * @throws TransportException UNKNOWN if the topic may only be away with its brokers
+   */
+  default void requireTopicIsMissing(String topic) {}
+
   /** The queues over which a topic's lanes were last spread; none if that is not recorded. */
   default QueueLayout storedLayout(String topic) {
     return QueueLayout.NONE;
