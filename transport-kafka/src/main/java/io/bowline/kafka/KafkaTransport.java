@@ -7,6 +7,7 @@ import io.bowline.engine.Internal;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.kafka.engine.admin.KafkaAdmin;
 import io.bowline.kafka.engine.admin.KafkaTopicGrowth;
+import io.bowline.kafka.engine.connect.AdvertisedAddressProbe;
 import io.bowline.kafka.engine.connect.ConnectionLossLogger;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.kafka.engine.connect.KafkaClientSettings;
@@ -236,11 +237,19 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
       }
     }
     if (!awaitAnswer(answer, whole.minus(soon), tried)) {
+      Optional<String> unreachable =
+          AdvertisedAddressProbe.describeUnreachableAddresses(
+              settings,
+              () -> openClient(config, settings, () -> new KafkaConsumer<>(settings.forCursor())));
+      if (unreachable.isPresent()) {
+        throw new TransportException(
+            Verdict.UNKNOWN, tried + " failed: " + unreachable.get() + ".");
+      }
       throw new TransportException(
           Verdict.UNKNOWN,
           "%s failed: none of them answered as a Kafka broker within %s%s. Check the address, the"
                   .formatted(tried, Durations.format(whole), describeUnresolvedHosts(config))
-              + " network, security.protocol, and that a broker runs there.");
+              + " network, security.protocol, advertised.listeners, and that a broker runs there.");
     }
   }
 

@@ -58,12 +58,17 @@ public final class SecurityProtocolProbe {
   /** Whether something accepts connections at a host with its port. */
   public static boolean isListening(String host) {
     try {
-      forHost(host).openSocket().close();
+      connectTo(host).close();
       return true;
     } catch (IOException e) {
       LOG.debug("{} accepts no connection", host, e);
       return false;
     }
+  }
+
+  /** Connects to a host with its port; the connect and each read have a short timeout. */
+  static Socket connectTo(String host) throws IOException {
+    return forHost(host).openSocket();
   }
 
   private static SecurityProtocolProbe forHost(String host) {

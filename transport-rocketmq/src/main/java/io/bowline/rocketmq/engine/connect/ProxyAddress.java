@@ -2,6 +2,7 @@
 package io.bowline.rocketmq.engine.connect;
 
 import apache.rocketmq.v2.MessageQueue;
+import java.util.stream.Collectors;
 import org.apache.rocketmq.client.java.route.Endpoints;
 
 /** The host name or the IP addresses at which one proxy, or several equal ones, are reached. */
@@ -15,6 +16,13 @@ public final class ProxyAddress {
   /** The proxy that a route names for a queue. */
   public static ProxyAddress of(MessageQueue queue) {
     return new ProxyAddress(new Endpoints(queue.getBroker().getEndpoints()));
+  }
+
+  /** The addresses as an operator writes them. */
+  String hostsAndPorts() {
+    return endpoints.getAddresses().stream()
+        .map(address -> address.getHost() + ":" + address.getPort())
+        .collect(Collectors.joining(","));
   }
 
   @Override

@@ -18,6 +18,7 @@ import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.SessionCredentials;
 import org.apache.rocketmq.client.java.exception.StatusChecker;
 import org.apache.rocketmq.client.java.misc.ClientId;
+import org.apache.rocketmq.client.java.route.Endpoints;
 import org.apache.rocketmq.client.java.rpc.Context;
 import org.apache.rocketmq.client.java.rpc.RpcFuture;
 import org.apache.rocketmq.client.java.rpc.Signature;
@@ -73,6 +74,12 @@ public final class ProxyRpcClient {
 
   Connection connectionTo(ProxyAddress proxy) {
     return connections.connectionTo(proxy);
+  }
+
+  /** Adds the reason to the status of a failed request to this proxy. */
+  Status explain(Status status, ProxyAddress proxy) {
+    return RocketErrorClassifier.withExplanation(
+        status, proxy, new ProxyAddress(new Endpoints(settings.endpoints())));
   }
 
   /** The headers for a stream, with the present credentials. */
@@ -171,9 +178,7 @@ public final class ProxyRpcClient {
           if (status.getCode() == Status.Code.UNAVAILABLE) {
             connection.markForReplacement();
           }
-          onFailed(
-              RocketErrorClassifier.withExplanation(status, request.proxy)
-                  .asRuntimeException(trailers));
+          onFailed(explain(status, request.proxy).asRuntimeException(trailers));
         }
       };
     }

@@ -141,7 +141,9 @@ public final class ProxySessions {
                       connection.onRequestUnanswered(askedAt);
                       failSession(
                           Status.DEADLINE_EXCEEDED.withDescription(
-                              "the proxy did not register the client"));
+                              "the proxy at "
+                                  + proxy.hostsAndPorts()
+                                  + " did not register the client"));
                     }
                   },
                   workers.callbackExecutor);
@@ -177,7 +179,7 @@ public final class ProxySessions {
       failSession(
           status.isOk()
               ? Status.ABORTED.withDescription("the proxy ended the session")
-              : RocketErrorClassifier.withExplanation(status, proxy));
+              : calls.explain(status, proxy));
     }
 
     private void replyNotImplemented(TelemetryCommand.Builder reply) {

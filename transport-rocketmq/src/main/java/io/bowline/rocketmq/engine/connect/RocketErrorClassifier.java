@@ -11,6 +11,7 @@ import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -277,12 +278,25 @@ public final class RocketErrorClassifier {
         || failure.getClass() == ClientException.class;
   }
 
-  /** Adds the reason to a status of gRPC that would not help a person. */
-  static Status withExplanation(Status status, ProxyAddress proxy) {
+  /**
+   * Adds the reason to a status of gRPC that would not help a person.
+   *
+   * @param configured the proxy in the address, which may announce another one
+   */
+  static Status withExplanation(Status status, ProxyAddress proxy, ProxyAddress configured) {
     Throwable cause = status.getCause();
     if (cause != null && isCertificateRejected(cause)) {
       return status.withDescription(
           "the proxy at " + proxy + " " + CertificateCheck.describeHandshakeFailure(cause));
+    }
+    if (!proxy.equals(configured) && status.getCode() == Status.Code.UNAVAILABLE) {
+      return status.withDescription(
+          ("%s at %s, the address that the proxy announces. If a proxy runs there, make it announce"
+                  + " an address that this service can reach: set useEndpointPortFromRequest=true"
+                  + " behind a mapped port, and the broker's brokerIP1 in local mode")
+              .formatted(
+                  Objects.requireNonNullElse(status.getDescription(), "no answer"),
+                  proxy.hostsAndPorts()));
     }
     return status.getCode() == Status.Code.PERMISSION_DENIED && status.getDescription() == null
         ? status.withDescription(

@@ -15,6 +15,7 @@ import io.bowline.rocketmq.SecuredRocket;
 import io.bowline.rocketmq.engine.group.BrokerCheckScheduler;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.faults.FaultProxy;
+import io.bowline.testkit.servers.FreePorts;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.Credentials;
 import io.bowline.transport.Outgoing;
@@ -41,6 +42,7 @@ import org.apache.rocketmq.client.java.rpc.Signature;
 import org.apache.rocketmq.shaded.io.grpc.Status;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Connections are shared, and replaced with the present certificates and credentials. */
@@ -305,5 +307,36 @@ final class RocketConnectionsTest {
     List<Long> millis =
         Stream.generate(() -> schedule.reserveSlotDelayNanos(now) / 1_000_000).limit(3).toList();
     assertEquals(List.of(5_000L, 5_500L, 6_000L), millis);
+  }
+
+  @Test
+  void anAnnouncedAddressThatIsClosedIsNamedWithItsSettings() {
+    int closed = FreePorts.take(1).get(0);
+    fake.routesTo("127.0.0.1", closed);
+    try (Transport transport = open(config)) {
+      Outgoing message = new Outgoing("id", "topic", 0, "k", Map.of(), new byte[1]);
+      for (Executable use :
+          List.<Executable>of(
+              () -> transport.send(message).join(),
+              () -> transport.subscribe(SPEC, Reading.ANY_LANE))) {
+        SecuredRocket.assertSays(
+            String.valueOf(assertThrows(RuntimeException.class, use).getMessage()),
+            "127.0.0.1:" + closed + ", the address that the proxy announces",
+            "useEndpointPortFromRequest",
+            "brokerIP1");
+      }
+    }
+  }
+
+  @Test
+  void anOutageOfTheConfiguredProxyBlamesNoAnnouncedAddress() {
+    try (Transport transport = open(config)) {
+      assertTrue(isConfirmed(transport));
+      fake.fails(Status.UNAVAILABLE.asRuntimeException(), "SendMessage");
+      Outgoing message = new Outgoing("id", "topic", 0, "k", Map.of(), new byte[1]);
+      String said =
+          assertThrows(CompletionException.class, transport.send(message)::join).toString();
+      assertTrue(said.contains("UNAVAILABLE") && !said.contains("announces"), said);
+    }
   }
 }
