@@ -67,6 +67,7 @@ public final class QueueBrowser {
   /**
    * Asks for the broker's settings. The answer has the broker's version, even if it is a refusal.
    */
+  @SuppressWarnings("EnumOrdinal") // RocketMQ's protocol numbers its versions so
   private boolean mayPullMoveGroup(GroupQueueClient queue) throws Exception {
     RemotingCommand answer =
         RocketBrokerLookup.internalApi(queue.admin())
