@@ -272,7 +272,6 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
           Machine.REAL,
           TransactionConflictTracker.randomBackOffAfter(attempt, Machine.REAL.random()));
     } else if (conflict.isSerializationFailure()) {
-      conflicts.recordSerializationFailure(messages);
       SerializationFailure cause = new SerializationFailure(conflict.thrown);
       throw new Postponed(
           "%s: the handler waits without using an attempt, after %s: %s"
