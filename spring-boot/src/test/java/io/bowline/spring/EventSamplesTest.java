@@ -20,6 +20,9 @@ import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -97,6 +100,32 @@ final class EventSamplesTest {
     verify(PLACED);
     verify(new Accepted("ben", "USD"));
     assertEquals(List.of("orders/accepted/1.json", "orders/placed/1.json"), files());
+  }
+
+  @Test
+  void aRenamedFieldIsFoundInAFileWithAByteOrderMark() throws IOException {
+    verify(PLACED);
+    Path file = folder.resolve(files().get(0));
+    Files.writeString(file, "\uFEFF" + Files.readString(file));
+
+    verify(PLACED);
+    assertEquals(1, files().size());
+    assertFinds(new PlacedWithUnit("anna", "EUR"), "loses [currency=EUR]");
+  }
+
+  record Timed(OffsetDateTime offset, ZonedDateTime zoned) {
+    static Timed at(long epochSecond) {
+      ZonedDateTime time = Instant.ofEpochSecond(epochSecond).atZone(ZoneId.of("Europe/Berlin"));
+      return new Timed(time.toOffsetDateTime(), time);
+    }
+  }
+
+  @Test
+  void timesInAnotherZoneAreComparedAsInstants() throws IOException {
+    verify(Timed.at(1_800_000_000));
+    verify(Timed.at(1_800_000_060));
+
+    assertEquals(1, files().size());
   }
 
   record Rich(

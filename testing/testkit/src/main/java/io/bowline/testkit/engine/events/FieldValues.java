@@ -6,6 +6,8 @@ import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Calendar;
 import java.util.Collection;
@@ -93,8 +95,15 @@ final class FieldValues {
     return type.getClassLoader() == null || type.getName().startsWith("java.");
   }
 
+  /** A time with a zone counts as its instant, since Jackson reads it in UTC. */
   @SuppressWarnings("JavaUtilDate") // events may have one
   private static String textOf(Object value) {
+    if (value instanceof OffsetDateTime time) {
+      return time.toInstant().toString();
+    }
+    if (value instanceof ZonedDateTime time) {
+      return time.toInstant().toString();
+    }
     if (value instanceof Calendar calendar) {
       return calendar.toInstant().toString();
     }

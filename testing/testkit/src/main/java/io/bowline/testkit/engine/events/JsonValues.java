@@ -4,6 +4,8 @@ package io.bowline.testkit.engine.events;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.math.BigDecimal;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -61,7 +63,7 @@ record JsonValues(List<Value> values) {
       if (token.group(2) != null) {
         path = (parents.element().isEmpty() ? "" : parents.element() + ".") + token.group(1);
       } else if (token.group(1) != null) {
-        values.add(new Value(path, token.group(1), token.start(1), token.end(1)));
+        values.add(new Value(path, normalizeTime(token.group(1)), token.start(1), token.end(1)));
       } else if (text.equals("{") || text.equals("[")) {
         parents.push(path);
       } else if (text.equals("}") || text.equals("]")) {
@@ -78,6 +80,15 @@ record JsonValues(List<Value> values) {
       }
     }
     return new JsonValues(values);
+  }
+
+  /** Returns a time with an offset as its instant, and any other text as it is. */
+  private static String normalizeTime(String text) {
+    try {
+      return ZonedDateTime.parse(text).toInstant().toString();
+    } catch (DateTimeParseException noTime) {
+      return text;
+    }
   }
 
   Set<String> paths() {

@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 /** The bodies that earlier runs have kept, as files named {@code topic/type/number.json}. */
 public final class SampleFolder {
   private static final Logger log = LoggerFactory.getLogger(SampleFolder.class);
+  private static final byte[] BYTE_ORDER_MARK = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
 
   private final Path root;
   private final Map<Path, byte[]> bodies = new TreeMap<>();
@@ -30,10 +31,21 @@ public final class SampleFolder {
     try (Stream<Path> files = Files.walk(this.root)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         if (file.toString().matches(".*\\.(json|bin)")) {
-          bodies.put(file, Files.readAllBytes(file));
+          bodies.put(file, readBody(file));
         }
       }
     }
+  }
+
+  /** Leaves out the byte order mark that an editor may have put before JSON. */
+  private static byte[] readBody(Path file) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    int mark = BYTE_ORDER_MARK.length;
+    boolean hasMark =
+        file.toString().endsWith(".json")
+            && bytes.length >= mark
+            && Arrays.equals(bytes, 0, mark, BYTE_ORDER_MARK, 0, mark);
+    return hasMark ? Arrays.copyOfRange(bytes, mark, bytes.length) : bytes;
   }
 
   private Path folderOf(Path file) {
