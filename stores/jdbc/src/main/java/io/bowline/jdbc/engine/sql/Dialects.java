@@ -41,4 +41,9 @@ public final class Dialects {
                         + product
                         + ", but Bowline's stores know PostgreSQL, MariaDB, MySQL and H2 only"));
   }
+
+  /** Whether this is the dialect of MySQL and MariaDB, with whatever settings of the server. */
+  public static boolean isMysql(Dialect dialect) {
+    return dialect instanceof MysqlDialect;
+  }
 }

@@ -5,7 +5,6 @@ import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.Transaction;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -66,7 +65,7 @@ final class OutboxTableLocator {
   }
 
   private static boolean isMysql(Transaction transaction) {
-    return !List.of(Dialects.POSTGRESQL, Dialects.H2).contains(transaction.dialect());
+    return Dialects.isMysql(transaction.dialect());
   }
 
   private static boolean driverTracksSelectedDatabase(DatabaseAddress address) {
