@@ -74,8 +74,8 @@ public final class Bowline implements AutoCloseable {
   private final Set<AutoCloseable> openClients =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-  /** Guarded by {@link #openClients}. */
-  private boolean closed;
+  private final CombinedHealth combinedHealth = new CombinedHealth();
+  private volatile boolean closed;
 
   /**
    * Connects to the broker now if {@code prepare} is null. Otherwise connects on first use, and
@@ -96,7 +96,12 @@ public final class Bowline implements AutoCloseable {
         prepare == null
             ? openTransport(config)
             : new LazyTransport(builder.address, () -> openAndPrepareTransport(prepare));
-    broker = new Connected(transport, config, openClients::add).telemetry(builder.telemetry);
+    broker = new Connected(transport, config, this::addClient).telemetry(builder.telemetry);
+  }
+
+  private void addClient(AutoCloseable client) {
+    openClients.add(client);
+    combinedHealth.addClient(client);
   }
 
   /**
@@ -262,14 +267,9 @@ public final class Bowline implements AutoCloseable {
    * been called.
    */
   public Health health() {
-    List<AutoCloseable> all;
-    synchronized (openClients) {
-      if (closed) {
-        return new Health(Health.Status.CLOSED, List.of("The connection was closed"));
-      }
-      all = List.copyOf(openClients);
-    }
-    return CombinedHealth.of(all);
+    return closed
+        ? new Health(Health.Status.CLOSED, List.of("The connection was closed"))
+        : combinedHealth.evaluate();
   }
 
   /**
@@ -279,9 +279,9 @@ public final class Bowline implements AutoCloseable {
    */
   @Override
   public void close() {
+    closed = true;
     List<AutoCloseable> all;
     synchronized (openClients) {
-      closed = true;
       all = new ArrayList<>(openClients);
       openClients.clear();
     }

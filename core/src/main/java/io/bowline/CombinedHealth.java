@@ -4,20 +4,38 @@ package io.bowline;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.engine.RelayEngine;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
-/** Combines the health of the consumers and relays of a connection. */
+/** Combines the health of the consumers and relays of a connection. Thread-safe. */
 final class CombinedHealth {
+  /**
+   * The consumers and relays that were open at the last call. They are held strongly, since no
+   * thread refers to a consumer that has died, and its status must outlast a garbage collection.
+   */
+  private final Set<AutoCloseable> clients = ConcurrentHashMap.newKeySet();
+
   private record Part(String name, Status status, List<String> reasons) {}
 
-  private CombinedHealth() {}
+  /** Includes a client until it is closed, if it is a consumer or a relay. */
+  void addClient(AutoCloseable client) {
+    clients.add(client);
+    clients.removeIf(one -> !isOpenConsumerOrRelay(one));
+  }
 
-  /** The health of those clients that are consumers or relays, and not closed. */
-  static Health of(List<AutoCloseable> clients) {
+  private static boolean isOpenConsumerOrRelay(AutoCloseable client) {
+    return (client instanceof ReceiveEngine consumer && !consumer.isCloseRequested())
+        || (client instanceof RelayEngine relay && !relay.isClosed());
+  }
+
+  Health evaluate() {
+    clients.removeIf(one -> !isOpenConsumerOrRelay(one));
     List<Part> parts = new ArrayList<>();
     for (AutoCloseable client : clients) {
       if (client instanceof ReliableConsumer consumer) {

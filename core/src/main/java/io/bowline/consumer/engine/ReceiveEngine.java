@@ -480,6 +480,11 @@ public final class ReceiveEngine
     closeRequested.countDown();
   }
 
+  /** Whether closing has been requested; the death of the polling thread is no such request. */
+  public boolean isCloseRequested() {
+    return closeRequested.getCount() == 0;
+  }
+
   @Override
   public void close() {
     close(DEFAULT_DRAIN);

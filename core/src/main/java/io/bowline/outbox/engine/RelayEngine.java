@@ -374,6 +374,10 @@ public final class RelayEngine implements AutoCloseable {
     leases.renewNow();
   }
 
+  public boolean isClosed() {
+    return closed.get();
+  }
+
   public String outboxLabel() {
     return outboxLabel;
   }

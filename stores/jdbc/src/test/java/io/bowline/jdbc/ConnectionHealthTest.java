@@ -2,24 +2,34 @@
 package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.bowline.Bowline;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** {@link Bowline#health}, with consumers and with the relay of a real outbox. */
 final class ConnectionHealthTest {
@@ -41,8 +51,12 @@ final class ConnectionHealthTest {
   }
 
   private Health awaitStatus(Status status) {
-    Patience.until("it is " + status, () -> bowline.health().status() == status, bowline::health);
-    return bowline.health();
+    AtomicReference<Health> last = new AtomicReference<>();
+    Patience.until(
+        "it is " + status,
+        () -> last.updateAndGet(before -> bowline.health()).status() == status,
+        last::get);
+    return Objects.requireNonNull(last.get());
   }
 
   @Test
@@ -82,6 +96,51 @@ final class ConnectionHealthTest {
     } finally {
       release.countDown();
     }
+  }
+
+  /** Ends the polling thread of a group: it is interrupted, and has no memory to log that. */
+  private static void killPollingThread(String group) throws InterruptedException {
+    Thread polling =
+        Thread.getAllStackTraces().keySet().stream()
+            .filter(thread -> thread.getName().contains("bowline-poll-" + group))
+            .findFirst()
+            .orElseThrow();
+    AppenderBase<ILoggingEvent> outOfMemory =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            if (Thread.currentThread().equals(polling) && event.getLevel().equals(Level.WARN)) {
+              throw new OutOfMemoryError("of the test");
+            }
+          }
+        };
+    outOfMemory.start();
+    Logger log = (Logger) LoggerFactory.getLogger(ReceiveEngine.class);
+    log.addAppender(outOfMemory);
+    try {
+      polling.interrupt();
+      polling.join(Patience.limit().toMillis());
+    } finally {
+      log.detachAppender(outOfMemory);
+    }
+  }
+
+  @Test
+  void aDeadConsumerStaysStuckUntilItIsClosedEvenIfNothingRefersToIt() throws Exception {
+    String group = "dying-" + UUID.randomUUID();
+    bowline.consumer("orders", "billing").start(message -> {});
+    var dead = new WeakReference<>(bowline.consumer("orders", group).start(message -> {}));
+    killPollingThread(group);
+
+    assertFalse(
+        Patience.holdsWithin(
+            Duration.ofSeconds(1),
+            () -> {
+              System.gc();
+              return bowline.health().status() != Status.STUCK;
+            }));
+    Objects.requireNonNull(dead.get()).close();
+    awaitStatus(Status.UP);
   }
 
   @Test
