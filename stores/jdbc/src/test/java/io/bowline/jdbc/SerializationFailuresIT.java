@@ -4,10 +4,12 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
+import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.SerializationFailure;
@@ -20,6 +22,7 @@ import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +106,19 @@ final class SerializationFailuresIT {
           }
         };
     assertInstanceOf(SerializationFailure.class, causeOfPostponement(hiding));
+  }
+
+  @Test
+  void aBatchKeepsTheLimitOfOtherConflictsSoThatItIsSplit() {
+    List<Received> batch = List.of(beans.message("a"), beans.message("b"));
+    try (JdbcInbox inbox = openInbox()) {
+      BatchHandler handler =
+          inbox.batchHandler((all, connection) -> payAfterOtherTransaction(all.get(0), connection));
+
+      Postponed postponed = assertThrows(Postponed.class, () -> handler.handle(batch));
+
+      assertTrue(postponed.toString().contains("uses no attempt for 60 s"), postponed::toString);
+    }
   }
 
   /** MariaDB gives a deadlock the state that PostgreSQL gives a serialization failure. */

@@ -271,7 +271,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       Threads.pause(
           Machine.REAL,
           TransactionConflictTracker.randomBackOffAfter(attempt, Machine.REAL.random()));
-    } else if (conflict.isSerializationFailure()) {
+    } else if (messages.size() == 1 && conflict.isSerializationFailure()) {
+      // A long batch can lose for ever, and is split only after it has used its attempts.
       SerializationFailure cause = new SerializationFailure(conflict.thrown);
       throw new Postponed(
           "%s: the handler waits without using an attempt, after %s: %s"
