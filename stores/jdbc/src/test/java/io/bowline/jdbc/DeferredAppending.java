@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.OutboxMessages;
@@ -103,6 +104,38 @@ abstract class DeferredAppending {
       transaction.commit();
     }
     assertEquals(List.of("kept:1", "later:2"), rowsOf(database, "anna"));
+  }
+
+  @Test
+  void aTransactionPassesItsVerificationBeforeAndAfterTheNumbering() throws Exception {
+    Message message = message("anna", "kept");
+    try (DeferringTransaction transaction = new DeferringTransaction(database)) {
+      outbox.append(transaction.connection, message);
+      outbox.verify(transaction.connection, message, "kept");
+      transaction.numberRows();
+      outbox.verify(transaction.connection, message, "kept");
+      transaction.connection.commit();
+    }
+    assertEquals(List.of("kept:1"), rowsOf(database, "anna"));
+  }
+
+  /** As Spring does, this verifies the first append after the numbering. */
+  @Test
+  void aRollbackOnTheConnectionFailsTheCommit() throws Exception {
+    Message first = message("anna", "first");
+    for (List<Message> messages : List.of(List.of(first), List.of(first, message("bert", "b")))) {
+      try (DeferringTransaction transaction = new DeferringTransaction(database)) {
+        outbox.append(transaction.connection, messages);
+        transaction.connection.rollback();
+
+        assertThrows(
+            SQLException.class,
+            () -> {
+              transaction.numberRows();
+              outbox.verify(transaction.connection, first, "first");
+            });
+      }
+    }
   }
 
   @Test

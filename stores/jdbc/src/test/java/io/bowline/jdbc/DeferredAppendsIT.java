@@ -100,6 +100,34 @@ final class DeferredAppendsIT extends DeferredAppending {
     }
   }
 
+  @Test
+  void aRowThatWasChangedAfterItsAppendInASavepointFailsTheCommit() throws SQLException {
+    assumeTrue(kind == TestDatabases.POSTGRESQL, "only it finds rows by their address");
+    DataSource database = kind.pooled();
+    Message first = message("anna", "first");
+    for (List<Message> messages : List.of(List.of(first), List.of(first, message("bert", "b")))) {
+      try (DeferringTransaction transaction = new DeferringTransaction(database)) {
+        transaction.connection.setSavepoint();
+        outboxIn(database).append(transaction.connection, messages);
+        Dialect.execute(
+            transaction.connection,
+            "update bowline_outbox set lane = lane where outbox = '" + name + "'");
+
+        assertThrows(SQLTransactionRollbackException.class, transaction::commit);
+      }
+    }
+  }
+
+  @Test
+  void aTriggerThatSwallowsUpdatesLocksAtOnce() throws SQLException {
+    assumeTrue(kind == TestDatabases.POSTGRESQL, "only it moves rows by an update");
+    assertLocksAtOnceAndWarnsOnce(
+        "trigger",
+        "create function swallow() returns trigger as 'begin return null; end' language plpgsql",
+        "create trigger frozen before update on bowline_outbox for each row"
+            + " execute function swallow()");
+  }
+
   private DataSource rewritingBatches() {
     assumeTrue(kind == TestDatabases.MARIADB, "it concerns the drivers of MariaDB and MySQL");
     return new UrlDataSource(kind.server().address() + "&rewriteBatchedStatements=true");

@@ -64,7 +64,7 @@ final class RowsNumberedByCopy implements UnnumberedRows {
       return Optional.empty();
     } catch (SQLException failure) {
       if (SqlFailureKind.isAccessDenied(failure)) {
-        return Optional.of("the account may not delete it");
+        return Optional.of("the account may not read or delete it");
       }
       if (SqlFailureKind.isMissingIndex(failure)) {
         return Optional.of("it is a view, or has no primary key");
