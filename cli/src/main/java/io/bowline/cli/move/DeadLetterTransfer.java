@@ -4,8 +4,8 @@ package io.bowline.cli.move;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.message.DeadLetterHeaders;
-import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.DeadLetterSummary;
@@ -201,7 +201,9 @@ final class DeadLetterTransfer {
     }
     try {
       producer
-          .send(Message.copyOf(letter, deadLetterTopic).withoutHeaders(KEPT_FOR_HEADER::equals))
+          .send(
+              FormerIdSuffix.copyWithIdsOfStamp(letter, deadLetterTopic)
+                  .withoutHeaders(KEPT_FOR_HEADER::equals))
           .join();
     } catch (CompletionException failed) {
       Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);

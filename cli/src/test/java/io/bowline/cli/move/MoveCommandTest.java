@@ -20,6 +20,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
@@ -40,6 +41,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -278,6 +280,29 @@ final class MoveCommandTest {
     InMemoryBroker.named("new" + run).limitMessages(100_000);
     assertSays(ExitStatus.OK, "with 2 dead letters", move());
     assertEquals(2, letters(fresh));
+  }
+
+  /** Another group may have recorded only the former id, by which it then skips the replay. */
+  @Test
+  void aMovedDeadLetterKeepsItsFormerId() {
+    String suffix = "~1700000000000.0123456789abcdef";
+    ReliableConsumer billing = billing(old);
+    try (ReliableProducer producer = old.producer("plain").open()) {
+      Message order = Message.to("orders").key("anna").id("order-1" + suffix).text("bad");
+      producer.send(order.header(FormerIdSuffix.HEADER, suffix)).join();
+    }
+    send(old, "anna", "1");
+    awaitHandled("1");
+    billing.close();
+
+    assertSays(ExitStatus.OK, "with 1 dead letter", move());
+
+    List<Received> replayed = new CopyOnWriteArrayList<>();
+    fresh.consumer(ORDERS, "billing").start(replayed::add);
+    fresh.replay("dead", "billing").all().run(Patience.limit());
+    Patience.until("the replay has arrived", () -> !replayed.isEmpty());
+    assertEquals("order-1", replayed.get(0).id());
+    assertEquals(Optional.of("order-1" + suffix), replayed.get(0).formerId());
   }
 
   @Test
