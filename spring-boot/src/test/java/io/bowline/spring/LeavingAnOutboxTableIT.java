@@ -52,7 +52,7 @@ final class LeavingAnOutboxTableIT {
       implements Publisher {
     @Override
     public void publish(String customer, String order) {
-      if (jdbc.queryForList("select 1 from outbox_switch").isEmpty()) {
+      if (jdbc.queryForList("select 1 from outbox_switch where done = 1").isEmpty()) {
         jdbc.update("insert into old_outbox (customer, body) values (?, ?)", customer, order);
       } else {
         outbox.append(Message.to(topic).key(customer).tag("order.placed").text(order));
@@ -143,6 +143,7 @@ final class LeavingAnOutboxTableIT {
 
     // Step 1.
     jdbc.execute("create table outbox_switch (done int)");
+    jdbc.execute("insert into outbox_switch values (0)");
     deployRolling(
         BySwitch.class,
         "bowline.outbox.name=shop",
@@ -152,7 +153,7 @@ final class LeavingAnOutboxTableIT {
     service.awaitTraffic();
 
     // Step 2, while the poller is behind.
-    jdbc.execute("insert into outbox_switch values (1)");
+    jdbc.execute("update outbox_switch set done = 1");
     service.awaitTraffic();
     assertTrue(rows("old_outbox") > 0 && rows("bowline_outbox") > 0, "both tables have rows");
 
