@@ -29,6 +29,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import io.bowline.transport.engine.BrokerMeters;
 import io.bowline.transport.engine.LazyTransport;
+import io.bowline.transport.engine.RefusedConnectRetrier;
 import io.bowline.transport.engine.TopicAuditor;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
@@ -138,7 +139,8 @@ public final class Bowline implements AutoCloseable {
 
   private Transport openTransport(TransportConfig config) {
     try {
-      return Transports.open(config);
+      return RefusedConnectRetrier.connectWithin(
+          config.connectTimeout(), () -> Transports.open(config));
     } catch (RuntimeException | Error unreachable) {
       meters.ifPresent(BrokerMeters::close);
       throw unreachable;

@@ -10,7 +10,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -35,8 +34,6 @@ final class MissingToolsTest {
     Class<?> configs = loader.loadClass("io.bowline.transport.TransportConfig");
     Object parsed = addresses.getMethod("parse", String.class).invoke(null, address);
     Object config = configs.getMethod("of", addresses).invoke(null, parsed);
-    config =
-        configs.getMethod("connectTimeout", Duration.class).invoke(config, Duration.ofSeconds(1));
     Class<?> providers = loader.loadClass("io.bowline.rocketmq.RocketTransportProvider");
     Object provider = providers.getConstructor().newInstance();
     return providers.getMethod("open", configs).invoke(provider, config);

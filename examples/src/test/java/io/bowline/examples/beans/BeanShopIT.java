@@ -78,7 +78,7 @@ final class BeanShopIT {
 
   @Test
   @Tag("long")
-  void aBrokerThatIsAwayEndsItWithOneLineAfterTheStatedTime() throws Exception {
+  void aBrokerThatIsAwayEndsItWithOneErrorAfterTheStatedTime() throws Exception {
     int port;
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
@@ -89,9 +89,10 @@ final class BeanShopIT {
           2, awaitExit(start(KafkaBeans.class, broker.formatted("127.0.0.1:" + port))), broker);
 
       List<String> lines = output().lines().toList();
-      assertEquals(2, lines.size(), this::output);
+      assertFalse(output().contains("\tat "), this::output);
       assertTrue(lines.get(0).endsWith("for up to 30 s"), this::output);
-      assertTrue(lines.get(1).contains("127.0.0.1:" + port), this::output);
+      assertTrue(
+          lines.get(lines.size() - 1).matches("No .*127.0.0.1:" + port + ".*"), this::output);
       assertFalse(output().contains("secret"), this::output);
     }
   }

@@ -6,7 +6,6 @@ import apache.rocketmq.v2.HeartbeatRequest;
 import apache.rocketmq.v2.QueryRouteRequest;
 import apache.rocketmq.v2.Resource;
 import apache.rocketmq.v2.Settings;
-import io.bowline.engine.CauseChain;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
@@ -15,7 +14,6 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -119,28 +117,12 @@ public final class RocketClient {
   }
 
   /**
-   * Checks that a proxy answers. While none listens, as during a restart, it tries again until the
-   * connect timeout.
+   * Checks that a proxy answers.
    *
    * @throws TransportException UNKNOWN if none does, REFUSED if it rejects the credentials, or its
    *     certificate is not valid
    */
   public void requireReachable() {
-    long end = System.nanoTime() + settings.connectTimeout().toNanos();
-    while (true) {
-      try {
-        verifyAndProbeProxy();
-        return;
-      } catch (TransportException e) {
-        if (!CauseChain.containsAnyOf(e, ConnectException.class) || System.nanoTime() - end >= 0) {
-          throw e;
-        }
-        pauseBeforeRetry();
-      }
-    }
-  }
-
-  private void verifyAndProbeProxy() {
     if (settings.verifiesCertificates()) {
       settings.address().hosts(RocketSettings.DEFAULT_PORT).forEach(this::verifyCertificate);
     }
