@@ -15,6 +15,7 @@ import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.testkit.servers.LocalRocket;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -56,8 +57,12 @@ final class SameDayIT {
   @TempDir private Path folder;
   private final List<ShopProcess> services = new ArrayList<>();
   private final List<String> unexpectedWarnings = new ArrayList<>();
+  private final ShopLedger ledger = new ShopLedger();
+
+  @SuppressWarnings("NullAway.Init") // each test begins by starting its own
   private BrokerServer broker;
-  private ShopLedger ledger;
+
+  SameDayIT() throws SQLException {}
 
   @AfterEach
   void close() {
@@ -83,7 +88,6 @@ final class SameDayIT {
 
   private void liveTheDay(BrokerServer emptyBroker) throws Exception {
     broker = emptyBroker;
-    ledger = new ShopLedger();
     for (String user : USERS) {
       ledger.openAccount(user);
       ledger.addMailAddress(user);
