@@ -111,7 +111,8 @@ public final class BeanDemo {
         "The trade service commits %,d trades, each with the order \"deduct %d beans\".",
         options.orders(), Traders.BEANS_PER_ORDER);
     BooleanSupplier allDeducted = () -> traders.areDone() && ledger.summarize().lost() == 0;
-    BeanServiceProcess first = startBeanService(database, options.orders() / 3);
+    // An early kill shows that trades continue while the bean service is away.
+    BeanServiceProcess first = startBeanService(database, options.orders() / 20);
     traders.start();
     try {
       screen.printEvent("The bean service, process %d, deducts them.", first.pid());
