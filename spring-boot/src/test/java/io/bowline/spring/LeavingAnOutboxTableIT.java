@@ -99,13 +99,10 @@ final class LeavingAnOutboxTableIT {
 
   /** One round of the hand-written poller. */
   private void sendOldRows() {
-    List<Long> sent = new ArrayList<>();
     for (Map<String, ?> row : jdbc.queryForList("select id, body from old_outbox order by id")) {
       service.sendWithSpringAmqp(PLACED, String.valueOf(row.get("body")));
-      sent.add((Long) Objects.requireNonNull(row.get("id")));
+      jdbc.update("delete from old_outbox where id = ?", Objects.requireNonNull(row.get("id")));
     }
-    jdbc.batchUpdate(
-        "delete from old_outbox where id = ?", sent, 100, (row, id) -> row.setLong(1, id));
   }
 
   private void deployRolling(Class<?> version, String... properties) throws Exception {
