@@ -179,7 +179,11 @@ final class EventSamplesTest {
   /** Commit 7e0f0407 wrote these files, which are never changed. */
   @Test
   void theFilesOfAReleasedVersionAreRecognisedAndChecked() throws IOException {
-    FileSystemUtils.copyRecursively(Path.of("src/test/resources/released/event-samples-7"), folder);
+    FileSystemUtils.copyRecursively(
+        Path.of(
+            System.getProperty("bowline.root", ".."),
+            "spring-boot/src/test/resources/released/event-samples-7"),
+        folder);
     verify(PLACED, new Placed("ben", "USD"), Rich.create());
     assertEquals(
         List.of(
