@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -72,6 +73,7 @@ final class CountingSession implements AutoCloseable {
   }
 
   long rowsRead() throws SQLException {
+    awaitBackgroundCounts();
     if (!postgresql) {
       return sum("show session status like 'Handler_read%'");
     }
@@ -90,10 +92,23 @@ final class CountingSession implements AutoCloseable {
 
   /** The pages of tables and indexes that PostgreSQL has read, from its cache or from disk. */
   long pagesRead() throws SQLException {
+    awaitBackgroundCounts();
     run("select pg_stat_force_next_flush()");
     return sum(
         "select heap_blks_read + heap_blks_hit + idx_blks_read + idx_blks_hit"
             + " from pg_statio_user_tables where schemaname = current_schema()");
+  }
+
+  /**
+   * Waits for the counts of the backlog that appends start every few seconds. They run on this
+   * session too, and their rows would be charged to the next call.
+   */
+  private static void awaitBackgroundCounts() {
+    Patience.until(
+        "no outbox is being counted",
+        () ->
+            Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().startsWith("bowline-outbox-count-")));
   }
 
   /** Adds up the last column of a result. */
