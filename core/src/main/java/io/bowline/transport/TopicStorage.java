@@ -46,7 +46,8 @@ public final class TopicStorage {
   }
 
   /**
-   * Returns a copy with this retention for the dead-letter topic. The default is the broker's.
+   * Returns a copy with this retention for the dead-letter topic. The default is the broker's, or
+   * the topic's retention if that is longer.
    *
    * @throws IllegalArgumentException if it is below 1 min
    */

@@ -16,14 +16,19 @@ import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a service makes of topics, held against a real broker. */
 final class KafkaUseAuditIT {
@@ -94,6 +99,33 @@ final class KafkaUseAuditIT {
     assertEquals(Status.FAIL, status(use.deadLetters(topic + ".none"), "dead-letters"));
     String compacted = made(Map.of("cleanup.policy", "compact"));
     assertEquals(Status.FAIL, status(use.parking(compacted), "parking"));
+  }
+
+  /** The broker's default is 7 days. */
+  @ParameterizedTest
+  @CsvSource({"P30D, , P30D", "PT2H, , P7D", "P30D, P2D, P2D"})
+  void aNewDeadLetterTopicGetsTheLongerRetentionUnlessItHasItsOwn(
+      Duration retention, @Nullable Duration own, Duration expected) {
+    TopicStorage storage = TopicStorage.defaults().retention(retention);
+    bowline
+        .admin()
+        .ensure(
+            TopicSpec.of(topic).lanes(1).deadLetters(topic + ".dead"),
+            own == null ? storage : storage.deadLetterRetention(own));
+    assertEquals(Optional.of(expected), audit(Audited.topic(topic + ".dead")).retention().value());
+  }
+
+  @Test
+  void anExistingDeadLetterTopicWithAShorterRetentionIsLeftAndReported() {
+    String dead = made(Map.of());
+    TopicSpec spec = TopicSpec.of(topic).lanes(1).deadLetters(dead);
+    TopicStorage month = TopicStorage.defaults().retention(Duration.ofDays(30));
+    assertTrue(bowline.admin().ensure(spec, month).isAsAsked());
+    TopicAudit audit = audit(Audited.topic(topic).deadLetters(dead));
+    assertEquals(Status.PASS, audit.finding("dead-letters").status());
+    assertEquals(Status.FAIL, audit.finding("dead-letter-retention").status());
+    assertEquals(
+        "kept for 7 d, in its source for 30 d", audit.finding("dead-letter-retention").read());
   }
 
   @Test

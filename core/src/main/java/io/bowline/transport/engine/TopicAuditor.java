@@ -9,7 +9,9 @@ import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
+import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.Durations;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Provisioning;
@@ -21,6 +23,7 @@ import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -41,6 +44,10 @@ public final class TopicAuditor {
    */
   private static final Set<String> UNREAD_DELETION_CHECK_NAMES =
       Set.of("expires", "message-ttl", "overflow");
+
+  /** The warnings of settings that can delete messages before a consumer's outage has ended. */
+  private static final Set<String> EARLY_DELETION_CHECK_NAMES =
+      Set.of("retention", "retention-bytes");
 
   private final BrokerAdmin admin;
   private final Audited topicUse;
@@ -83,10 +90,16 @@ public final class TopicAuditor {
     }
     topicUse
         .deadLetters()
-        .ifPresent(topic -> findings.add(checkDeadLetterOrParkingTopic("dead-letters", topic)));
+        .ifPresent(
+            topic ->
+                findings.addAll(
+                    checkDeadLetterOrParkingTopic("dead-letters", "dead-letter-retention", topic)));
     topicUse
         .parking()
-        .ifPresent(topic -> findings.add(checkDeadLetterOrParkingTopic("parking", topic)));
+        .ifPresent(
+            topic ->
+                findings.addAll(
+                    checkDeadLetterOrParkingTopic("parking", "parking-retention", topic)));
     topicUse.dedupeWindow().ifPresent(window -> findings.add(checkDedupeWindow(window)));
     topicUse.keepsSent().ifPresent(kept -> findings.add(checkOutboxRetention(kept)));
     return new TopicAudit(
@@ -103,7 +116,11 @@ public final class TopicAuditor {
     try {
       Backlog left = admin.backlog(topicUse.topic(), group);
       String read = "backlog: %d (%s)".formatted(left.messages(), left.quality());
-      return check.pass(read, "Messages sent now are kept for it.");
+      Optional<Finding> unrouted =
+          admin instanceof GroupRoutingCheck routing
+              ? routing.findRoutingProblem(check, topicUse.topic(), group)
+              : Optional.empty();
+      return unrouted.orElseGet(() -> check.pass(read, "Messages sent now are kept for it."));
     } catch (TransportException e) {
       String said = refusalReasonOrRethrow(e);
       // Without a right to read the retention, the groups cannot be read either.
@@ -202,18 +219,67 @@ public final class TopicAuditor {
   }
 
   /** Checks that a dead-letter or parking topic is at least as safe as the audited one. */
-  private Finding checkDeadLetterOrParkingTopic(String checkName, String topic) {
-    Check check = Check.critical(checkName, "topic " + topic);
+  private List<Finding> checkDeadLetterOrParkingTopic(
+      String safetyCheckName, String retentionCheckName, String topic) {
+    Check check = Check.critical(safetyCheckName, "topic " + topic);
     TopicAudit other;
     try {
       other = admin.audit(topic);
     } catch (TransportException e) {
-      return check.fail(
-          refusalReasonOrRethrow(e),
-          "A consumer that needs it does not start.",
-          "create it: TopicSpec.deadLetters and ensure");
+      return List.of(
+          check.fail(
+              refusalReasonOrRethrow(e),
+              "A consumer that needs it does not start.",
+              "create it: TopicSpec.deadLetters and ensure"));
     }
-    return compareSafetyWithAuditedTopic(check, other);
+    return List.of(
+        compareSafetyWithAuditedTopic(check, other),
+        compareRetentionWithAuditedTopic(Check.warning(retentionCheckName, check.where()), other));
+  }
+
+  private Finding compareRetentionWithAuditedTopic(Check check, TopicAudit relatedTopic) {
+    return brokerAudit
+        .retention()
+        .judge(
+            check,
+            ours ->
+                relatedTopic
+                    .retention()
+                    .judge(check, theirs -> retentionFinding(check, relatedTopic, theirs, ours)));
+  }
+
+  private Finding retentionFinding(
+      Check check, TopicAudit relatedTopic, Duration kept, Duration keptInSource) {
+    String read =
+        "kept %s, in its source %s"
+            .formatted(describeRetention(kept), describeRetention(keptInSource));
+    String sooner = "Messages wait there without a consumer, and are deleted sooner than before.";
+    if (kept.compareTo(keptInSource) < 0) {
+      return check.fail(
+          read,
+          sooner,
+          "change it with the broker's own tools, so that topic %s keeps messages %s too"
+              .formatted(relatedTopic.topic(), describeRetention(keptInSource)));
+    }
+    List<String> limits = new ArrayList<>(failedEarlyDeletionChecks(relatedTopic));
+    limits.removeAll(failedEarlyDeletionChecks(brokerAudit));
+    return limits.isEmpty()
+        ? check.pass(read, "Messages do not expire sooner there than before.")
+        : check.fail(
+            "%s; worse than its source: %s".formatted(read, String.join(", ", limits)),
+            sooner,
+            "follow the audit of topic " + relatedTopic.topic());
+  }
+
+  private static List<String> failedEarlyDeletionChecks(TopicAudit audit) {
+    return audit.findings(Status.FAIL).stream()
+        .map(finding -> finding.check().name())
+        .filter(EARLY_DELETION_CHECK_NAMES::contains)
+        .toList();
+  }
+
+  private static String describeRetention(Duration retention) {
+    return isForEver(retention) ? "forever" : "for " + Durations.format(retention);
   }
 
   private Finding compareSafetyWithAuditedTopic(Check check, TopicAudit relatedTopic) {
@@ -235,7 +301,7 @@ public final class TopicAuditor {
     }
     List<String> worse = checksWorseThanAuditedTopic(relatedTopic);
     return worse.isEmpty()
-        ? check.pass(read, "Messages are as safe there as before.")
+        ? check.pass(read, "Messages survive the same failures there as before.")
         : check.fail(
             "%s; worse than its source: %s".formatted(read, String.join(", ", worse)),
             "Messages are less safe there than before.",

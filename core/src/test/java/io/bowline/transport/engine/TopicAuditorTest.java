@@ -178,6 +178,41 @@ final class TopicAuditorTest {
   }
 
   @Test
+  void aShorterRetentionOfDeadLettersOrParkingIsAWarning() {
+    beans(Duration.ofDays(30));
+    broker.has("dead", Durability.REPLICATED, Duration.ofDays(7));
+    TopicAudit audit = TopicAuditor.audit(broker, BEANS.deadLetters("dead").parking("dead"));
+    assertEquals(List.of(), audit.critical());
+    for (String check : List.of("dead-letter-retention", "parking-retention")) {
+      assertEquals(Status.FAIL, audit.finding(check).status());
+      assertEquals("kept for 7 d, in its source for 30 d", audit.finding(check).read());
+    }
+    for (Duration enough : List.of(Duration.ofDays(30), TopicAudit.FOR_EVER)) {
+      broker.has("dead", Durability.REPLICATED, enough);
+      assertTrue(TopicAuditor.audit(broker, BEANS.deadLetters("dead")).isFine());
+    }
+  }
+
+  @Test
+  void aSizeLimitThatOnlyTheDeadLettersHaveIsAWarning() {
+    Finding size = Check.warning("retention-bytes", "topic").fail("set", "Bad.", "remove it");
+    beans(TopicAudit.FOR_EVER);
+    broker.has("dead", Durability.REPLICATED, TopicAudit.FOR_EVER, size);
+    assertEquals(Status.FAIL, status(BEANS.deadLetters("dead"), "dead-letter-retention"));
+    broker.has("beans", Durability.REPLICATED, TopicAudit.FOR_EVER, size);
+    assertEquals(Status.PASS, status(BEANS.deadLetters("dead"), "dead-letter-retention"));
+  }
+
+  @Test
+  void anUnknownRetentionOfDeadLettersStopsNoService() {
+    beans(Duration.ofDays(30));
+    broker.topics.put("dead", new TopicAudit("dead", Durability.REPLICATED, List.of()));
+    TopicAudit audit = TopicAuditor.audit(broker, BEANS.deadLetters("dead"));
+    assertEquals(Status.UNVERIFIABLE, audit.finding("dead-letter-retention").status());
+    assertEquals(List.of(), audit.critical());
+  }
+
+  @Test
   void checkThatTheSourceFailsTooIsNoWeakness() {
     broker.has("beans", Durability.LOCAL, TopicAudit.FOR_EVER, LOSES);
     broker.has("dead", Durability.LOCAL, TopicAudit.FOR_EVER, LOSES);

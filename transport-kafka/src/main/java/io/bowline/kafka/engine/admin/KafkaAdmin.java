@@ -83,11 +83,12 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiredPositionRecovery {
 
   /**
    * Creates a topic and its dead-letter topic if they are missing. A new dead-letter topic gets a
-   * size limit that fits the original topic's largest message plus further headers.
+   * size limit that fits the original topic's largest message plus further headers, and its
+   * retention if that is longer than the broker's default.
    */
   @Override
   public Provisioning ensure(TopicSpec topic, TopicStorage requested) {
-    KafkaTopicProvisioner withDeadLetters = provision.withDeadLettersOf(topic);
+    KafkaTopicProvisioner withDeadLetters = provision.withDeadLettersOf(topic, requested);
     return new BrokerAdmin() {
       @Override
       public Provisioning provide(TopicSpec spec, Mode mode) {

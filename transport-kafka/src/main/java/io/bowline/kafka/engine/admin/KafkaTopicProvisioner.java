@@ -31,6 +31,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.CreateTopicsResult;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -59,7 +61,10 @@ public final class KafkaTopicProvisioner {
   private final Function<String, Fact<TopicOrBrokerConfig>> settingsLookup;
 
   /** Maps each dead-letter topic to the topic whose failed messages it stores. */
-  private final Map<String, String> originalByDeadLetterTopic;
+  private final Map<String, OriginalTopic> originalByDeadLetterTopic;
+
+  /** The topic whose failed messages a dead-letter topic stores, with its requested retention. */
+  record OriginalTopic(String name, Optional<Duration> retention) {}
 
   /**
    * Creates topics through this admin client.
@@ -72,7 +77,7 @@ public final class KafkaTopicProvisioner {
       BatchedAdminLookups lookups,
       Duration requestTimeout,
       Function<String, Fact<TopicOrBrokerConfig>> settingsLookup,
-      Map<String, String> originalByDeadLetterTopic) {
+      Map<String, OriginalTopic> originalByDeadLetterTopic) {
     this.originalByDeadLetterTopic = originalByDeadLetterTopic;
     this.admin = admin;
     this.lookups = lookups;
@@ -82,11 +87,12 @@ public final class KafkaTopicProvisioner {
 
   /**
    * Returns a copy of this provisioner that sizes the given topic's dead-letter topic to fit that
-   * topic's largest message.
+   * topic's largest message and its retention.
    */
-  KafkaTopicProvisioner withDeadLettersOf(TopicSpec spec) {
-    Map<String, String> origin =
-        spec.deadLetters().map(dead -> Map.of(dead, spec.topic())).orElse(Map.of());
+  KafkaTopicProvisioner withDeadLettersOf(TopicSpec spec, TopicStorage storage) {
+    OriginalTopic original = new OriginalTopic(spec.topic(), storage.retention());
+    Map<String, OriginalTopic> origin =
+        spec.deadLetters().map(dead -> Map.of(dead, original)).orElse(Map.of());
     return new KafkaTopicProvisioner(admin, lookups, requestTimeout, settingsLookup, origin);
   }
 
@@ -125,9 +131,9 @@ public final class KafkaTopicProvisioner {
       return choices;
     }
 
-    TopicDefinition withMaxMessageBytes(long bytes) {
+    TopicDefinition withSetting(String name, long value) {
       Map<String, String> more = new TreeMap<>(settings);
-      more.put(MAX_MESSAGE_BYTES_SETTING, Long.toString(bytes));
+      more.put(name, Long.toString(value));
       return new TopicDefinition(spec, storage, replicas, more);
     }
 
@@ -308,26 +314,25 @@ public final class KafkaTopicProvisioner {
             "Creating a topic with " + Plural.of(wanted.spec.lanes(), "lane"), wanted.spec);
     Optional<TransportException> refusal = Optional.empty();
     List<TopicDefinition> choices = new ArrayList<>(wanted.withFallbacks());
-    maxDeadLetterBytes(topic).ifPresent(bytes -> choices.add(0, wanted.withMaxMessageBytes(bytes)));
+    maxDeadLetterBytes(topic)
+        .ifPresent(bytes -> choices.add(0, wanted.withSetting(MAX_MESSAGE_BYTES_SETTING, bytes)));
     for (TopicDefinition each : choices) {
       try {
-        KafkaAdminCalls.await(
-            admin.get().createTopics(List.of(each.toNewTopic())).all(), requestTimeout, tried);
-        LOG.info("Created topic {}: {}", topic, each);
+        TopicDefinition created = createWithLongestRetention(each, tried);
+        LOG.info("Created topic {}: {}", topic, created);
         refusal.ifPresent(
             why ->
                 LOG.warn(
                     "The cluster refused other settings of topic {}: {}",
                     topic,
                     describeRefusal(why)));
-        return Optional.of(each);
+        return Optional.of(created);
       } catch (TransportException e) {
         if (e.getCause() instanceof TopicExistsException) {
           LOG.debug("Another client created topic {} at the same time", topic);
           return Optional.empty();
         }
-        if (!(e.getCause() instanceof PolicyViolationException)
-            && !(e.getCause() instanceof InvalidConfigurationException)) {
+        if (!isRefusalOfSettings(e)) {
           throw e;
         }
         refusal = refusal.or(() -> Optional.of(e));
@@ -336,13 +341,82 @@ public final class KafkaTopicProvisioner {
     throw refusal.orElseThrow();
   }
 
+  private static boolean isRefusalOfSettings(TransportException failure) {
+    return failure.getCause() instanceof PolicyViolationException
+        || failure.getCause() instanceof InvalidConfigurationException;
+  }
+
+  /**
+   * Creates a topic. A dead-letter topic without a retention of its own gets that of its original
+   * topic, if that is longer than the broker's default and the cluster accepts it.
+   */
+  private TopicDefinition createWithLongestRetention(TopicDefinition topic, String operation) {
+    Optional<TopicDefinition> longer =
+        Optional.ofNullable(originalByDeadLetterTopic.get(topic.spec.topic()))
+            .filter(original -> topic.storage.retention().isEmpty())
+            .flatMap(OriginalTopic::retention)
+            .filter(time -> exceedsDefaultRetention(time, topic, operation))
+            .map(time -> topic.withSetting(RETENTION_SETTING, time.toMillis()));
+    if (longer.isPresent()) {
+      try {
+        return createTopic(longer.get(), operation);
+      } catch (TransportException e) {
+        if (!isRefusalOfSettings(e)) {
+          throw e;
+        }
+        warnOfDefaultRetention(topic, "the cluster refused that of its original topic", e);
+      }
+    }
+    return createTopic(topic, operation);
+  }
+
+  private TopicDefinition createTopic(TopicDefinition topic, String operation) {
+    KafkaAdminCalls.await(
+        admin.get().createTopics(List.of(topic.toNewTopic())).all(), requestTimeout, operation);
+    return topic;
+  }
+
+  /**
+   * Reads the default from a creation that is only validated, which needs no right on the cluster.
+   * False if it cannot be read, since the default may be the longer one.
+   */
+  private boolean exceedsDefaultRetention(Duration time, TopicDefinition topic, String operation) {
+    CreateTopicsResult validated =
+        admin
+            .get()
+            .createTopics(
+                List.of(topic.toNewTopic()), new CreateTopicsOptions().validateOnly(true));
+    KafkaAdminCalls.await(validated.all(), requestTimeout, operation);
+    try {
+      return new TopicOrBrokerConfig(
+              KafkaAdminCalls.await(
+                  validated.config(topic.spec.topic()), requestTimeout, operation))
+          .number(RETENTION_SETTING)
+          .filter(millis -> millis >= 0 && millis < time.toMillis())
+          .isPresent();
+    } catch (TransportException unreadable) {
+      warnOfDefaultRetention(topic, "that default cannot be read", unreadable);
+      return false;
+    }
+  }
+
+  private static void warnOfDefaultRetention(
+      TopicDefinition topic, String reason, TransportException failure) {
+    LOG.warn(
+        "Dead-letter topic {} gets the broker's default retention, since {}: {}. Check that its"
+            + " retention.ms is long enough",
+        topic.spec.topic(),
+        reason,
+        describeRefusal(failure));
+  }
+
   /**
    * The message size that a dead-letter topic needs. Empty for other topics, or if the limit of the
    * source topic cannot be read.
    */
   private Optional<Long> maxDeadLetterBytes(String topic) {
     return Optional.ofNullable(originalByDeadLetterTopic.get(topic))
-        .flatMap(origin -> settingsLookup.apply(origin).value())
+        .flatMap(origin -> settingsLookup.apply(origin.name()).value())
         .flatMap(ofOrigin -> ofOrigin.number(MAX_MESSAGE_BYTES_SETTING))
         .map(
             bytes ->

@@ -39,6 +39,7 @@ import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
@@ -50,6 +51,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -590,6 +592,34 @@ final class KafkaSecurityIT {
     kafka.grant(user, TOPICS, rights);
     return Transports.open(
         kafka.at(LocalKafkaListener.SASL_TLS, SecuredKafka.scram(user, SecuredKafka.SECRET)));
+  }
+
+  @Test
+  void deadLettersKeepTheDefaultRetentionIfItIsHiddenOrTheClusterRefusesAnother() {
+    TopicStorage month = TopicStorage.defaults().retention(Duration.ofDays(30));
+    String hidden = TOPICS + PlainKafka.name();
+    String refused = "managed-" + PlainKafka.name();
+    String allowed = TOPICS + PlainKafka.name();
+    try (Transport operator = Transports.open(Patience.config(kafka.server.address()));
+        Transport blind = with("blind", AclOperation.CREATE, AclOperation.DESCRIBE);
+        Transport seeing =
+            with(
+                "seeing",
+                AclOperation.CREATE,
+                AclOperation.DESCRIBE,
+                AclOperation.DESCRIBE_CONFIGS)) {
+      TopicSpec spec = TopicSpec.of(TOPICS + PlainKafka.name()).lanes(1);
+      blind.admin().ensure(spec.deadLetters(hidden), month);
+      operator.admin().ensure(spec.deadLetters(refused), month);
+      seeing.admin().ensure(spec.deadLetters(allowed), month);
+      Map.of(hidden, 7, refused, 7, allowed, 30)
+          .forEach(
+              (dead, days) ->
+                  assertEquals(
+                      Optional.of(Duration.ofDays(days)),
+                      operator.admin().audit(dead).retention().value(),
+                      dead));
+    }
   }
 
   @Test
