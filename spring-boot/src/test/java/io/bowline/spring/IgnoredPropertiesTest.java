@@ -77,8 +77,9 @@ final class IgnoredPropertiesTest {
   }
 
   @Test
-  void anOwnBowlineIsAudited() {
-    new Billing(OwnBroker.class).with("bowline.audit=enforce").isRefused("found critical problems");
+  void anOwnBowlineInMemoryStartsWithoutAnAudit() {
+    new Billing(OwnBroker.class).with("bowline.audit=enforce").run(context -> {});
+    assertThat(log.all()).contains("Nothing was audited");
   }
 
   @Test

@@ -15,9 +15,11 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.context.annotation.Bean;
 
 /** Retention and replicas of {@code bowline.topics} reach the broker. */
 final class TopicStorageIT {
@@ -73,6 +75,34 @@ final class TopicStorageIT {
           .hasSize(2)
           .contains("5")
           .anyMatch(found -> found.contains("until it is acknowledged"));
+    }
+  }
+
+  static class OwnKafka {
+    @Bean
+    Bowline own() {
+      return Patience.connect(Servers.kafka().address());
+    }
+  }
+
+  @Test
+  void anEnforcedAuditRefusesASingleReplicaAlsoOnAnOwnBowline() {
+    for (Billing service :
+        List.of(
+            new Billing()
+                .with(
+                    "bowline.address=" + Servers.kafka().address(),
+                    "bowline.connect-timeout=" + Patience.connect()),
+            new Billing(OwnKafka.class))) {
+      String topic = "kept-" + UUID.randomUUID();
+      service
+          .with(
+              "bowline.audit=enforce",
+              "bowline.topics[0].name=" + topic,
+              "bowline.topics[0].lanes=1",
+              "bowline.topics[0].replicas=1",
+              "bowline.topics[0].dead-letters=" + topic + "-dead")
+          .isRefused("found critical problems");
     }
   }
 

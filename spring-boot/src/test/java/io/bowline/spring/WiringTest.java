@@ -2,12 +2,9 @@
 package io.bowline.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.audit.AuditRefused;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
@@ -25,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Primary;
-import org.springframework.core.NestedExceptionUtils;
 
 /** What the starter takes from the application, and what takes the place of its own beans. */
 final class WiringTest {
@@ -122,12 +118,11 @@ final class WiringTest {
   }
 
   @Test
-  void anAuditWarnsOrEndsTheStart() {
-    shop.property("bowline.audit", "warn"); // nothing is known of the broker in memory
-    shop.run(context -> send(context.getBean(Bowline.class)));
+  void anEnforcedAuditLetsATestInMemoryStart() {
     shop.property("bowline.audit", "enforce");
-    AssertionError refused = assertThrows(AssertionError.class, () -> shop.run(context -> {}));
-    Throwable why = NestedExceptionUtils.getRootCause(refused);
-    assertInstanceOf(AuditRefused.class, why);
+    try (ConnectionLog log = new ConnectionLog()) {
+      shop.run(context -> send(context.getBean(Bowline.class)));
+      assertTrue(log.all().contains("Nothing was audited"), log::all);
+    }
   }
 }

@@ -179,7 +179,16 @@ public final class ServiceTopicCreator {
       audited.add(spec.deadLetters().map(one::deadLetters).orElse(one));
     }
     if (settings.audit() != AuditMode.OFF) {
-      broker.audit(settings.audit(), audited);
+      auditUnlessInMemory(broker, audited);
+    }
+  }
+
+  private void auditUnlessInMemory(Bowline broker, List<Audited> topics) {
+    // The broker may be a bean of the application, whose address only a report reveals.
+    if (broker.audit(List.of()).broker().startsWith("memory:")) {
+      log.info("Nothing was audited (bowline.audit), since the in-memory broker has no settings");
+    } else {
+      broker.audit(settings.audit(), topics);
     }
   }
 
