@@ -3,6 +3,7 @@ package io.bowline.rabbitmq.engine.admin;
 
 import com.rabbitmq.client.BuiltinExchangeType;
 import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.Plural;
 import io.bowline.engine.ReplayGroups;
@@ -31,6 +32,7 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.EnsuredGroups;
+import io.bowline.transport.engine.GroupRoutingCheck;
 import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * marker exchanges of the lanes and finally the exchange for messages, so that a client which finds
  * it finds all lanes. Thread-safe.
  */
-public final class RabbitAdmin implements BrokerAdmin, UnroutedMessageCheck {
+public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, UnroutedMessageCheck {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
 
   private final EnsuredGroups ensuredGroups = new EnsuredGroups();
@@ -373,6 +375,11 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessageCheck {
   @Override
   public TopicAudit audit(String topic) {
     return audit.auditTopic(topic);
+  }
+
+  @Override
+  public Optional<Finding> findRoutingProblem(Finding.Check check, String topic, String group) {
+    return audit.findRoutingProblem(check, topic, group);
   }
 
   /** Counts the ready messages by lane, up to the first queue that does not exist. */

@@ -87,11 +87,23 @@ final class ManagementApi {
   }
 
   private Set<String> fetchBoundQueues(String exchange) throws IOException, InterruptedException {
+    return fetchBindings(exchange).stream()
+        .filter(ExchangeRouter.Binding::toQueue)
+        .map(ExchangeRouter.Binding::destination)
+        .collect(Collectors.toSet());
+  }
+
+  private List<ExchangeRouter.Binding> fetchBindings(String exchange)
+      throws IOException, InterruptedException {
     return fetchIfPresent("exchanges", vhost, exchange, "bindings", "source").stream()
         .flatMap(ParsedJsonValue::elements)
-        .filter(binding -> binding.get("destination_type").text().equals("queue"))
-        .map(binding -> binding.get("destination").text())
-        .collect(Collectors.toSet());
+        .map(
+            binding ->
+                new ExchangeRouter.Binding(
+                    binding.get("destination").text(),
+                    binding.get("destination_type").text().equals("queue"),
+                    binding.get("routing_key").text()))
+        .toList();
   }
 
   /**
@@ -156,6 +168,31 @@ final class ManagementApi {
         "the version",
         MONITORING_TAG_ADVICE,
         () -> client.fetch("overview").get("rabbitmq_version").text());
+  }
+
+  /** The names of all queues of the virtual host. */
+  Fact<List<String>> allQueueNames() {
+    return fetchFact(
+        "the queues",
+        MONITORING_TAG_ADVICE,
+        () ->
+            client
+                .fetchWithoutStatistics("queues", vhost)
+                .elements()
+                .map(ManagementApi::nameOf)
+                .toList());
+  }
+
+  /** An exchange with its bindings; empty if it does not exist. */
+  Fact<Optional<ExchangeRouter.Exchange>> exchange(String name) {
+    return fetchFact(
+        "exchange " + name,
+        MONITORING_TAG_ADVICE,
+        () -> {
+          Optional<ParsedJsonValue> exchange = fetchIfPresent("exchanges", vhost, name);
+          List<ExchangeRouter.Binding> bindings = fetchBindings(name);
+          return exchange.map(one -> new ExchangeRouter.Exchange(one.get("type").text(), bindings));
+        });
   }
 
   /** The alternate exchange, set by an argument or a policy. */

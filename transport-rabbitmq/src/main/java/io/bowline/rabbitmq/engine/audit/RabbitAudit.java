@@ -10,6 +10,7 @@ import io.bowline.rabbitmq.engine.connect.RabbitTlsContexts;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
 import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,14 +32,16 @@ public final class RabbitAudit {
 
   /** Audits one topic; REFUSED if it does not exist. */
   public TopicAudit auditTopic(String topic) {
-    int lanes = topics.reloadTopic(topic).lanes();
+    TopicLayout layout = topics.reloadTopic(topic);
     Fact<ManagementApi> api = openManagementApi();
     Fact<List<RabbitQueueInfo>> queues = api.then(one -> one.queues(topic));
+    Fact<String> version = api.then(ManagementApi::version);
+    RabbitRoutingChecks routing = new RabbitRoutingChecks(topic, layout, routerOf(api));
     RabbitClusterChecks cluster =
-        new RabbitClusterChecks(
-            topic, queues, api.then(ManagementApi::nodes), api.then(ManagementApi::version));
-    List<Finding> findings =
-        new ArrayList<>(new RabbitQueueChecks(topic, lanes, queues).checkAll());
+        new RabbitClusterChecks(topic, queues, api.then(ManagementApi::nodes), version);
+    List<Finding> findings = new ArrayList<>(List.of(routing.checkGroups(queues)));
+    findings.addAll(
+        new RabbitQueueChecks(topic, queues, version, routing::deadLetterReach).checkAll());
     findings.addAll(cluster.checkAll(api.then(one -> one.alternateExchange(topic))));
     Durability durability =
         queues.value().map(RabbitQueueChecks::durability).orElse(Durability.UNVERIFIED);
@@ -47,6 +50,24 @@ public final class RabbitAudit {
         durability,
         queues.then(all -> Fact.of(RabbitQueueChecks.retentionOf(all))),
         findings);
+  }
+
+  /** Returns a finding of this check unless a topic routes to the queues of a group. */
+  public Optional<Finding> findRoutingProblem(Finding.Check check, String topic, String group) {
+    Fact<ManagementApi> api = openManagementApi();
+    if (api.value().isEmpty()) {
+      return Optional.of(
+          Finding.Check.warning(check.name(), check.where()).unverifiable(api.why(), api.remedy()));
+    }
+    return new RabbitRoutingChecks(topic, topics.findTopic(topic), routerOf(api))
+        .findRoutingProblem(check, group, settings.queueMapping().queueOfGroup(topic, group));
+  }
+
+  private static ExchangeRouter routerOf(Fact<ManagementApi> api) {
+    return new ExchangeRouter(
+        exchange -> api.then(one -> one.exchange(exchange)),
+        exchange -> api.then(one -> one.alternateExchange(exchange)),
+        () -> api.then(ManagementApi::allQueueNames));
   }
 
   /** The queues to which a topic routes. */

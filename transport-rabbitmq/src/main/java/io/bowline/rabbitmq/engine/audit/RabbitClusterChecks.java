@@ -27,6 +27,9 @@ final class RabbitClusterChecks {
    */
   private static final RabbitVersion FIRST_RAFT_ONLY_VERSION = new RabbitVersion(4, 3, 0);
 
+  /** Earlier versions accept a queue's own consumer timeout, and ignore it. */
+  private static final RabbitVersion FIRST_QUEUE_TIMEOUT_VERSION = new RabbitVersion(3, 12, 0);
+
   private static final String CLUSTER_LOCATION = "the cluster";
   private static final String CONSUMER_TIMEOUT_SETTING = "consumer-timeout";
 
@@ -116,8 +119,15 @@ final class RabbitClusterChecks {
                 CONSUMER_TIMEOUT_SETTING
                     + "=1800000 (ms) in the policy; if it is an argument, declare a new queue");
           }
-          return all.stream()
-                  .anyMatch(queue -> queue.effectiveSetting(CONSUMER_TIMEOUT_SETTING).isEmpty())
+          if (all.stream()
+              .flatMap(queue -> queue.effectiveSetting(CONSUMER_TIMEOUT_SETTING).stream())
+              .anyMatch(timeout -> !(timeout instanceof Number))) {
+            return check.unverifiable(
+                CONSUMER_TIMEOUT_SETTING + " is not a number", "set it in milliseconds");
+          }
+          return !isAtLeast(version.value().orElse(""), FIRST_QUEUE_TIMEOUT_VERSION)
+                  || all.stream()
+                      .anyMatch(queue -> queue.effectiveSetting(CONSUMER_TIMEOUT_SETTING).isEmpty())
               ? Check.notice(CONSUMER_TIMEOUT_SETTING, topicLocation)
                   .unverifiable(
                       "no API reports the node's consumer_timeout",
@@ -126,6 +136,10 @@ final class RabbitClusterChecks {
                           + CONSUMER_TIMEOUT_SETTING)
               : check.pass("5 min or more", "A message can be processed for at least 5 min.");
         });
+  }
+
+  private static boolean isAtLeast(String version, RabbitVersion first) {
+    return RabbitVersion.parse(version).filter(one -> one.compareTo(first) >= 0).isPresent();
   }
 
   private static long consumerTimeoutMillis(RabbitQueueInfo queue) {
@@ -210,11 +224,7 @@ final class RabbitClusterChecks {
     if (nodes.size() == 1) {
       return check.pass("one node", "There can be no network partition.");
     }
-    boolean raft =
-        RabbitVersion.parse(version)
-            .filter(one -> one.compareTo(FIRST_RAFT_ONLY_VERSION) >= 0)
-            .isPresent();
-    return raft
+    return isAtLeast(version, FIRST_RAFT_ONLY_VERSION)
         ? check.pass("RabbitMQ " + version, "A minority of nodes cannot change queues.")
         : check.unverifiable(
             "no API reports cluster_partition_handling",

@@ -7,11 +7,17 @@ import io.bowline.audit.Fault;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
 import io.bowline.audit.TopicAudit;
+import io.bowline.rabbitmq.engine.audit.ExchangeRouter.Reach;
+import io.bowline.rabbitmq.engine.connect.RabbitVersion;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Findings about the queues of a topic. Pure. */
@@ -25,21 +31,42 @@ final class RabbitQueueChecks {
       "while one group's queue is full, producers pause its lane for all groups, and each probe"
           + " reaches the other groups again";
 
-  private final String findingLocation;
-  private final int lanes;
-  private final Fact<List<RabbitQueueInfo>> queues;
+  private static final String AT_LEAST_ONCE_ADVICE =
+      "dead-letter-strategy=at-least-once with overflow=reject-publish";
 
-  RabbitQueueChecks(String topic, int lanes, Fact<List<RabbitQueueInfo>> queues) {
+  private static final Set<Object> QUEUE_TYPES = Set.of("quorum", "classic", "stream");
+  private static final Set<Object> OVERFLOW_MODES =
+      Set.of("drop-head", "reject-publish", "reject-publish-dlx");
+  private static final Set<Object> DEAD_LETTER_STRATEGIES = Set.of("at-most-once", "at-least-once");
+  private static final Set<Object> DELAYED_RETRY_TYPES =
+      Set.of("disabled", "returned", "failed", "all");
+
+  private final String findingLocation;
+  private final Fact<List<RabbitQueueInfo>> queues;
+  private final Optional<RabbitVersion> version;
+  private final Function<RabbitQueueInfo, Reach> deadLetterReach;
+
+  /**
+   * Judges these queues.
+   *
+   * @param deadLetterReach how many of a queue's dead letters arrive in another queue
+   */
+  RabbitQueueChecks(
+      String topic,
+      Fact<List<RabbitQueueInfo>> queues,
+      Fact<String> version,
+      Function<RabbitQueueInfo, Reach> deadLetterReach) {
     this.findingLocation = "topic " + topic;
-    this.lanes = lanes;
     this.queues = queues;
+    this.version = version.value().flatMap(RabbitVersion::parse);
+    this.deadLetterReach = deadLetterReach;
   }
 
   /**
    * The durability of a topic's weakest queue: a quorum queue confirms what a majority has on disk.
    */
   static Durability durability(List<RabbitQueueInfo> queues) {
-    if (queues.isEmpty()) {
+    if (queues.isEmpty() || queues.stream().anyMatch(RabbitQueueChecks::hasUnknownType)) {
       return Durability.UNVERIFIED;
     }
     if (!queues.stream().allMatch(RabbitQueueInfo::isQuorum)) {
@@ -61,57 +88,82 @@ final class RabbitQueueChecks {
 
   List<Finding> checkAll() {
     return List.of(
-        checkGroupsExist(),
         checkQueueType(),
         checkDurable(),
         checkReplicaCount(),
         checkOverflow(),
-        checkNoExpiry("message-ttl", "Messages that are not read in that time are deleted."),
         checkNoExpiry(
-            "expires", "A queue that is not used for that time is deleted with its messages."),
+            "message-ttl",
+            "A message expires only if its publisher has set an expiration.",
+            "Messages that are not read in that time are deleted."),
+        checkNoExpiry(
+            "expires",
+            "An unused queue is kept.",
+            "A queue that is not used for that time is deleted with its messages."),
         checkDeliveryLimit(),
         checkDelayedRetry(),
         checkDeadLetterStrategy());
-  }
-
-  private Finding checkGroupsExist() {
-    Check check = Check.warning("groups", findingLocation);
-    return queues.judge(
-        check,
-        all -> {
-          String read = all.size() + " queues for " + lanes + " lanes";
-          return all.size() >= lanes
-              ? check.pass(read, "Every message is stored for a group.")
-              : check.fail(
-                  read,
-                  "Messages without a queue are stored for no group.",
-                  "create the groups before sending: TopicSpec.groups and ensure");
-        });
   }
 
   private Finding checkNoQueueHas(Check check, String passText, Fault<RabbitQueueInfo> fault) {
     return fault.judge(check, queues, RabbitQueueChecks::formatNames, passText);
   }
 
+  /** Turns a passed check into an unverifiable one if the audit cannot judge some queue. */
+  private Finding unlessUndecided(
+      Finding finding,
+      Check check,
+      Predicate<RabbitQueueInfo> undecided,
+      String why,
+      String remedy) {
+    List<RabbitQueueInfo> found =
+        queues.value().orElse(List.of()).stream().filter(undecided).toList();
+    return finding.status() != Finding.Status.PASS || found.isEmpty()
+        ? finding
+        : check.unverifiable(why + ": " + formatNames(found), remedy);
+  }
+
+  /** Turns a passed check into an unverifiable one if a setting has a value that is not known. */
+  private Finding unlessUnknown(
+      Finding finding, Check check, String setting, Predicate<RabbitQueueInfo> hasUnknownValue) {
+    return unlessUndecided(
+        finding,
+        check,
+        hasUnknownValue,
+        setting + " has a value that the audit does not know",
+        "look up what this version of RabbitMQ does with that value");
+  }
+
+  private static boolean hasUnknownValue(RabbitQueueInfo queue, String setting, Set<Object> known) {
+    return queue.effectiveSetting(setting).filter(value -> !known.contains(value)).isPresent();
+  }
+
   static String formatNames(List<RabbitQueueInfo> queues) {
-    String first =
-        queues.stream()
-            .limit(MAX_LISTED_QUEUES)
-            .map(RabbitQueueInfo::name)
-            .collect(Collectors.joining(", "));
-    int more = queues.size() - MAX_LISTED_QUEUES;
+    return abbreviate(queues.stream().map(RabbitQueueInfo::name).toList());
+  }
+
+  static String abbreviate(List<String> queueNames) {
+    String first = queueNames.stream().limit(MAX_LISTED_QUEUES).collect(Collectors.joining(", "));
+    int more = queueNames.size() - MAX_LISTED_QUEUES;
     return more > 0 ? first + " and " + more + " more" : first;
   }
 
+  private static boolean hasUnknownType(RabbitQueueInfo queue) {
+    return !QUEUE_TYPES.contains(queue.type());
+  }
+
   private Finding checkQueueType() {
-    return checkNoQueueHas(
-        Check.critical("queue-type", findingLocation),
-        "A quorum queue confirms what a majority of its members has on disk.",
-        new Fault<>(
-            queue -> !queue.isQuorum(),
-            "not a quorum queue",
-            "It has one copy, which is lost with its node or after a power failure.",
-            NEW_QUEUE_ADVICE + "x-queue-type=quorum"));
+    Check check = Check.critical("queue-type", findingLocation);
+    Finding finding =
+        checkNoQueueHas(
+            check,
+            "A quorum queue confirms what a majority of its members has on disk.",
+            new Fault<>(
+                queue -> !queue.isQuorum() && !hasUnknownType(queue),
+                "not a quorum queue",
+                "It has one copy, which is lost with its node or after a power failure.",
+                NEW_QUEUE_ADVICE + "x-queue-type=quorum"));
+    return unlessUnknown(finding, check, "the type", RabbitQueueChecks::hasUnknownType);
   }
 
   private Finding checkDurable() {
@@ -136,32 +188,54 @@ final class RabbitQueueChecks {
             "rabbitmq-queues grow <node> all, in a cluster of three nodes"));
   }
 
-  private static boolean dropsOldestWhenFull(RabbitQueueInfo queue) {
-    boolean bounded =
-        queue.effectiveSetting("max-length").isPresent()
-            || queue.effectiveSetting("max-length-bytes").isPresent();
+  private static boolean isBounded(RabbitQueueInfo queue) {
+    return queue.effectiveSetting("max-length").isPresent()
+        || queue.effectiveSetting("max-length-bytes").isPresent();
+  }
+
+  /** A quorum queue does not support reject-publish-dlx, and takes it for drop-head. */
+  private static boolean overflowsByDropHead(RabbitQueueInfo queue) {
     Object overflow = queue.effectiveSetting("overflow").orElse("drop-head");
-    return bounded && !overflow.toString().startsWith("reject-publish");
+    return overflow.equals("drop-head")
+        || (queue.isQuorum() && overflow.equals("reject-publish-dlx"));
+  }
+
+  private static boolean hasUnknownOverflow(RabbitQueueInfo queue) {
+    return hasUnknownValue(queue, "overflow", OVERFLOW_MODES);
   }
 
   private Finding checkOverflow() {
-    return checkNoQueueHas(
-        Check.critical("overflow", findingLocation),
-        "New messages do not displace older ones. The cost of a max-length with reject-publish: "
-            + REJECT_PUBLISH_COST_TEXT
-            + ".",
-        new Fault<>(
-            RabbitQueueChecks::dropsOldestWhenFull,
-            "max-length with overflow drop-head",
-            "When it is full, the oldest messages are dropped, read or not.",
-            "remove max-length, or set overflow=reject-publish in the policy: "
-                + REJECT_PUBLISH_COST_TEXT));
+    Check check = Check.critical("overflow", findingLocation);
+    Finding finding =
+        checkNoQueueHas(
+            check,
+            "New messages do not displace older ones. The cost of a max-length with reject-publish:"
+                + " "
+                + REJECT_PUBLISH_COST_TEXT
+                + ".",
+            new Fault<>(
+                queue -> isBounded(queue) && overflowsByDropHead(queue),
+                "max-length with overflow drop-head, or reject-publish-dlx on a quorum queue",
+                "When it is full, the oldest messages are dropped, read or not.",
+                "remove max-length, or set overflow=reject-publish in the policy, and in an"
+                    + " operator policy that sets overflow: "
+                    + REJECT_PUBLISH_COST_TEXT));
+    Predicate<RabbitQueueInfo> unknown = queue -> isBounded(queue) && hasUnknownOverflow(queue);
+    // An unknown variant of reject-publish is unlikely to drop messages, so it stops no service.
+    Predicate<RabbitQueueInfo> rejects =
+        queue ->
+            queue.effectiveSetting("overflow").orElse("").toString().startsWith("reject-publish");
+    return unlessUnknown(
+        unlessUnknown(finding, check, "overflow", unknown.and(rejects.negate())),
+        Check.warning("overflow", findingLocation),
+        "overflow",
+        unknown);
   }
 
-  private Finding checkNoExpiry(String setting, String consequence) {
+  private Finding checkNoExpiry(String setting, String passText, String consequence) {
     return checkNoQueueHas(
         Check.critical(setting, findingLocation),
-        "Messages do not expire.",
+        passText,
         new Fault<>(
             queue -> queue.effectiveSetting(setting).isPresent(),
             setting + " is set",
@@ -169,26 +243,66 @@ final class RabbitQueueChecks {
             "remove it from the policy; if it is an argument, declare a new queue"));
   }
 
+  /** A quorum queue without a setting is assumed to have RabbitMQ 4's default of 20. */
+  private static Object deliveryLimitOf(RabbitQueueInfo queue) {
+    return queue.effectiveSetting("delivery-limit").orElse(queue.isQuorum() ? 20L : -1L);
+  }
+
+  private static boolean declaresNegativeLimit(RabbitQueueInfo queue) {
+    return queue.isQuorum()
+        && queue.arguments().get("x-delivery-limit") instanceof Number limit
+        && limit.longValue() < 0;
+  }
+
   /**
-   * Whether a queue drops messages at a delivery limit, having no dead-letter exchange. A quorum
-   * queue without a setting is assumed to have RabbitMQ 4's default of 20, which no API reports.
+   * Whether a message can reach a queue's delivery limit. A negative limit means none from RabbitMQ
+   * 4.0 on. Before that it is the lowest of all, and the first return of a message exceeds it.
    */
-  private static boolean dropsAtDeliveryLimit(RabbitQueueInfo queue) {
-    Object limit = queue.effectiveSetting("delivery-limit").orElse(queue.isQuorum() ? 20L : -1L);
-    long returns = limit instanceof Number number ? number.longValue() : -1;
-    boolean limited = returns >= 0 && returns < GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT;
-    return limited && queue.effectiveSetting("dead-letter-exchange").isEmpty();
+  private boolean hasLowDeliveryLimit(RabbitQueueInfo queue) {
+    if (declaresNegativeLimit(queue) && version.filter(one -> one.major() < 4).isPresent()) {
+      return true;
+    }
+    return deliveryLimitOf(queue) instanceof Number limit
+        && limit.longValue() >= 0
+        && limit.longValue() < GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT;
+  }
+
+  /** Whether a message at the delivery limit is dropped unless another queue takes it at once. */
+  private boolean needsDeadLetterRoute(RabbitQueueInfo queue) {
+    return hasLowDeliveryLimit(queue) && !deadLettersAtLeastOnce(queue);
   }
 
   private Finding checkDeliveryLimit() {
-    return checkNoQueueHas(
-        Check.critical("delivery-limit", findingLocation),
-        "A message that is redelivered often is not dropped.",
-        new Fault<>(
-            RabbitQueueChecks::dropsAtDeliveryLimit,
-            "a delivery limit (20 by default from RabbitMQ 4.0 on) and no dead-letter exchange",
-            "A message redelivered that often, as consumers crashed, is dropped.",
-            "a high delivery-limit with Bowline's dead letters, or a dead-letter-exchange"));
+    Finding finding =
+        checkNoQueueHas(
+            Check.critical("delivery-limit", findingLocation),
+            "A message that is redelivered often is kept or dead-lettered.",
+            new Fault<>(
+                queue ->
+                    needsDeadLetterRoute(queue)
+                        && !hasUnknownDeadLettering(queue)
+                        && deadLetterReach.apply(queue) == Reach.NONE,
+                "a delivery limit (20 by default from RabbitMQ 4.0 on, and before that a negative"
+                    + " one too) and no dead-letter exchange that routes to another queue",
+                "A message redelivered that often, as consumers crashed, is dropped.",
+                "delivery-limit=%d in each policy that applies (if it is an argument, declare a new queue); or a dead-letter-exchange and %s"
+                    .formatted(
+                        GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT, AT_LEAST_ONCE_ADVICE)));
+    Check warning = Check.warning("delivery-limit", findingLocation);
+    finding =
+        unlessUndecided(
+            finding,
+            warning,
+            queue -> needsDeadLetterRoute(queue) && deadLetterReach.apply(queue) != Reach.ALL,
+            "a delivery limit, and a dead-letter exchange that may not route every message",
+            AT_LEAST_ONCE_ADVICE);
+    return unlessUnknown(
+        finding,
+        warning,
+        "delivery-limit",
+        queue ->
+            !(deliveryLimitOf(queue) instanceof Number)
+                || (declaresNegativeLimit(queue) && version.isEmpty()));
   }
 
   /** Whether a queue delays returned messages, which RabbitMQ can do from 4.3 on. */
@@ -198,32 +312,62 @@ final class RabbitQueueChecks {
   }
 
   private Finding checkDelayedRetry() {
-    return checkNoQueueHas(
-        Check.warning("delayed-retry", findingLocation),
-        "A redelivered message keeps its place in the queue.",
-        new Fault<>(
-            RabbitQueueChecks::delaysRedeliveries,
-            "delayed-retry-type is all or failed",
-            "A message that a closed or crashed consumer returns waits, and later messages of its"
-                + " key overtake it.",
-            "delayed-retry-type=disabled in a policy for these queues"));
+    Check check = Check.warning("delayed-retry", findingLocation);
+    Finding finding =
+        checkNoQueueHas(
+            check,
+            "A redelivered message keeps its place in the queue.",
+            new Fault<>(
+                RabbitQueueChecks::delaysRedeliveries,
+                "delayed-retry-type is all or failed",
+                "A message that a closed or crashed consumer returns waits, and later messages of"
+                    + " its key overtake it.",
+                "delayed-retry-type=disabled in a policy for these queues"));
+    return unlessUnknown(
+        finding,
+        check,
+        "delayed-retry-type",
+        queue -> hasUnknownValue(queue, "delayed-retry-type", DELAYED_RETRY_TYPES));
   }
 
-  private static boolean losesDeadLetters(RabbitQueueInfo queue) {
-    boolean deadLetters = queue.effectiveSetting("dead-letter-exchange").isPresent();
-    Object strategy = queue.effectiveSetting("dead-letter-strategy").orElse("at-most-once");
-    return deadLetters && !strategy.equals("at-least-once");
+  private static boolean hasDeadLetterExchange(RabbitQueueInfo queue) {
+    return queue.effectiveSetting("dead-letter-exchange").isPresent();
+  }
+
+  /** Without reject-publish the broker falls back to at-most-once, even without a length limit. */
+  private static boolean deadLettersAtLeastOnce(RabbitQueueInfo queue) {
+    return queue.isQuorum()
+        && hasDeadLetterExchange(queue)
+        && queue.effectiveSetting("dead-letter-strategy").orElse("").equals("at-least-once")
+        && queue.effectiveSetting("overflow").orElse("").equals("reject-publish");
+  }
+
+  private static boolean hasUnknownDeadLettering(RabbitQueueInfo queue) {
+    return hasDeadLetterExchange(queue)
+        && (hasUnknownOverflow(queue)
+            || hasUnknownValue(queue, "dead-letter-strategy", DEAD_LETTER_STRATEGIES));
   }
 
   private Finding checkDeadLetterStrategy() {
-    return checkNoQueueHas(
-        Check.warning("dead-letter-strategy", findingLocation),
-        "A message that RabbitMQ dead-letters is kept until its next queue has it.",
-        new Fault<>(
-            RabbitQueueChecks::losesDeadLetters,
-            "a dead-letter exchange with the strategy at-most-once",
-            "A message that RabbitMQ dead-letters is lost if the next queue does not accept it.",
-            "dead-letter-strategy=at-least-once with overflow=reject-publish, or only Bowline's"
-                + " dead letters"));
+    Check check = Check.warning("dead-letter-strategy", findingLocation);
+    Finding finding =
+        checkNoQueueHas(
+            check,
+            "A message that RabbitMQ dead-letters is kept until its next queue has it.",
+            new Fault<>(
+                queue ->
+                    hasDeadLetterExchange(queue)
+                        && !deadLettersAtLeastOnce(queue)
+                        && !hasUnknownDeadLettering(queue),
+                "a dead-letter exchange with the strategy at-most-once, which also applies without"
+                    + " overflow=reject-publish",
+                "A message that RabbitMQ dead-letters is lost if the next queue does not accept"
+                    + " it.",
+                AT_LEAST_ONCE_ADVICE + ", or only Bowline's dead letters"));
+    return unlessUnknown(
+        finding,
+        check,
+        "dead-letter-strategy or overflow",
+        RabbitQueueChecks::hasUnknownDeadLettering);
   }
 }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A queue, as the management API reports it. Immutable.
@@ -22,6 +23,9 @@ public record RabbitQueueInfo(
     Map<String, Object> policy,
     List<String> replicaNodes) {
 
+  /** The settings of a quorum queue of which the policy overrides the argument. */
+  private static final Set<String> POLICY_FIRST_SETTINGS = Set.of("overflow", "delayed-retry-type");
+
   public RabbitQueueInfo {
     type = type.toLowerCase(Locale.ROOT);
     arguments = Map.copyOf(arguments);
@@ -29,14 +33,21 @@ public record RabbitQueueInfo(
     replicaNodes = List.copyOf(replicaNodes);
   }
 
-  /** The effective value of a setting, by its name in policies: of two limits the stricter. */
+  /**
+   * The effective value of a setting, by its name in policies. Of two limits the stricter holds. Of
+   * other values the argument does, with a few exceptions on quorum queues.
+   */
   public Optional<Object> effectiveSetting(String name) {
     Object argument = arguments.get("x-" + name);
     Object policed = policy.get(name);
-    if (argument instanceof Number one && policed instanceof Number other) {
-      return Optional.of(stricterLimit(one, other));
+    if (argument == null || policed == null) {
+      return Optional.ofNullable(argument == null ? policed : argument);
     }
-    return Optional.ofNullable(argument == null ? policed : argument);
+    if (policed instanceof Number limit) {
+      // Erlang sorts a number before any other value.
+      return Optional.of(argument instanceof Number other ? stricterLimit(limit, other) : policed);
+    }
+    return Optional.of(isQuorum() && POLICY_FIRST_SETTINGS.contains(name) ? policed : argument);
   }
 
   /** The lower of two limits, where a negative one is no limit. */

@@ -15,6 +15,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
 import io.bowline.audit.AuditRefused;
+import io.bowline.audit.Audited;
 import io.bowline.audit.Durability;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
@@ -82,6 +83,10 @@ final class RabbitAuditIT {
 
   private TopicAudit audit(String name) {
     return bowline.audit(name).topics().get(0);
+  }
+
+  private TopicAudit audit(Audited use) {
+    return bowline.audit(List.of(use)).topics().get(0);
   }
 
   private static Status status(TopicAudit audit, String check) {
@@ -234,12 +239,65 @@ final class RabbitAuditIT {
   }
 
   @Test
+  void aGroupThatHasLostOneBindingIsFoundUntilEnsureRestoresIt() throws Exception {
+    TopicSpec spec = TopicSpec.of(name()).lanes(2).groups("billing", "mail");
+    String name = spec.topic();
+    bowline.admin().ensure(spec);
+    try (Channel channel = plain.createChannel()) {
+      channel.queueUnbind(name + ".billing.1", name, "1");
+      channel.queueBind(name + ".billing.1", name, "0");
+    }
+    Audited billing = Audited.topic(name).groups("billing");
+    assertEquals("not bound: " + name + ".billing.1", audit(billing).finding("group").read());
+    assertEquals(Status.FAIL, status(audit(billing), "group"));
+    assertEquals(Status.PASS, status(audit(billing.groups("mail")), "group"));
+    assertEquals(Status.FAIL, status(audit(name), "groups"));
+    bowline.admin().ensure(spec);
+    assertEquals(Status.PASS, status(audit(billing), "group"));
+    assertEquals(Status.PASS, status(audit(name), "groups"));
+  }
+
+  @Test
+  void aNamedQueueMayBeFedThroughAnotherExchange() throws Exception {
+    String inner = queue(true, Map.of("x-queue-type", "quorum"));
+    String outer = name();
+    bowline.admin().useQueue(outer, "billing", inner);
+    Audited billing = Audited.topic(outer).groups("billing");
+    try (Channel channel = plain.createChannel()) {
+      channel.exchangeDeclare(outer, BuiltinExchangeType.TOPIC, true);
+      assertEquals(Status.FAIL, status(audit(billing), "group"));
+      channel.exchangeBind(inner, outer, "order.*");
+      assertEquals(Status.PASS, status(audit(billing), "group"));
+    }
+  }
+
+  @Test
+  void aDeadLetterExchangeMustRouteTheKeyOfALane() throws Exception {
+    String name = name();
+    String letters = queue(true, Map.of("x-queue-type", "quorum"));
+    String exchange = name();
+    management.policy(
+        name, "^" + name, "{\"delivery-limit\":2,\"dead-letter-exchange\":\"" + exchange + "\"}");
+    bowline.admin().ensure(TopicSpec.of(name).lanes(1).groups("billing"));
+    auditOnce(name, one -> has(one, "delivery-limit", Status.FAIL));
+    try (Channel channel = plain.createChannel()) {
+      channel.exchangeDeclare(exchange, BuiltinExchangeType.DIRECT, true);
+      channel.queueBind(letters, exchange, "orders");
+      assertEquals(Status.FAIL, status(audit(name), "delivery-limit"));
+      channel.queueBind(letters, exchange, "0");
+      assertEquals(Status.PASS, status(audit(name), "delivery-limit"));
+    }
+  }
+
+  @Test
   void aShortTimeoutOfConsumersIsFound() throws Exception {
     String name = queue(true, Map.of("x-queue-type", "quorum", "x-consumer-timeout", 60_000));
     TopicAudit audit = auditOnce(name, one -> has(one, "consumer-timeout", Status.FAIL));
     assertTrue(audit.finding("consumer-timeout").read().endsWith(name), audit::toString);
     String patient = queue(true, Map.of("x-queue-type", "quorum", "x-consumer-timeout", 600_000));
-    auditOnce(patient, one -> has(one, "consumer-timeout", Status.PASS));
+    boolean ignored = server.origin().matches(".* 3\\.1[01]\\..*");
+    auditOnce(
+        patient, one -> has(one, "consumer-timeout", ignored ? Status.UNVERIFIABLE : Status.PASS));
   }
 
   @Test

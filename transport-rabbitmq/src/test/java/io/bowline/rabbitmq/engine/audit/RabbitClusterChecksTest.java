@@ -78,6 +78,14 @@ final class RabbitClusterChecksTest {
   }
 
   @Test
+  void aConsumerTimeoutThatTheBrokerMayIgnoreDoesNotPass() {
+    RabbitQueueInfo patient = queue(Map.of("consumer-timeout", 600_000), "a");
+    assertEquals(
+        Status.UNVERIFIABLE, finding("consumer-timeout", NODES, patient, "3.11.28").status());
+    assertEquals(Status.UNVERIFIABLE, timeout(Map.of("consumer-timeout", "long")).status());
+  }
+
+  @Test
   void aNodeWithAnAlarmIsNamed() {
     RabbitQueueInfo queue = queue(Map.of(), "a");
     Finding alarm =
