@@ -86,6 +86,8 @@ public final class ConsumerBuilder {
   /** The default {@link #replayedFor}: 7 days. */
   public static final Duration DEFAULT_REPLAYED_FOR = Duration.ofDays(7);
 
+  private static final Duration COMMIT_INTERVAL_WITH_INBOX = Duration.ofMillis(250);
+
   private final Connected broker;
   private final String topic;
   private final String group;
@@ -100,7 +102,7 @@ public final class ConsumerBuilder {
   private int maxMessagesInMemory = DEFAULT_MAX_MESSAGES;
   private OptionalLong maxBytesInMemory = OptionalLong.empty();
   private int maxMessagesPastOldestUnacknowledged = SubscriptionSpec.DEFAULT_MAX_SPAN;
-  private Duration commitInterval = SubscriptionSpec.DEFAULT_COMMIT_INTERVAL;
+  private @Nullable Duration commitInterval;
   private Duration leaveWithin = DEFAULT_LEAVE_WITHIN;
   private Retry retry = Retry.attempts(Retry.DEFAULT_ATTEMPTS);
   private HandlerFailureClassifier failureClasses = HandlerFailureClassifier.DEFAULT;
@@ -322,8 +324,9 @@ public final class ConsumerBuilder {
 
   /**
    * How often progress is committed, on brokers that keep one position for each lane, such as
-   * Kafka. The default is 10 ms. Reading does not wait for these commits; a rebalance and closing
-   * commit at once, and wait. A longer interval saves requests to the broker, but more messages are
+   * Kafka. The default is 10 ms, or 250 ms if the handler is that of an inbox, which skips
+   * redelivered messages. Reading does not wait for these commits; a rebalance and closing commit
+   * at once, and wait. A longer interval saves requests to the broker, but more messages are
    * redelivered after a crash. No effect on other brokers.
    *
    * @param interval zero commits as soon as the previous commit is answered
@@ -826,7 +829,7 @@ public final class ConsumerBuilder {
 
   private ReliableConsumer startConsumer(
       Object handler, Function<InterceptorChain, HandlerAdapter> callFactory) {
-    ConsumerSettings settings = buildSettings();
+    ConsumerSettings settings = buildSettings(handler);
     HandlerCompatibilityCheck checks = new HandlerCompatibilityCheck(broker, settings, handler);
     ReceiveEngine consumer;
     try {
@@ -865,7 +868,18 @@ public final class ConsumerBuilder {
             databaseOf);
   }
 
-  private ConsumerSettings buildSettings() {
+  private Duration chooseCommitInterval(Object handler) {
+    if (commitInterval != null) {
+      return commitInterval;
+    }
+    // A version guard remembers no ids, and so may let a redelivered message pass.
+    boolean isInbox = handler instanceof DeduplicatingHandler && handler instanceof Remembers;
+    return isInbox || bulkheads != null
+        ? COMMIT_INTERVAL_WITH_INBOX
+        : SubscriptionSpec.DEFAULT_COMMIT_INTERVAL;
+  }
+
+  private ConsumerSettings buildSettings(Object handler) {
     boolean needsAll = gapListener != null || gapStore != null || sentLog != null;
     TagFilter filter = needsAll ? tags.inConsumer() : tags;
     return new ConsumerSettings(
@@ -874,7 +888,7 @@ public final class ConsumerBuilder {
             group,
             maxMessagesInMemory,
             maxMessagesPastOldestUnacknowledged,
-            commitInterval,
+            chooseCommitInterval(handler),
             filter),
         messageFilter.predicate() != null,
         groupStart,

@@ -4,7 +4,11 @@ package io.bowline.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.bowline.dedupe.Remembers;
+import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.MemoryBudget;
+import io.bowline.engine.RequiredStore;
+import io.bowline.message.Received;
 import io.bowline.transport.Await;
 import io.bowline.transport.Connected;
 import io.bowline.transport.ManualMachine;
@@ -82,6 +86,62 @@ class ConsumerBoundsTest {
     fixture.consumer().close();
     fixture.builder.maxSpan(7);
     assertEquals(7, fixture.start().spec().maxSpan());
+  }
+
+  @Test
+  void aConsumerWithAnInboxCommitsLessOftenUnlessTheUserHasSetAnInterval()
+      throws InterruptedException {
+    assertEquals(Duration.ofMillis(250), commitIntervalWith(new Inbox()));
+    assertEquals(Duration.ofMillis(10), commitIntervalWith(new VersionGuard()));
+    fixture.builder.commitInterval(Duration.ofMillis(10));
+    assertEquals(Duration.ofMillis(10), commitIntervalWith(new Inbox()));
+  }
+
+  private Duration commitIntervalWith(Handler handler) throws InterruptedException {
+    ReliableConsumer consumer = fixture.builder.start(handler);
+    try (consumer) {
+      return fixture.broker.nextSubscription().spec().commitInterval();
+    }
+  }
+
+  private static class VersionGuard implements Handler, DeduplicatingHandler, RequiredStore {
+    @Override
+    public void handle(Received message) {}
+
+    @Override
+    public Runnable registerConsumer(String topic, String group) {
+      return () -> {};
+    }
+
+    @Override
+    public RequiredStore database() {
+      return this;
+    }
+
+    @Override
+    public String name() {
+      return "database";
+    }
+
+    @Override
+    public void probe() {}
+
+    @Override
+    public boolean couldOutageExplainStall(StalledConsumerState standstill) {
+      return false;
+    }
+  }
+
+  private static final class Inbox extends VersionGuard implements Remembers {
+    @Override
+    public Duration remembers() {
+      return Duration.ofDays(30);
+    }
+
+    @Override
+    public String memory() {
+      return "the inbox";
+    }
   }
 
   @Test

@@ -33,6 +33,8 @@ public final class OutboxReadScheduler {
   private static final long IDLE_PAUSE_PER_RELAY_NANOS = 125 * NANOS_PER_MILLI;
 
   private static final long IDLE_AFTER_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** The interval of reads under steady traffic: 25 ms, or twice that if they find several rows. */
   private static final Duration STEADY_TRAFFIC_READ_INTERVAL = Duration.ofMillis(25);
 
   /** An expensive read is followed by a cooldown of 6 times its cost, and of at most 5 s. */
@@ -193,6 +195,9 @@ public final class OutboxReadScheduler {
     failurePauseEndNanos = outcome == ReadOutcome.FAILED ? nextPollNanos : nowNanos;
     if (outcome != ReadOutcome.NOT_ASKED && outcome != ReadOutcome.MORE) {
       steadyTrafficLimiter.recordTransaction(startNanos);
+      if (rows > 1) { // only then does a longer pause make larger batches
+        steadyTrafficLimiter.recordTransaction(startNanos);
+      }
     }
     if (outcome == ReadOutcome.FOUND || outcome == ReadOutcome.EMPTY) {
       addSample(

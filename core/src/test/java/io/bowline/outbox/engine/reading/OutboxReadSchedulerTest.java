@@ -84,6 +84,17 @@ final class OutboxReadSchedulerTest {
     assertEquals(0, read(ReadOutcome.FOUND, 1));
   }
 
+  @Test
+  void readsThatFindSeveralRowsComeTwentyTimesASecond() {
+    rows = 2;
+    int reads = 0;
+    for (; now < 10 * SECOND; reads++) {
+      pace.recordAppend();
+      read(ReadOutcome.FOUND, 1);
+    }
+    assertEquals(205, reads);
+  }
+
   private long pauseAfterReadsOf(long... millis) {
     for (long one : millis) {
       read(ReadOutcome.FOUND, one);

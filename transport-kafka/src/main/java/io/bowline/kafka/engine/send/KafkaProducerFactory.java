@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaProducerFactory {
   private final KafkaClientSettings settings;
   private final Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory;
-  private final String clientIdSuffix;
+  private final Supplier<Map<String, Object>> settingsOfPair;
   private @Nullable Boolean firstProducerHasLargeBatches;
 
   /**
-   * @param clientIdSuffix is appended to the client id of the producers of a {@link
+   * @param settingsOfPair returns a new map of settings for the producers of a {@link
    *     SendersByBatchSize}
    */
   public KafkaProducerFactory(
       KafkaClientSettings settings,
-      String clientIdSuffix,
+      Supplier<Map<String, Object>> settingsOfPair,
       Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory) {
     this.settings = settings;
-    this.clientIdSuffix = clientIdSuffix;
+    this.settingsOfPair = settingsOfPair;
     this.producerFactory = producerFactory;
   }
 
@@ -58,8 +58,7 @@ public final class KafkaProducerFactory {
    * JMX.
    */
   private synchronized Map<String, Object> settingsWithUniqueClientId(boolean largeBatches) {
-    Map<String, Object> chosen = settings.forProducer();
-    chosen.computeIfPresent("client.id", (name, id) -> id + clientIdSuffix);
+    Map<String, Object> chosen = settingsOfPair.get();
     if (firstProducerHasLargeBatches == null) {
       firstProducerHasLargeBatches = largeBatches;
     } else if (firstProducerHasLargeBatches != largeBatches) {
