@@ -386,19 +386,17 @@ public final class JdbcOutbox extends RelayOperations {
       throw new OutboxFull(name, bound.maxPending());
     }
     Optional<DeferredAppends> deferral = appender.findDeferral(connection, transaction, messages);
-    JdbcTransactionRunner.TransactionWork<Boolean> insert =
+    if (deferral.isPresent()) {
+      // The commit tracks the table: once for all appends, and where a read starts no snapshot.
+      appender.append(transaction, deferral.get(), messages);
+      return true;
+    }
+    return writeAndTrackTargetTable(
+        transaction,
         t -> {
-          if (deferral.isPresent()) {
-            appender.append(t, deferral.get(), messages);
-          } else {
-            new OutboxRowInserter(t, name).append(messages, settings.keySequenceSource());
-          }
+          new OutboxRowInserter(t, name).append(messages, settings.keySequenceSource());
           return true;
-        };
-    // The tracking may read, so it waits for the commit where that would start the snapshot.
-    return (deferral.isPresent() && transaction.dialect().startsSnapshotAtFirstRead())
-        ? insert.runIn(transaction)
-        : writeAndTrackTargetTable(transaction, insert);
+        });
   }
 
   /** Runs the statements that number rows. As the commit itself, they may follow the deadline. */
@@ -412,10 +410,7 @@ public final class JdbcOutbox extends RelayOperations {
         appendTransactions,
         description,
         CallerTransactions.installed().findTimeLeft(connection),
-        t ->
-            t.dialect().startsSnapshotAtFirstRead()
-                ? writeAndTrackTargetTable(t, work)
-                : work.runIn(t));
+        t -> writeAndTrackTargetTable(t, work));
   }
 
   private <T> T writeAndTrackTargetTable(

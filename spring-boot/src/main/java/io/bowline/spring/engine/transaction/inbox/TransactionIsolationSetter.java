@@ -23,6 +23,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * pooler in front of PostgreSQL shares with other clients. So there a statement sets it for the
  * transaction alone. A statement does so too where JPA keeps Spring from setting a level, as
  * Hibernate does if it releases connections after each transaction. Thread-safe.
+ *
+ * <p>On MariaDB and MySQL the statement would save a round trip or two. But it applies to the next
+ * transaction that starts, which is the application's if ours ends before its first query.
  */
 final class TransactionIsolationSetter {
 

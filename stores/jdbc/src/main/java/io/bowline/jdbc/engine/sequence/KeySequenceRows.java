@@ -189,21 +189,21 @@ public final class KeySequenceRows {
       throws SQLException {
     Object[] values =
         assignmentsInLockOrder.stream().flatMap(one -> one.bindValues(source).stream()).toArray();
-    try (PreparedStatement add =
-        transaction.prepare(
-            transaction.withoutSnapshotCheck(
-                transaction.dialect().incrementKeyCountersSql(assignmentsInLockOrder.size())
-                    + transaction.dialect().returningCountersClause(transaction)),
-            values)) {
-      if (add.execute()) {
-        try (ResultSet rows = add.getResultSet()) {
-          readNextNumbers(rows, assignmentsInLockOrder);
-          return;
-        }
-      }
+    Dialect dialect = transaction.dialect();
+    String returning = dialect.returningCountersClause(transaction);
+    String increment =
+        transaction.withoutSnapshotCheck(
+            dialect.incrementKeyCountersSql(assignmentsInLockOrder.size()) + returning);
+    if (returning.isEmpty()) {
+      transaction.update(increment, values);
+      // The rows are locked, so no other transaction has changed them.
+      queryNextNumbers(transaction, assignmentsInLockOrder);
+      return;
     }
-    // The rows are locked, so no other transaction has changed them.
-    queryNextNumbers(transaction, assignmentsInLockOrder);
+    try (PreparedStatement add = transaction.prepare(increment, values);
+        ResultSet rows = add.executeQuery()) {
+      readNextNumbers(rows, assignmentsInLockOrder);
+    }
   }
 
   private static void queryNextNumbers(Transaction transaction, List<KeyNumberRequest> assignments)

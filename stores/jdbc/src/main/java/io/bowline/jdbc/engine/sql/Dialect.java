@@ -25,6 +25,8 @@ public abstract class Dialect {
    */
   static final String SET_READ_COMMITTED = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
 
+  static final String RETURNING_COUNTERS = " returning sequence_key, last_number";
+
   /** The SQL state of a change that is refused while a transaction is open. */
   static final String TRANSACTION_OPEN_SQL_STATE = "25001";
 
@@ -396,6 +398,14 @@ public abstract class Dialect {
   /** Whether the driver can send several statements that return rows in one round trip. */
   boolean canSendQueriesInOneRoundTrip(Connection connection) {
     return false;
+  }
+
+  /**
+   * One statement that does the work of a waiting statement, and then applies a setting; empty if
+   * they must stay two. The columns of the waiting statement keep their positions.
+   */
+  Optional<String> withSetting(String waitingStatement, String setting) {
+    return Optional.empty();
   }
 
   /** Whether a commit can follow a query in its round trip, and the driver then sends no other. */

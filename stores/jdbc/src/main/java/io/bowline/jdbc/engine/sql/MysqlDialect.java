@@ -153,7 +153,7 @@ final class MysqlDialect extends Dialect {
   @Override
   public String returningCountersClause(Transaction transaction) throws SQLException {
     return returnsInsertedRows(transaction.metaData()) && !transaction.hasSqlFirewall()
-        ? " returning sequence_key, last_number"
+        ? RETURNING_COUNTERS
         : "";
   }
 

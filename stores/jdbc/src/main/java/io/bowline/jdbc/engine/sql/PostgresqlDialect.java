@@ -51,6 +51,7 @@ public final class PostgresqlDialect extends Dialect {
   private static final String SELECT_SETTINGS =
       "select current_setting('synchronous_commit'), current_setting('server_encoding')";
 
+  private static final String SELECT = "select ";
   private static final String SET_IDLE_TIMEOUT = "set local idle_in_transaction_session_timeout = ";
 
   /**
@@ -363,7 +364,8 @@ public final class PostgresqlDialect extends Dialect {
    */
   public String incrementCounterIfSql(String condition) {
     return upsertKeyCountersSql(
-        "select ?, ?, ?, ?, ?, " + nowTimestampSql() + " where " + condition);
+            "select ?, ?, ?, ?, ?, " + nowTimestampSql() + " where " + condition)
+        + RETURNING_COUNTERS;
   }
 
   private static String upsertKeyCountersSql(String rowSourceSql) {
@@ -371,8 +373,12 @@ public final class PostgresqlDialect extends Dialect {
         + " last_number, drawn_at) "
         + rowSourceSql
         + " on conflict (sequence_key) do update set last_number = t.last_number"
-        + " + excluded.last_number, drawn_at = excluded.drawn_at"
-        + " returning sequence_key, last_number";
+        + " + excluded.last_number, drawn_at = excluded.drawn_at";
+  }
+
+  @Override
+  public String returningCountersClause(Transaction transaction) {
+    return RETURNING_COUNTERS;
   }
 
   @Override
@@ -562,6 +568,20 @@ public final class PostgresqlDialect extends Dialect {
   @Override
   boolean canSendQueriesInOneRoundTrip(Connection connection) {
     return !readDriverProperty(connection, GET_PREPARE_THRESHOLD).equals(Optional.of("-1"));
+  }
+
+  /** A setting is a query without a table, so its columns can join those of another one. */
+  @Override
+  Optional<String> withSetting(String waitingStatement, String setting) {
+    String query =
+        waitingStatement.startsWith(SET_IDLE_TIMEOUT)
+            ? "select set_config('idle_in_transaction_session_timeout', '"
+                + waitingStatement.substring(SET_IDLE_TIMEOUT.length())
+                + "', true)"
+            : waitingStatement;
+    return query.startsWith(SELECT) && setting.startsWith(SELECT)
+        ? Optional.of(query + ", " + setting.substring(SELECT.length()))
+        : Optional.empty();
   }
 
   /**

@@ -221,7 +221,13 @@ public final class Transaction {
 
   /** Runs a statement, and returns how many rows it changed. */
   public int update(String sql, Object... values) throws SQLException {
-    return runStatement(sql, values, Statement::getUpdateCount);
+    if (!statementsToSendWithNext.isEmpty()) {
+      return runStatement(sql, values, Statement::getUpdateCount);
+    }
+    try (PreparedStatement statement = prepare(sql, values)) {
+      // Before execute() and executeBatch(), MySQL's driver asks whether the session is read-only.
+      return statement.executeUpdate();
+    }
   }
 
   /** Runs an insert; false if a row with its key exists, which does not end the transaction. */
@@ -262,6 +268,10 @@ public final class Transaction {
 
   private <T> int[] runBatch(
       PreparedStatement statement, List<T> items, Function<T, List<?>> values) throws SQLException {
+    if (items.size() == 1) { // saves a round trip, as in update()
+      bindParameters(statement, values.apply(items.get(0)).toArray());
+      return new int[] {statement.executeUpdate()};
+    }
     for (T item : items) {
       bindParameters(statement, values.apply(item).toArray());
       statement.addBatch();
@@ -408,7 +418,7 @@ public final class Transaction {
   public void forceIndexes() throws SQLException {
     Optional<String> set = dialect.forceIndexesSql();
     if (set.isPresent()) {
-      sendWithNextStatement(set.get());
+      sendSettingWithNextStatement(set.get());
     }
   }
 
@@ -420,20 +430,42 @@ public final class Transaction {
     if (statementsToSendWithNext.isEmpty()) {
       execute(sql);
     } else {
-      sendWithNextStatement(sql);
+      sendSettingWithNextStatement(sql);
     }
   }
 
-  /** Runs a statement ahead of the next one, in the same round trip if the driver can do that. */
-  public void sendWithNextStatement(String sql) throws SQLException {
-    if (dialect.canSendQueriesInOneRoundTrip(connection)) {
-      deferStatement(sql);
-    } else {
-      execute(sql);
+  /**
+   * Applies a setting ahead of the next statement, in the same round trip if the driver can do
+   * that. It becomes part of the last statement that waits, if the dialect can combine them.
+   */
+  private void sendSettingWithNextStatement(String setting) throws SQLException {
+    if (!dialect.canSendQueriesInOneRoundTrip(connection)) {
+      execute(setting);
+    } else if (statementsToSendWithNext.isEmpty() || !tryCombineWithLastDeferred(setting)) {
+      deferStatement(setting);
     }
   }
 
-  /** As {@link #sendWithNextStatement}, for one query whose rows are wanted. */
+  private boolean tryCombineWithLastDeferred(String setting) {
+    int lastIndex = statementsToSendWithNext.size() - 1;
+    String last = statementsToSendWithNext.get(lastIndex);
+    String combined = dialect.withSetting(last, setting).orElse(null);
+    if (combined == null) {
+      return false;
+    }
+    statementsToSendWithNext =
+        concatLists(statementsToSendWithNext.subList(0, lastIndex), List.of(combined));
+    if (queryToSendWithNext != null && queryToSendWithNext.sql.equals(last)) {
+      queryToSendWithNext = new DeferredQuery(combined, queryToSendWithNext.consumer);
+    }
+    return true;
+  }
+
+  /**
+   * Runs a query ahead of the next statement, in the same round trip if the driver can do that.
+   *
+   * @param query nothing but {@code select} and its columns, since settings may add further ones
+   */
   public void queryWithNextStatement(String query, RowConsumer consumer) throws SQLException {
     if (dialect.canSendQueriesInOneRoundTrip(connection)) {
       deferStatement(query);
