@@ -26,6 +26,24 @@ final class DocumentationTest {
   }
 
   @Test
+  void typesThatTheArchitectureNamesAreThere() {
+    SourceFile page =
+        FILES.stream()
+            .filter(file -> file.path().equals("docs/internals/architecture.md"))
+            .findFirst()
+            .orElseThrow();
+    Findings.none(new TypeNameRules(FILES).missingTypes(page));
+  }
+
+  @Test
+  void aTypeThatIsGoneIsFound() {
+    SourceFile source =
+        new SourceFile("Relay.java", "\nimport a.Clock;\n/** Once Poller. */ record Relay() {}");
+    SourceFile page = new SourceFile("a.md", "`Relay.start` has a `Clock`.\n`Poller` runs `SQL`.");
+    assertEquals(List.of("a.md:2"), places(new TypeNameRules(List.of(source)).missingTypes(page)));
+  }
+
+  @Test
   void everyPromiseNamesItsTest() {
     Findings.none(guarantees().flatMap(page -> LINKS.unproven(page, PROMISED)));
   }
