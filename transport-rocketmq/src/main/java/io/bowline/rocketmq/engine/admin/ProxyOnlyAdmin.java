@@ -5,7 +5,7 @@ import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
 import io.bowline.rocketmq.engine.audit.RocketBrokerChecks;
-import io.bowline.rocketmq.engine.audit.RocketBrokerInfo;
+import io.bowline.rocketmq.engine.audit.RocketTopicBrokers;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.group.RetryAndLossMailbox;
 import io.bowline.rocketmq.engine.group.RocketGroupMember;
@@ -115,7 +115,7 @@ final class ProxyOnlyAdmin implements RocketTopicAdmin {
 
   @Override
   public TopicAudit audit(String topic) {
-    Fact<List<RocketBrokerInfo>> brokers =
+    Fact<RocketTopicBrokers> brokers =
         Fact.unknown("the proxy does not report it", "add namesrv=host:9876 to the address");
     return new TopicAudit(
         topic,

@@ -5,7 +5,9 @@ import io.bowline.audit.Fact;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.remoting.exception.RemotingException;
@@ -16,19 +18,19 @@ final class ControllerSettingsReader {
   private static final String UNCLEAN_ELECTION_SETTING = "enableElectUncleanMaster";
 
   private final DefaultMQAdminExt admin;
-  private final Map<String, Fact<Boolean>> uncleanElectionByAddress = new HashMap<>();
+  private final Map<String, Fact<String>> uncleanElectionByAddress = new HashMap<>();
 
   ControllerSettingsReader(DefaultMQAdminExt admin) {
     this.admin = admin;
   }
 
   /**
-   * Whether a lagging replica may become the master of a broker with these settings. Each
+   * The least safe {@code enableElectUncleanMaster} among the controllers of this broker. Each
    * controller has its own setting, and the leading one decides.
    */
-  Fact<Boolean> allowsUncleanElection(Properties broker) throws Exception {
+  Fact<String> fetchUncleanElection(Properties broker) throws Exception {
     if (!Boolean.parseBoolean(broker.getProperty("enableControllerMode"))) {
-      return Fact.of(false);
+      return Fact.of("false");
     }
     String addresses = broker.getProperty("controllerAddr", "").trim();
     boolean byName = Boolean.parseBoolean(broker.getProperty("fetchControllerAddrByDnsLookup"));
@@ -36,19 +38,21 @@ final class ControllerSettingsReader {
       return unknownSetting(
           "the broker finds its controllers by DNS, or does not name them", "<each controller>");
     }
-    Fact<Boolean> all = Fact.of(false);
+    Fact<String> all = Fact.of("false");
     for (String address : Arrays.asList(addresses.split("\\s*;\\s*"))) {
-      Fact<Boolean> one = getOrFetchUncleanElection(address);
-      if (one.value().orElse(false)) {
+      Fact<String> one = getOrFetchUncleanElection(address);
+      if (one.value().filter(Boolean::parseBoolean).isPresent()) {
         return one;
       }
-      all = one.value().isPresent() ? all : one;
+      if (all.value().isPresent() && !one.value().equals(Optional.of("false"))) {
+        all = one;
+      }
     }
     return all;
   }
 
-  private Fact<Boolean> getOrFetchUncleanElection(String address) throws Exception {
-    Fact<Boolean> known = uncleanElectionByAddress.get(address);
+  private Fact<String> getOrFetchUncleanElection(String address) throws Exception {
+    Fact<String> known = uncleanElectionByAddress.get(address);
     if (known == null) {
       known = fetchUncleanElectionSetting(address);
       uncleanElectionByAddress.put(address, known);
@@ -56,14 +60,14 @@ final class ControllerSettingsReader {
     return known;
   }
 
-  private Fact<Boolean> fetchUncleanElectionSetting(String address) throws Exception {
+  private Fact<String> fetchUncleanElectionSetting(String address) throws Exception {
     try {
       Properties settings = admin.getControllerConfig(List.of(address)).get(address);
       String unclean = settings == null ? null : settings.getProperty(UNCLEAN_ELECTION_SETTING);
       return unclean == null
           ? unknownSetting(
               "controller " + address + " does not report " + UNCLEAN_ELECTION_SETTING, address)
-          : Fact.of(Boolean.parseBoolean(unclean));
+          : Fact.of(unclean.trim().toLowerCase(Locale.ROOT));
     } catch (RemotingException away) {
       return unknownSetting("controller " + address + " cannot be reached from here", address);
     } catch (MQClientException refused) {
@@ -73,7 +77,7 @@ final class ControllerSettingsReader {
     }
   }
 
-  private static Fact<Boolean> unknownSetting(String why, String address) {
+  private static Fact<String> unknownSetting(String why, String address) {
     return Fact.unknown(
         why,
         "see that "

@@ -5,14 +5,18 @@ import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
 import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
+import io.bowline.rocketmq.engine.broker.QueueLayoutRecord;
 import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.transport.TransportException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.function.Supplier;
 import org.apache.rocketmq.client.exception.MQBrokerException;
+import org.apache.rocketmq.common.TopicConfig;
+import org.apache.rocketmq.remoting.exception.RemotingException;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 
@@ -21,17 +25,20 @@ public final class RocketAudit {
   private RocketAudit() {}
 
   /** Findings about the brokers; UNVERIFIABLE if one refuses to report its settings. */
-  public static TopicAudit auditTopic(String topic, Supplier<List<RocketBrokerInfo>> brokerLookup) {
-    Fact<List<RocketBrokerInfo>> brokers = fetchUnlessRefused(brokerLookup);
+  public static TopicAudit auditTopic(String topic, Supplier<RocketTopicBrokers> brokerLookup) {
+    Fact<RocketTopicBrokers> brokers = fetchUnlessRefused(brokerLookup);
     return new TopicAudit(
         topic,
-        brokers.value().map(RocketBrokerChecks::durability).orElse(Durability.UNVERIFIED),
-        brokers.then(all -> Fact.of(RocketBrokerChecks.retentionOf(all))),
+        brokers
+            .value()
+            .map(all -> RocketBrokerChecks.durability(all.present()))
+            .orElse(Durability.UNVERIFIED),
+        brokers.then(all -> Fact.of(RocketBrokerChecks.retentionOf(all.present()))),
         new RocketBrokerChecks(topic, brokers).checkAll());
   }
 
-  private static Fact<List<RocketBrokerInfo>> fetchUnlessRefused(
-      Supplier<List<RocketBrokerInfo>> brokerLookup) {
+  private static Fact<RocketTopicBrokers> fetchUnlessRefused(
+      Supplier<RocketTopicBrokers> brokerLookup) {
     try {
       return Fact.of(brokerLookup.get());
     } catch (TransportException e) {
@@ -44,21 +51,37 @@ public final class RocketAudit {
     }
   }
 
-  public static List<RocketBrokerInfo> readBrokerFacts(
+  public static RocketTopicBrokers readBrokerFacts(
       DefaultMQAdminExt admin, String topic, Collection<BrokerData> brokers) throws Exception {
     List<RocketBrokerInfo> facts = new ArrayList<>();
     ControllerSettingsReader controllers = new ControllerSettingsReader(admin);
     for (BrokerData broker : brokers) {
       String master = RocketBrokerLookup.requireMaster(broker);
       Properties settings = admin.getBrokerConfig(master);
+      TopicConfig topicConfig = admin.examineTopicConfig(master, topic);
       facts.add(
           new RocketBrokerInfo(
               broker.getBrokerName(),
               broker.getBrokerAddrs().size(),
               settings,
-              controllers.allowsUncleanElection(settings),
-              FifoTopicConfig.messageTypeOf(admin.examineTopicConfig(master, topic))));
+              fetchStatistics(admin, master),
+              controllers.fetchUncleanElection(settings),
+              FifoTopicConfig.messageTypeOf(topicConfig),
+              topicConfig.getAttributes().getOrDefault("cleanup.policy", "DELETE")));
     }
-    return facts;
+    // The name server forgets a master as soon as it stops, unless it has a replica.
+    List<String> present = facts.stream().map(RocketBrokerInfo::name).toList();
+    return new RocketTopicBrokers(
+        facts, QueueLayoutRecord.read(admin, topic).mastersMissingFrom(present));
+  }
+
+  /** Empty if the master does not report them, since no critical check needs them. */
+  private static Map<String, String> fetchStatistics(DefaultMQAdminExt admin, String master)
+      throws InterruptedException {
+    try {
+      return admin.fetchBrokerRuntimeStats(master).getTable();
+    } catch (MQBrokerException | RemotingException unreported) {
+      return Map.of();
+    }
   }
 }

@@ -6,28 +6,50 @@ import io.bowline.audit.Fact;
 import io.bowline.audit.Fault;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
+import io.bowline.audit.Finding.Severity;
+import io.bowline.audit.Finding.Status;
 import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Findings about the brokers of a topic. Pure. */
 public final class RocketBrokerChecks {
   private static final int MIN_SAFE_RETENTION_HOURS = 24;
   private static final String IN_BROKER_CONF_ADVICE = " in broker.conf, then restart it";
+  private static final List<Status> WORST_FIRST =
+      List.of(Status.FAIL, Status.UNVERIFIABLE, Status.PASS);
+  private static final List<String> REPLICATION_SETTINGS =
+      List.of(
+          "brokerRole",
+          "inSyncReplicas",
+          "minInSyncReplicas",
+          "allAckInSyncStateSet",
+          "enableControllerMode",
+          "enableDLegerCommitLog",
+          "dLegerPeers",
+          "duplicationEnable",
+          "enableAutoInSyncReplicas",
+          "enableSlaveActingMaster");
 
   private final String findingLocation;
   private final Fact<List<RocketBrokerInfo>> brokers;
+  private final Fact<List<String>> absentMasters;
 
-  public RocketBrokerChecks(String topic, Fact<List<RocketBrokerInfo>> brokers) {
+  public RocketBrokerChecks(String topic, Fact<RocketTopicBrokers> brokers) {
     this.findingLocation = "the brokers of topic " + topic;
-    this.brokers = brokers;
+    this.brokers = brokers.then(all -> Fact.of(all.present()));
+    this.absentMasters = brokers.then(all -> Fact.of(all.absentMasters()));
   }
 
   /** The durability of a topic's weakest broker. */
   static Durability durability(List<RocketBrokerInfo> brokers) {
     if (brokers.isEmpty()
-        || brokers.stream().anyMatch(RocketBrokerChecks::confirmsFromProcessMemory)) {
+        || brokers.stream().anyMatch(RocketBrokerInfo::confirmsFromProcessMemory)) {
       return Durability.UNVERIFIED;
     }
     boolean flushed = brokers.stream().allMatch(RocketBrokerInfo::flushesSynchronously);
@@ -39,22 +61,55 @@ public final class RocketBrokerChecks {
 
   public List<Finding> checkAll() {
     return List.of(
-        checkReplication(),
-        checkTransientStorePool(),
-        checkAutoInSyncReplicas(),
+        requireKnownValues(checkReplication(), REPLICATION_SETTINGS),
+        requireKnownValues(checkTransientStorePool(), List.of("transientStorePoolEnable")),
+        requireKnownValues(
+            checkAutoInSyncReplicas(),
+            List.of("enableAutoInSyncReplicas", "enableSlaveActingMaster")),
         checkUncleanElection(),
-        checkSyncFlush(),
-        checkPropertyCrc(),
-        checkRetention(),
-        checkAutoCreateTopics(),
-        checkAutoCreateGroups(),
+        checkMasters(),
+        requireKnownValues(checkSyncFlush(), List.of("flushDiskType", "enableDLegerCommitLog")),
+        requireKnownValues(
+            checkPropertyCrc(),
+            List.of("enabledAppendPropCRC", "forceVerifyPropCRC", "checkCRCOnRecover")),
+        requireKnownValues(
+            checkRetention(),
+            List.of(
+                "fileReservedTime",
+                "cleanFileForciblyEnable",
+                "diskSpaceCleanForciblyRatio",
+                "diskSpaceWarningLevelRatio")),
+        requireKnownValues(checkAutoCreateTopics(), List.of("autoCreateTopicEnable")),
+        requireKnownValues(checkAutoCreateGroups(), List.of("autoCreateSubscriptionGroup")),
         checkMessageType());
   }
 
   /** The shortest retention among the brokers. */
   static Duration retentionOf(List<RocketBrokerInfo> brokers) {
     return Duration.ofHours(
-        brokers.stream().mapToInt(one -> one.intSetting("fileReservedTime")).min().orElse(0));
+        brokers.stream().mapToInt(one -> one.intSetting("fileReservedTime", 0)).min().orElse(0));
+  }
+
+  /** Makes a finding UNVERIFIABLE if a setting that decides it has an unknown value. */
+  private Finding requireKnownValues(Finding finding, List<String> settings) {
+    for (RocketBrokerInfo broker : brokers.value().orElse(List.of())) {
+      List<String> unknown = broker.unknownValues(settings);
+      if (!unknown.isEmpty()) {
+        return withUnknownValue(finding, String.join(", ", unknown), broker);
+      }
+    }
+    return finding;
+  }
+
+  /** An unknown value alone stops no service: it is critical only if the check fails anyway. */
+  private static Finding withUnknownValue(Finding finding, String value, RocketBrokerInfo broker) {
+    Check check = finding.check();
+    if (finding.status() == Status.PASS && check.severity() == Severity.CRITICAL) {
+      check = Check.warning(check.name(), check.where());
+    }
+    return check.unverifiable(
+        "the audit does not know %s of %s".formatted(value, broker.name()),
+        "look up that value in the broker's documentation");
   }
 
   private Finding checkNoBrokerHas(Check check, String passText, Fault<RocketBrokerInfo> fault) {
@@ -65,21 +120,42 @@ public final class RocketBrokerChecks {
     return brokers.stream().map(RocketBrokerInfo::name).collect(Collectors.joining(", "));
   }
 
+  /** Joins the different remedies of the brokers that have a fault. */
+  private String formatRemedies(
+      Predicate<RocketBrokerInfo> fault, Function<RocketBrokerInfo, String> remedy) {
+    return brokers.value().orElse(List.of()).stream()
+        .filter(fault)
+        .map(remedy)
+        .distinct()
+        .collect(Collectors.joining("; "));
+  }
+
   private Finding checkReplication() {
+    Predicate<RocketBrokerInfo> fault = one -> !one.replicatesSynchronously();
     return checkNoBrokerHas(
         Check.critical("replication", findingLocation),
         "Two brokers have a confirmed message.",
         new Fault<>(
-            one -> !one.replicatesSynchronously(),
+            fault,
             "no replica, or the broker does not wait for it",
             "There is one copy of a confirmed message: it is lost with the broker's disk.",
-            "a replica, and brokerRole=SYNC_MASTER with inSyncReplicas=2; or a controller, with"
-                + " allAckInSyncStateSet=true and minInSyncReplicas=2"
-                + IN_BROKER_CONF_ADVICE));
+            formatRemedies(fault, RocketBrokerChecks::replicationRemedy)));
   }
 
-  private static boolean confirmsFromProcessMemory(RocketBrokerInfo broker) {
-    return broker.isTrue("transientStorePoolEnable") && !broker.flushesSynchronously();
+  private static String replicationRemedy(RocketBrokerInfo broker) {
+    if (broker.usesDLedger()) {
+      return "run three brokers in the DLedger group, and name them all in dLegerPeers";
+    }
+    if (broker.fewestConfirmedCopies() > 1) {
+      return "start a replica";
+    }
+    return (broker.masterAndReplicaCount() > 1 ? "" : "start a replica, and set ")
+        + (broker.isTrue("duplicationEnable") ? "duplicationEnable=false, " : "")
+        + (broker.hasController()
+            ? "allAckInSyncStateSet=true"
+            : "brokerRole=SYNC_MASTER, inSyncReplicas=2")
+        + " and minInSyncReplicas=2"
+        + IN_BROKER_CONF_ADVICE;
   }
 
   private Finding checkTransientStorePool() {
@@ -87,7 +163,7 @@ public final class RocketBrokerChecks {
         Check.critical("transient-store-pool", findingLocation),
         "Confirmed messages survive a crash of the broker's process.",
         new Fault<>(
-            RocketBrokerChecks::confirmsFromProcessMemory,
+            RocketBrokerInfo::confirmsFromProcessMemory,
             "transientStorePoolEnable with ASYNC_FLUSH",
             "Confirmed messages are in the broker's memory, and are lost if it crashes.",
             "transientStorePoolEnable=false" + IN_BROKER_CONF_ADVICE));
@@ -96,10 +172,9 @@ public final class RocketBrokerChecks {
   private Finding checkAutoInSyncReplicas() {
     return checkNoBrokerHas(
         Check.critical("auto-in-sync-replicas", findingLocation),
-        "A confirm means the same when replicas are down.",
+        "enableAutoInSyncReplicas does not let the master confirm alone.",
         new Fault<>(
-            one ->
-                one.isTrue("enableAutoInSyncReplicas") && one.intSetting("minInSyncReplicas") < 2,
+            one -> one.lowersInSyncReplicas() && one.intSetting("minInSyncReplicas", 1) < 2,
             "enableAutoInSyncReplicas with minInSyncReplicas below 2",
             "While replicas lag, a message is confirmed that only the master has.",
             "minInSyncReplicas=2" + IN_BROKER_CONF_ADVICE));
@@ -117,7 +192,7 @@ public final class RocketBrokerChecks {
   private static Finding judgeUncleanElection(Check check, List<RocketBrokerInfo> topicBrokers) {
     List<RocketBrokerInfo> unclean =
         topicBrokers.stream()
-            .filter(one -> one.allowsUncleanElection().value().orElse(false))
+            .filter(one -> one.uncleanElection().value().orElse("").equals("true"))
             .toList();
     if (!unclean.isEmpty()) {
       return check.fail(
@@ -127,25 +202,54 @@ public final class RocketBrokerChecks {
               + " and in its configuration file");
     }
     for (RocketBrokerInfo one : topicBrokers) {
-      if (one.allowsUncleanElection().value().isEmpty()) {
-        return check.unverifiable(
-            one.allowsUncleanElection().why(), one.allowsUncleanElection().remedy());
+      if (one.uncleanElection().value().isEmpty()) {
+        return check.unverifiable(one.uncleanElection().why(), one.uncleanElection().remedy());
       }
     }
-    return check.pass(
-        "no controller, or enableElectUncleanMaster=false",
-        "A lagging replica cannot become master.");
+    Finding passed =
+        check.pass(
+            "no controller, or enableElectUncleanMaster=false",
+            "No controller elects a replica that it knows to be out of sync.");
+    for (RocketBrokerInfo one : topicBrokers) {
+      String value = one.uncleanElection().value().orElseThrow();
+      if (!value.equals("false")) {
+        return withUnknownValue(passed, "enableElectUncleanMaster=" + value, one);
+      }
+    }
+    return passed;
+  }
+
+  /** Only a warning, since a service must be able to start while one of several masters is away. */
+  private Finding checkMasters() {
+    Check check = Check.warning("masters", findingLocation);
+    return absentMasters.judge(
+        check,
+        absent ->
+            absent.isEmpty()
+                ? check.pass("no recorded master is absent", "The report covers all known masters.")
+                : check.fail(
+                    "absent, and not audited: " + String.join(", ", absent),
+                    "Their messages cannot be read, and may have no other copy.",
+                    "start them with their own disks. If they were removed for good, delete the"
+                        + " topic's record: mqadmin deleteKvConfig -s BOWLINE_QUEUES -k <topic>"));
   }
 
   private Finding checkSyncFlush() {
+    Predicate<RocketBrokerInfo> fault = one -> !one.flushesSynchronously();
     return checkNoBrokerHas(
         Check.warning("flush", findingLocation),
-        "Confirmed messages are on disk.",
+        "Confirmed messages are on the master's disk.",
         new Fault<>(
-            one -> !one.flushesSynchronously(),
-            "flushDiskType is not SYNC_FLUSH",
+            fault,
+            "flushDiskType is not SYNC_FLUSH, or DLedger ignores it",
             "A power failure loses the messages of the last few hundred milliseconds.",
-            "flushDiskType=SYNC_FLUSH" + IN_BROKER_CONF_ADVICE));
+            formatRemedies(
+                fault,
+                one ->
+                    one.usesDLedger()
+                        ? "give the brokers separate power supplies, or replace DLedger by a"
+                            + " controller"
+                        : "flushDiskType=SYNC_FLUSH" + IN_BROKER_CONF_ADVICE)));
   }
 
   private Finding checkPropertyCrc() {
@@ -153,24 +257,72 @@ public final class RocketBrokerChecks {
         Check.notice("property-crc", findingLocation),
         "A message that the broker was storing when it crashed is discarded.",
         new Fault<>(
-            one -> !one.isTrue("enabledAppendPropCRC") || !one.isTrue("forceVerifyPropCRC"),
-            "enabledAppendPropCRC or forceVerifyPropCRC is not true",
+            one -> !one.verifiesPropertyCrc(),
+            "enabledAppendPropCRC, forceVerifyPropCRC or checkCRCOnRecover is not in effect",
             "A message that the broker was storing when it crashed can be delivered without its key"
                 + " and headers.",
-            "on a new broker, enabledAppendPropCRC=true and forceVerifyPropCRC=true in broker.conf."
+            "on a new broker of 5.2 or later without DLedger, set all three to true in broker.conf."
                 + " A broker that has messages without a CRC deletes them with"
                 + " forceVerifyPropCRC"));
   }
 
   private Finding checkRetention() {
-    return checkNoBrokerHas(
-        Check.warning("retention", findingLocation),
-        "A group can stop for a day without losing messages.",
-        new Fault<>(
-            one -> one.intSetting("fileReservedTime") < MIN_SAFE_RETENTION_HOURS,
-            "fileReservedTime is less than " + MIN_SAFE_RETENTION_HOURS + " h",
-            "Messages that a group has not read by then are deleted.",
-            "fileReservedTime=72" + IN_BROKER_CONF_ADVICE));
+    Check check = Check.warning("retention", findingLocation);
+    return brokers.judge(
+        check,
+        all ->
+            all.stream()
+                .map(one -> judgeRetention(check, one))
+                .min(Comparator.comparingInt(one -> WORST_FIRST.indexOf(one.status())))
+                .orElseGet(() -> check.unverifiable("no broker is known", "repeat the audit")));
+  }
+
+  private static Finding judgeRetention(Check check, RocketBrokerInfo broker) {
+    if (broker.intSetting("fileReservedTime", 0) < MIN_SAFE_RETENTION_HOURS) {
+      return check.fail(
+          "fileReservedTime is less than %d h: %s"
+              .formatted(MIN_SAFE_RETENTION_HOURS, broker.name()),
+          "Messages that a group has not read by then are deleted.",
+          "fileReservedTime=72" + IN_BROKER_CONF_ADVICE);
+    }
+    if (broker.topicCleanupPolicy().equals("COMPACTION")) {
+      return check.fail(
+          "the topic has cleanup.policy COMPACTION: " + broker.name(),
+          "Compaction deletes messages even if they are unread.",
+          "use a topic with cleanup.policy DELETE");
+    }
+    Finding byDisk = judgeDiskUse(check, broker);
+    return broker.topicCleanupPolicy().equals("DELETE") || byDisk.status() == Status.FAIL
+        ? byDisk
+        : withUnknownValue(byDisk, "cleanup.policy=" + broker.topicCleanupPolicy(), broker);
+  }
+
+  private static Finding judgeDiskUse(Check check, RocketBrokerInfo broker) {
+    if (!broker.mayDeleteEarly()) {
+      return check.pass(
+          "cleanFileForciblyEnable=false", "A group can stop for a day without losing messages.");
+    }
+    String keepMessages =
+        "set cleanFileForciblyEnable=false in broker.conf and restart the broker, which then"
+            + " refuses sends when it is full";
+    int limit = broker.earlyDeletionPercent();
+    OptionalInt use = broker.diskUsePercent();
+    if (use.isPresent() && use.getAsInt() > limit) {
+      return check.fail(
+          "the disk of %s is %d %% full".formatted(broker.name(), use.getAsInt()),
+          "Above %d %%, the broker deletes its oldest messages, read or not.".formatted(limit),
+          "enlarge the disk, or " + keepMessages);
+    }
+    // Brokers that share a disk also delete by the use of their share, which they do not report.
+    if (use.isEmpty() || broker.intSetting("replicasPerDiskPartition", 1) > 1) {
+      return check.unverifiable(
+          broker.name() + " does not report how much of its disk space it uses",
+          "monitor the disk, or " + keepMessages);
+    }
+    return check.pass(
+        "fileReservedTime is a day or more, and no disk is too full",
+        "A group can stop for a day without losing messages, unless a disk gets more than %d %% full."
+            .formatted(limit));
   }
 
   private Finding checkAutoCreateTopics() {
@@ -198,7 +350,7 @@ public final class RocketBrokerChecks {
   private Finding checkMessageType() {
     return checkNoBrokerHas(
         Check.warning("message-type", findingLocation),
-        "Messages of a key are delivered in order.",
+        "The topic keeps the order of a key for ordered groups.",
         new Fault<>(
             one -> !one.topicType().equals("FIFO"),
             "message.type is not FIFO",

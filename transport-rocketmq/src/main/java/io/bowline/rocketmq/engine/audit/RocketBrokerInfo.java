@@ -2,35 +2,85 @@
 package io.bowline.rocketmq.engine.audit;
 
 import io.bowline.audit.Fact;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Properties;
+import java.util.stream.Stream;
 
 /**
- * A broker of a topic, as its master reports it. Immutable.
+ * A broker of a topic, as its master reports it, and what its settings make it do. Immutable.
  *
  * @param name the name that the master shares with its replicas
  * @param masterAndReplicaCount how many of them the name server knows at present
- * @param allowsUncleanElection whether a lagging replica may become its master
+ * @param statistics the master's runtime statistics; empty if it does not report them
+ * @param uncleanElection the least safe {@code enableElectUncleanMaster} of its controllers
  * @param topicType the message type of the topic on this broker
+ * @param topicCleanupPolicy the attribute {@code cleanup.policy} of the topic on this broker
  */
 public record RocketBrokerInfo(
     String name,
     int masterAndReplicaCount,
     Properties settings,
-    Fact<Boolean> allowsUncleanElection,
-    String topicType) {
+    Map<String, String> statistics,
+    Fact<String> uncleanElection,
+    String topicType,
+    String topicCleanupPolicy) {
+
+  private static final String NUMBER = "-?\\d{1,9}";
+  private static final String DLEDGER_PEER = "[^-;]+-[^;]+";
+
+  /** DLedger ignores the broker's own limits for the disk. */
+  private static final int DLEDGER_EARLY_DELETION_PERCENT = 85;
 
   boolean isTrue(String setting) {
-    return Boolean.parseBoolean(settings.getProperty(setting, "false"));
+    return Boolean.parseBoolean(value(setting));
   }
 
-  boolean hasSetting(String setting, String value) {
-    return settings.getProperty(setting, "").equals(value);
+  /** Whether the broker reports that a setting is off, whose default is on. */
+  boolean isFalse(String setting) {
+    return value(setting).equalsIgnoreCase("false");
   }
 
-  /** The value of a numeric setting; 0 if the broker does not report it. */
-  int intSetting(String setting) {
-    String value = settings.getProperty(setting, "0").trim();
-    return value.matches("-?\\d{1,9}") ? Integer.parseInt(value) : 0;
+  private String value(String setting) {
+    return settings.getProperty(setting, "").trim();
+  }
+
+  /** The value of a numeric setting, or the fallback if the broker reports no number. */
+  int intSetting(String setting, int fallback) {
+    return value(setting).matches(NUMBER) ? Integer.parseInt(value(setting)) : fallback;
+  }
+
+  /** Those of these settings that have a value which the audit does not know, with the values. */
+  List<String> unknownValues(List<String> names) {
+    return names.stream()
+        .filter(name -> settings.containsKey(name) && !value(name).matches(knownValues(name)))
+        .map(name -> name + "=" + value(name))
+        .toList();
+  }
+
+  private String knownValues(String setting) {
+    return switch (setting) {
+      case "brokerRole" -> "ASYNC_MASTER|SYNC_MASTER|SLAVE";
+      case "flushDiskType" -> "ASYNC_FLUSH|SYNC_FLUSH";
+      case "dLegerPeers" -> usesDLedger() ? DLEDGER_PEER + "(;" + DLEDGER_PEER + ")*;?" : ".*";
+      case "inSyncReplicas",
+          "minInSyncReplicas",
+          "fileReservedTime",
+          "diskSpaceCleanForciblyRatio",
+          "diskSpaceWarningLevelRatio" ->
+          NUMBER;
+      default -> "(?i)true|false";
+    };
+  }
+
+  /** Whether DLedger stores and replicates the messages, instead of the broker's commit log. */
+  boolean usesDLedger() {
+    return isTrue("enableDLegerCommitLog");
+  }
+
+  boolean hasController() {
+    return isTrue("enableControllerMode");
   }
 
   /**
@@ -38,15 +88,82 @@ public record RocketBrokerInfo(
    * replica have it.
    */
   boolean replicatesSynchronously() {
-    boolean byRole = hasSetting("brokerRole", "SYNC_MASTER") && intSetting("inSyncReplicas") > 1;
-    boolean byController =
-        isTrue("enableControllerMode")
-            && isTrue("allAckInSyncStateSet")
-            && intSetting("minInSyncReplicas") > 1;
-    return masterAndReplicaCount > 1 && (byRole || byController);
+    return masterAndReplicaCount > 1 && fewestConfirmedCopies() > 1;
   }
 
+  /**
+   * The copies of a confirmed message when all replicas lag, as {@code CommitLog.asyncPutMessage}
+   * of RocketMQ 5.1 to 5.5 decides it.
+   */
+  int fewestConfirmedCopies() {
+    if (usesDLedger()) {
+      return value("dLegerPeers").split(";", 0).length / 2 + 1;
+    }
+    // A controller makes each master a SYNC_MASTER. A deposed one is a SLAVE, and confirms nothing.
+    String role = value("brokerRole");
+    boolean waits = hasController() ? !role.equals("ASYNC_MASTER") : role.equals("SYNC_MASTER");
+    if (!waits || isTrue("duplicationEnable")) {
+      return 1;
+    }
+    int inSyncReplicas = intSetting("inSyncReplicas", 1);
+    boolean waitsForThoseInSync =
+        (hasController() && isTrue("allAckInSyncStateSet")) || lowersInSyncReplicas();
+    return waitsForThoseInSync ? intSetting("minInSyncReplicas", inSyncReplicas) : inSyncReplicas;
+  }
+
+  /** Whether {@code enableAutoInSyncReplicas} is on, in the only mode in which it has an effect. */
+  boolean lowersInSyncReplicas() {
+    return isTrue("enableAutoInSyncReplicas")
+        && isTrue("enableSlaveActingMaster")
+        && !hasController()
+        && !usesDLedger();
+  }
+
+  /** DLedger flushes in the background, whatever {@code flushDiskType} says. */
   boolean flushesSynchronously() {
-    return hasSetting("flushDiskType", "SYNC_FLUSH");
+    return value("flushDiskType").equals("SYNC_FLUSH") && !usesDLedger();
+  }
+
+  boolean confirmsFromProcessMemory() {
+    return isTrue("transientStorePoolEnable") && !flushesSynchronously() && !usesDLedger();
+  }
+
+  /**
+   * Whether the broker writes and verifies a checksum of properties. A broker before 5.2 cannot,
+   * but reports the settings if its file has them.
+   */
+  boolean verifiesPropertyCrc() {
+    return isTrue("enabledAppendPropCRC")
+        && isTrue("forceVerifyPropCRC")
+        && !isFalse("checkCRCOnRecover")
+        && !usesDLedger()
+        && !statistics.getOrDefault("brokerVersionDesc", "").matches("V5_[01]_.*");
+  }
+
+  /** The use of the fuller of the disks for messages and for queues; empty if it is unknown. */
+  OptionalInt diskUsePercent() {
+    return Stream.of("commitLogDiskRatio", "consumeQueueDiskRatio")
+        .map(name -> statistics.getOrDefault(name, ""))
+        .filter(ratio -> ratio.matches("\\d\\.\\d+"))
+        .mapToInt(ratio -> (int) Math.round(Double.parseDouble(ratio) * 100))
+        .max();
+  }
+
+  /** Whether the broker deletes messages before their time once its disk is too full. */
+  boolean mayDeleteEarly() {
+    return !isFalse("cleanFileForciblyEnable");
+  }
+
+  /** The use of the disk above which that happens. The broker keeps each limit within bounds. */
+  int earlyDeletionPercent() {
+    return usesDLedger()
+        ? DLEDGER_EARLY_DELETION_PERCENT
+        : Math.min(
+            boundedPercent("diskSpaceCleanForciblyRatio", 30, 85),
+            boundedPercent("diskSpaceWarningLevelRatio", 35, 90));
+  }
+
+  private int boundedPercent(String setting, int least, int most) {
+    return Math.max(least, Math.min(most, intSetting(setting, most)));
   }
 }

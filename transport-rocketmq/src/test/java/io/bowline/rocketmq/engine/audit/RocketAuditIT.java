@@ -80,7 +80,7 @@ final class RocketAuditIT {
     "fileReservedTime, 1, retention, LOCAL_SYNC",
     "autoCreateTopicEnable, true, auto-create-topics, LOCAL_SYNC",
     "autoCreateSubscriptionGroup, true, auto-create-groups, LOCAL_SYNC",
-    "enableAutoInSyncReplicas, true, auto-in-sync-replicas, LOCAL_SYNC"
+    "checkCRCOnRecover, false, property-crc, LOCAL_SYNC"
   })
   void aSettingThatBreaksAPromiseIsFound(
       String setting, String value, String check, Durability durability) throws Exception {
@@ -95,6 +95,15 @@ final class RocketAuditIT {
       operator.set(setting, before);
     }
     assertEquals(Status.PASS, status(audit(), check));
+  }
+
+  @Test
+  void aRecordedMasterThatIsAbsentIsNamed() throws Exception {
+    String spread = name();
+    bowline.admin().ensure(TopicSpec.of(spread).lanes(2));
+    operator.tools.createAndUpdateKvConfig("BOWLINE_QUEUES", spread, "broker-b:8");
+    TopicAudit audit = bowline.audit(spread).topics().get(0);
+    assertEquals("absent, and not audited: broker-b", audit.finding("masters").read());
   }
 
   @Test

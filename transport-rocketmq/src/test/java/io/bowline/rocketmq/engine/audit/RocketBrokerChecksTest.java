@@ -5,33 +5,58 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Severity;
 import io.bowline.audit.Finding.Status;
+import io.bowline.audit.TopicAudit;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What one broker cannot show. */
 final class RocketBrokerChecksTest {
+  private static final String WAITING = "brokerRole=SYNC_MASTER inSyncReplicas=2 ";
+
   private static RocketBrokerInfo broker(int members, String... settings) {
-    return broker(Fact.of(false), members, settings);
+    return broker(Fact.of("false"), members, settings);
   }
 
-  private static RocketBrokerInfo broker(Fact<Boolean> unclean, int members, String... settings) {
-    Properties properties = new Properties();
-    for (String setting : settings) {
+  /** Takes settings, statistics and the topic's attributes alike, as words {@code name=value}. */
+  private static RocketBrokerInfo broker(Fact<String> unclean, int members, String... settings) {
+    Map<String, String> values = new HashMap<>();
+    for (String setting : String.join(" ", settings).split(" +", 0)) {
       int equals = setting.indexOf('=');
-      properties.setProperty(setting.substring(0, equals), setting.substring(equals + 1));
+      if (equals > 0) {
+        values.put(setting.substring(0, equals), setting.substring(equals + 1));
+      }
     }
-    return new RocketBrokerInfo("broker-a", members, properties, unclean, "FIFO");
+    Properties properties = new Properties();
+    properties.putAll(values);
+    return new RocketBrokerInfo(
+        "broker-a",
+        members,
+        properties,
+        values,
+        unclean,
+        "FIFO",
+        values.getOrDefault("cleanup.policy", "DELETE"));
+  }
+
+  private static Finding finding(String check, RocketTopicBrokers brokers) {
+    List<Finding> findings = new RocketBrokerChecks("t", Fact.of(brokers)).checkAll();
+    return new TopicAudit("t", Durability.UNVERIFIED, findings).finding(check);
+  }
+
+  private static Finding finding(String check, RocketBrokerInfo... brokers) {
+    return finding(check, new RocketTopicBrokers(List.of(brokers), List.of()));
   }
 
   private static Status status(String check, RocketBrokerInfo... brokers) {
-    return new RocketBrokerChecks("t", Fact.of(List.of(brokers)))
-        .checkAll().stream()
-            .filter(one -> one.check().name().equals(check))
-            .findFirst()
-            .orElseThrow()
-            .status();
+    return finding(check, brokers).status();
   }
 
   private static final RocketBrokerInfo BY_ROLE =
@@ -76,10 +101,117 @@ final class RocketBrokerChecksTest {
 
   @Test
   void uncleanElectionIsWorseThanAnUnreachableController() {
-    RocketBrokerInfo unclean = broker(Fact.of(true), 3);
+    RocketBrokerInfo unclean = broker(Fact.of("true"), 3);
     RocketBrokerInfo unknown = broker(Fact.unknown("it is away", "wait"), 3);
     assertEquals(Status.PASS, status("unclean-election", BY_ROLE, BY_CONTROLLER));
     assertEquals(Status.UNVERIFIABLE, status("unclean-election", BY_ROLE, unknown));
     assertEquals(Status.FAIL, status("unclean-election", BY_ROLE, unknown, unclean));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "enableControllerMode=true allAckInSyncStateSet=true minInSyncReplicas=1, FAIL, PASS",
+    "enableControllerMode=true allAckInSyncStateSet=false minInSyncReplicas=1, PASS, PASS",
+    "enableControllerMode=true brokerRole=ASYNC_MASTER, FAIL, PASS",
+    "enableControllerMode=false allAckInSyncStateSet=true minInSyncReplicas=1, PASS, PASS",
+    "duplicationEnable=true, FAIL, PASS",
+    "enableAutoInSyncReplicas=true minInSyncReplicas=1, PASS, PASS",
+    "enableAutoInSyncReplicas=true enableSlaveActingMaster=true minInSyncReplicas=1, FAIL, FAIL",
+    "enableAutoInSyncReplicas=true enableSlaveActingMaster=true minInSyncReplicas=2, PASS, PASS",
+    "enableDLegerCommitLog=true dLegerPeers=n0-a:1, FAIL, PASS",
+    "enableDLegerCommitLog=true dLegerPeers=n0-a-0:1;n1-a-1:1;n2-a-2:1 inSyncReplicas=1, PASS, PASS"
+  })
+  void otherSettingsDecideWhetherInSyncReplicasCounts(
+      String settings, Status replication, Status auto) {
+    RocketBrokerInfo broker = broker(3, WAITING + settings);
+    assertEquals(replication, status("replication", broker));
+    assertEquals(auto, status("auto-in-sync-replicas", broker));
+    assertEquals(
+        replication == Status.PASS ? Durability.REPLICATED : Durability.LOCAL,
+        RocketBrokerChecks.durability(List.of(broker)));
+  }
+
+  @Test
+  void dLedgerIgnoresTheSettingsOfTheCommitLog() {
+    String group = "enableDLegerCommitLog=true dLegerPeers=n0-a:1;n1-b:1;n2-c:1";
+    RocketBrokerInfo flushing = broker(3, group, "flushDiskType=SYNC_FLUSH");
+    assertEquals(Status.FAIL, status("flush", flushing));
+    assertEquals(Durability.REPLICATED, RocketBrokerChecks.durability(List.of(flushing)));
+    assertEquals(
+        Status.PASS,
+        status("transient-store-pool", broker(3, group, "transientStorePoolEnable=true")));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "commitLogDiskRatio=0.85, PASS",
+    "commitLogDiskRatio=0.94, FAIL",
+    "commitLogDiskRatio=0.1 consumeQueueDiskRatio=0.86, FAIL",
+    "commitLogDiskRatio=0.94 diskSpaceCleanForciblyRatio=99 diskSpaceWarningLevelRatio=99, FAIL",
+    "commitLogDiskRatio=0.94 cleanFileForciblyEnable=false, PASS",
+    "commitLogDiskRatio=0.51 diskSpaceCleanForciblyRatio=50, FAIL",
+    "commitLogDiskRatio=0.51 diskSpaceWarningLevelRatio=50, FAIL",
+    "commitLogDiskRatio=0.3 diskSpaceCleanForciblyRatio=1, PASS",
+    "commitLogDiskRatio=0.51 diskSpaceCleanForciblyRatio=50 enableDLegerCommitLog=true, PASS",
+    "commitLogDiskRatio=0.1 cleanup.policy=COMPACTION, FAIL",
+    "commitLogDiskRatio=0.1 cleanup.policy=ARCHIVE, UNVERIFIABLE",
+    "commitLogDiskRatio=0.1 replicasPerDiskPartition=2, UNVERIFIABLE",
+    "commitLogDiskRatio=-1.0, UNVERIFIABLE"
+  })
+  void retentionHoldsOnlyWhileNothingDeletesEarlier(String state, Status expected) {
+    RocketBrokerInfo roomy = broker(1, "fileReservedTime=72 commitLogDiskRatio=0.1");
+    assertEquals(expected, status("retention", roomy, broker(1, "fileReservedTime=72", state)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "brokerVersionDesc=V5_2_0, PASS",
+    "brokerVersionDesc=V5_1_4, FAIL",
+    "checkCRCOnRecover=false, FAIL",
+    "enableDLegerCommitLog=true, FAIL"
+  })
+  void theChecksumOfPropertiesCountsOnlyWhereItIsVerified(String state, Status expected) {
+    RocketBrokerInfo broker = broker(1, "enabledAppendPropCRC=true forceVerifyPropCRC=true", state);
+    assertEquals(expected, status("property-crc", broker));
+  }
+
+  @Test
+  void anAbsentMasterIsNamedAndStopsNoService() {
+    Finding absent =
+        finding("masters", new RocketTopicBrokers(List.of(BY_ROLE), List.of("broker-b")));
+    assertEquals(Status.FAIL, absent.status());
+    assertEquals(Severity.WARNING, absent.check().severity());
+    assertEquals("absent, and not audited: broker-b", absent.read());
+    assertEquals(Status.PASS, status("masters", BY_ROLE));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "replication, brokerRole=QUORUM_MASTER, CRITICAL",
+    "replication, enableControllerMode=true brokerRole=QUORUM_MASTER, WARNING",
+    "replication, enableControllerMode=true allAckInSyncStateSet=true minInSyncReplicas=most,"
+        + " WARNING",
+    "replication, duplicationEnable=auto, WARNING",
+    "transient-store-pool, transientStorePoolEnable=auto, WARNING",
+    "auto-in-sync-replicas, enableAutoInSyncReplicas=auto, WARNING",
+    "flush, flushDiskType=DIRECT, WARNING",
+    "retention, fileReservedTime=3d, WARNING",
+    "auto-create-topics, autoCreateTopicEnable=some, WARNING",
+    "auto-create-groups, autoCreateSubscriptionGroup=some, WARNING"
+  })
+  void anUnknownValueIsUnverifiable(String check, String settings, Severity severity) {
+    Finding finding = finding(check, broker(2, WAITING + settings));
+    assertEquals(Status.UNVERIFIABLE, finding.status());
+    assertEquals(severity, finding.check().severity());
+    assertEquals(
+        "the audit does not know %s of broker-a".formatted(settings.replaceAll(".* ", "")),
+        finding.read());
+  }
+
+  @Test
+  void anUnknownValueOfAControllerStopsNoService() {
+    Finding finding = finding("unclean-election", broker(Fact.of("auto"), 3));
+    assertEquals(Status.UNVERIFIABLE, finding.status());
+    assertEquals(Severity.WARNING, finding.check().severity());
   }
 }
