@@ -37,18 +37,17 @@ final class KafkaClusterChecks {
   private Finding checkAutoCreate() {
     Check check = Check.warning("auto-create-topics", FINDING_LOCATION);
     return settings.judge(
-        check,
-        all -> all.judgeSetting(check, AUTO_CREATE_SETTING, on -> judgeAutoCreate(check, on)));
+        check, all -> all.judgeFlag(check, AUTO_CREATE_SETTING, on -> judgeAutoCreate(check, on)));
   }
 
-  private static Finding judgeAutoCreate(Check check, String settingValue) {
-    String read = AUTO_CREATE_SETTING + " " + settingValue;
-    return Boolean.parseBoolean(settingValue)
+  private static Finding judgeAutoCreate(Check check, boolean on) {
+    String read = AUTO_CREATE_SETTING + " " + on;
+    return on
         ? check.fail(
             read,
             "A mistyped name creates a topic without consumers, with default settings.",
             "auto.create.topics.enable=false in each broker's server.properties")
-        : check.pass(read, "A send to a topic that does not exist is rejected.");
+        : check.pass(read, "The broker that answered creates no unknown topics.");
   }
 
   private static Finding checkCommitsReplicated(Fact<TopicDescription> offsetsTopic) {
@@ -59,7 +58,7 @@ final class KafkaClusterChecks {
           int replicas = KafkaTopicChecks.replicationFactorOf(one);
           String read = "%s has replication factor %d".formatted(one.name(), replicas);
           return replicas >= KafkaTopicChecks.RECOMMENDED_REPLICAS
-              ? check.pass(read, "Committed offsets survive the loss of a broker.")
+              ? check.pass(read, "Committed offsets are copied to other brokers.")
               : check.fail(
                   read,
                   "Committed offsets can be lost with a broker; then messages are delivered again.",

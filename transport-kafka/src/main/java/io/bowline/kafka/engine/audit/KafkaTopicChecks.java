@@ -11,11 +11,12 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -58,7 +59,7 @@ public final class KafkaTopicChecks {
                 least ->
                     settings
                         .text(UNCLEAN_ELECTION_SETTING)
-                        .map(on -> least > 1 && !on.equals("true")));
+                        .map(on -> least > 1 && !Boolean.parseBoolean(on)));
     if (replicated.isEmpty()) {
       return Durability.UNVERIFIED;
     }
@@ -68,7 +69,7 @@ public final class KafkaTopicChecks {
 
   /** How long messages are kept; unknown if the broker does not report it. */
   static Fact<Duration> retentionOf(TopicOrBrokerConfig settings) {
-    if (!settings.text(CLEANUP_POLICY_SETTING).orElse("delete").contains("delete")) {
+    if (settings.text(CLEANUP_POLICY_SETTING).orElse("delete").matches("(compact|[, ])*")) {
       return Fact.of(TopicAudit.FOR_EVER);
     }
     return settings
@@ -96,8 +97,21 @@ public final class KafkaTopicChecks {
         checkMaxMessageBytes(maxRequestBytes));
   }
 
-  private Finding judgeSetting(Check check, String setting, Function<String, Finding> judgement) {
-    return settings.judge(check, all -> all.judgeSetting(check, setting, judgement));
+  private Finding judgeNumber(Check check, String setting, LongFunction<Finding> judgement) {
+    return settings.judge(check, all -> all.judgeNumber(check, setting, judgement));
+  }
+
+  /**
+   * Passes a setting that decides on another node: the leader enforces the minimum of replicas, and
+   * the controller elects leaders. Each uses its own default, which the audit has not read.
+   */
+  private Finding passUnlessDefaultsDiffer(
+      Check check, String setting, String read, String meaning) {
+    return settings.value().filter(all -> all.isNodeDefault(setting)).isPresent()
+        ? check.pass(
+            read + ", the default of the broker that answered",
+            meaning + ", if all brokers and controllers have that default.")
+        : check.pass(read, meaning + ".");
   }
 
   public static int replicationFactorOf(TopicDescription described) {
@@ -139,16 +153,14 @@ public final class KafkaTopicChecks {
   }
 
   private Finding judgeMinInSyncAndReplicas(
-      Check check, BiFunction<Integer, Integer, Finding> judgement) {
-    return judgeSetting(
+      Check check, BiFunction<Long, Integer, Finding> judgement) {
+    return judgeNumber(
         check,
         MIN_IN_SYNC_SETTING,
-        least ->
-            description.judge(
-                check, one -> judgement.apply(Integer.parseInt(least), replicationFactorOf(one))));
+        least -> description.judge(check, one -> judgement.apply(least, replicationFactorOf(one))));
   }
 
-  private Finding judgeMinInSync(Check check, int minInSync, int replicas) {
+  private Finding judgeMinInSync(Check check, long minInSync, int replicas) {
     String read = describeMinInSync(minInSync, replicas);
     if (minInSync < 2) {
       return check.fail(
@@ -158,10 +170,11 @@ public final class KafkaTopicChecks {
     }
     return replicas < 2
         ? check.fail(read, "There is one copy, whatever the setting says.", "add replicas")
-        : check.pass(read, "At least two brokers have a confirmed message.");
+        : passUnlessDefaultsDiffer(
+            check, MIN_IN_SYNC_SETTING, read, "At least two brokers have a confirmed message");
   }
 
-  private static String describeMinInSync(int minInSync, int replicas) {
+  private static String describeMinInSync(long minInSync, int replicas) {
     return MIN_IN_SYNC_SETTING + " %d of %d replicas".formatted(minInSync, replicas);
   }
 
@@ -171,7 +184,7 @@ public final class KafkaTopicChecks {
         check, (least, replicas) -> judgeMinInSyncBelowReplicas(check, least, replicas));
   }
 
-  private Finding judgeMinInSyncBelowReplicas(Check check, int minInSync, int replicas) {
+  private Finding judgeMinInSyncBelowReplicas(Check check, long minInSync, int replicas) {
     String read = describeMinInSync(minInSync, replicas);
     return minInSync < replicas
         ? check.pass(read, "Sends continue while one broker is down.")
@@ -185,18 +198,24 @@ public final class KafkaTopicChecks {
 
   private Finding checkUncleanElection() {
     Check check = Check.critical("unclean-leader-election", findingLocation);
-    return judgeSetting(
+    return settings.judge(
         check,
-        UNCLEAN_ELECTION_SETTING,
-        on -> {
-          String read = UNCLEAN_ELECTION_SETTING + " " + on;
-          return Boolean.parseBoolean(on)
-              ? check.fail(
-                  read,
-                  "A lagging replica can become leader: messages that it does not have are lost.",
-                  formatAlterCommand(UNCLEAN_ELECTION_SETTING, false))
-              : check.pass(read, "Only a replica with all messages can become leader.");
-        });
+        all ->
+            all.judgeFlag(check, UNCLEAN_ELECTION_SETTING, on -> judgeUncleanElection(check, on)));
+  }
+
+  private Finding judgeUncleanElection(Check check, boolean on) {
+    String read = UNCLEAN_ELECTION_SETTING + " " + on;
+    return on
+        ? check.fail(
+            read,
+            "A lagging replica can become leader: messages that it does not have are lost.",
+            formatAlterCommand(UNCLEAN_ELECTION_SETTING, false))
+        : passUnlessDefaultsDiffer(
+            check,
+            UNCLEAN_ELECTION_SETTING,
+            read,
+            "Kafka elects no replica that it knows to lack messages");
   }
 
   private static String formatMatchingPartitions(
@@ -241,31 +260,39 @@ public final class KafkaTopicChecks {
 
   private Finding checkCleanupPolicy() {
     Check check = Check.critical("cleanup-policy", findingLocation);
-    return judgeSetting(
+    return settings.judge(
         check,
-        CLEANUP_POLICY_SETTING,
-        policy -> {
-          String read = CLEANUP_POLICY_SETTING + " " + policy;
-          return policy.contains("compact")
-              ? check.fail(
-                  read,
-                  "Only the newest message of a key is kept, even if the others are unread.",
-                  formatAlterCommand(CLEANUP_POLICY_SETTING, "delete"))
-              : check.pass(read, "Newer messages do not delete older ones of the same key.");
-        });
+        all ->
+            all.text(CLEANUP_POLICY_SETTING)
+                .flatMap(policy -> judgeKnownCleanupPolicy(check, policy.toLowerCase(Locale.ROOT)))
+                .orElseGet(() -> all.unverifiable(check, CLEANUP_POLICY_SETTING)));
+  }
+
+  /** Empty for an unknown policy. With no policy at all, Kafka deletes nothing. */
+  private Optional<Finding> judgeKnownCleanupPolicy(Check check, String policy) {
+    String read = CLEANUP_POLICY_SETTING + " " + policy;
+    if (policy.contains("compact")) {
+      return Optional.of(
+          check.fail(
+              read,
+              "Only the newest message of a key is kept, even if the others are unread.",
+              formatAlterCommand(CLEANUP_POLICY_SETTING, "delete")));
+    }
+    return policy.matches("(delete|[, ])*")
+        ? Optional.of(check.pass(read, "Newer messages do not delete older ones of the same key."))
+        : Optional.empty();
   }
 
   private Finding checkRetention() {
     Check check = Check.warning("retention", findingLocation);
-    return judgeSetting(
+    return judgeNumber(
         check,
         RETENTION_SETTING,
-        value -> {
-          long millis = Long.parseLong(value);
+        millis -> {
           String read = RETENTION_SETTING + " " + millis;
           boolean isLong = millis < 0 || millis >= MIN_SAFE_RETENTION.toMillis();
           return isLong
-              ? check.pass(read, "A group can stop for a day without losing messages.")
+              ? check.pass(read, "No message is deleted for its age within a day of its timestamp.")
               : check.fail(
                   read,
                   "Messages that a group has not read after "
@@ -277,12 +304,12 @@ public final class KafkaTopicChecks {
 
   private Finding checkRetentionBytes() {
     Check check = Check.warning("retention-bytes", findingLocation);
-    return judgeSetting(
+    return judgeNumber(
         check,
         "retention.bytes",
         bytes -> {
           String read = "retention.bytes " + bytes;
-          return Long.parseLong(bytes) < 0
+          return bytes < 0
               ? check.pass(read, "Messages are not deleted because many arrive.")
               : check.fail(
                   read,
@@ -293,14 +320,14 @@ public final class KafkaTopicChecks {
 
   private Finding checkMaxMessageBytes(int maxRequestBytes) {
     Check check = Check.warning("max-message-bytes", findingLocation);
-    return judgeSetting(
+    return judgeNumber(
         check,
         "max.message.bytes",
         theirs -> {
           String read =
               "max.message.bytes %s, the producer's max.request.size %d"
                   .formatted(theirs, maxRequestBytes);
-          return Long.parseLong(theirs) >= maxRequestBytes
+          return theirs >= maxRequestBytes
               ? check.pass(read, "The broker accepts every size that the producer accepts.")
               : check.fail(
                   read,

@@ -5,23 +5,37 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
 import io.bowline.audit.Finding.Severity;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.clients.admin.FeatureMetadata;
 import org.jspecify.annotations.Nullable;
 
 /** Settings of a topic or broker, including inherited ones. Immutable. */
 public final class TopicOrBrokerConfig {
+  private static final Set<ConfigSource> SOURCES_OF_ONE_NODE =
+      Set.of(
+          ConfigSource.DEFAULT_CONFIG,
+          ConfigSource.STATIC_BROKER_CONFIG,
+          ConfigSource.DYNAMIC_BROKER_CONFIG);
+
   private final Map<String, String> values = new HashMap<>();
+  private final Set<String> nodeDefaults = new HashSet<>();
 
   public TopicOrBrokerConfig(@Nullable Config config) {
     if (config != null) {
       for (ConfigEntry entry : config.entries()) {
         if (entry.value() != null) {
           values.put(entry.name(), entry.value());
+        }
+        if (SOURCES_OF_ONE_NODE.contains(entry.source())) {
+          nodeDefaults.add(entry.name());
         }
       }
     }
@@ -31,23 +45,53 @@ public final class TopicOrBrokerConfig {
     return Optional.ofNullable(values.get(name));
   }
 
+  /** The value of a numeric setting; empty if the broker reports no number. */
   public Optional<Long> number(String name) {
-    return text(name).map(Long::parseLong);
+    try {
+      return text(name).map(Long::parseLong);
+    } catch (NumberFormatException notANumber) {
+      return Optional.empty();
+    }
   }
 
   /**
-   * The finding for a setting. Some brokers that are compatible with Kafka, and managed ones, do
-   * not report every setting, so that it cannot be verified. That is at most a warning, so that it
-   * stops no service whose owner could not change the setting.
+   * Whether the value is a default of the broker that answered, which other nodes need not share.
    */
-  public Finding judgeSetting(Check check, String name, Function<String, Finding> judgement) {
-    Check unreported =
+  public boolean isNodeDefault(String name) {
+    return nodeDefaults.contains(name);
+  }
+
+  /** The finding for a setting whose value must be a number. */
+  public Finding judgeNumber(Check check, String name, LongFunction<Finding> judgement) {
+    return number(name).map(judgement::apply).orElseGet(() -> unverifiable(check, name));
+  }
+
+  /** The finding for a setting whose value must be true or false. */
+  public Finding judgeFlag(Check check, String name, Function<Boolean, Finding> judgement) {
+    return text(name)
+        .filter(value -> value.matches("(?i)true|false"))
+        .map(Boolean::parseBoolean)
+        .map(judgement)
+        .orElseGet(() -> unverifiable(check, name));
+  }
+
+  /**
+   * The finding for a setting that is not reported or has an unknown value, as on managed brokers
+   * and on those that are only compatible with Kafka. That is at most a warning, so that it stops
+   * no service whose owner could not change the setting.
+   */
+  public Finding unverifiable(Check check, String name) {
+    Check lenient =
         check.severity() == Severity.CRITICAL ? Check.warning(check.name(), check.where()) : check;
     return text(name)
-        .map(judgement)
+        .map(
+            value ->
+                lenient.unverifiable(
+                    "the audit does not know %s %s".formatted(name, value),
+                    "look up that value in the broker's documentation"))
         .orElseGet(
             () ->
-                unreported.unverifiable(
+                lenient.unverifiable(
                     "this broker does not report " + name,
                     "ask the operator of the broker for the value"));
   }

@@ -9,7 +9,10 @@ import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Severity;
 import io.bowline.audit.Finding.Status;
+import io.bowline.audit.TopicAudit;
 import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Config;
@@ -18,6 +21,8 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Brokers that do not report every setting, as Redpanda and some managed clusters. */
 final class KafkaTopicChecksTest {
@@ -54,6 +59,70 @@ final class KafkaTopicChecksTest {
       assertUnverifiable(ofTopic, check);
     }
     assertUnverifiable(ofCluster, "auto-create-topics");
+  }
+
+  private static List<Finding> findings(TopicOrBrokerConfig settings) {
+    List<Finding> all =
+        new ArrayList<>(
+            new KafkaTopicChecks("orders", Fact.of(TOPIC), Fact.of(settings)).checkAll(1));
+    all.addAll(
+        new KafkaClusterChecks(Fact.of(settings), Fact.of(Map.of())).checkAll(Fact.of(TOPIC)));
+    return all;
+  }
+
+  private static Finding finding(TopicOrBrokerConfig settings, String check) {
+    return new TopicAudit("orders", Durability.UNVERIFIED, findings(settings)).finding(check);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "unclean-leader-election, unclean.leader.election.enable, balanced",
+    "cleanup-policy, cleanup.policy, 'delete,archive'",
+    "min-insync-replicas, min.insync.replicas, majority",
+    "retention, retention.ms, 7d",
+    "retention-bytes, retention.bytes, none",
+    "max-message-bytes, max.message.bytes, 1MB",
+    "auto-create-topics, auto.create.topics.enable, some"
+  })
+  void anUnknownValueIsUnverifiableAndStopsNoService(String check, String setting, String value) {
+    TopicOrBrokerConfig settings = reported(Map.of(setting, value));
+    assertUnverifiable(findings(settings), check);
+    assertEquals(
+        "the audit does not know " + setting + " " + value, finding(settings, check).read());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', PASS, true",
+    "delete, PASS, false",
+    "compact, FAIL, true",
+    "archive, UNVERIFIABLE, false"
+  })
+  void onlyAKnownPolicyWithoutDeleteKeepsMessagesForEver(
+      String policy, Status status, boolean forEver) {
+    TopicOrBrokerConfig settings = reported(Map.of("cleanup.policy", policy, "retention.ms", "1"));
+    assertEquals(status, finding(settings, "cleanup-policy").status());
+    assertEquals(
+        Fact.of(forEver ? TopicAudit.FOR_EVER : Duration.ofMillis(1)),
+        KafkaTopicChecks.retentionOf(settings));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DYNAMIC_TOPIC_CONFIG, ''",
+    "DYNAMIC_DEFAULT_BROKER_CONFIG, ''",
+    "STATIC_BROKER_CONFIG, ', the default of the broker that answered'",
+    "DEFAULT_CONFIG, ', the default of the broker that answered'"
+  })
+  void aPassSaysThatOnlyOneBrokersDefaultWasRead(ConfigEntry.ConfigSource source, String remark) {
+    String name = KafkaTopicChecks.UNCLEAN_ELECTION_SETTING;
+    ConfigEntry entry =
+        new ConfigEntry(
+            name, "false", source, false, false, List.of(), ConfigEntry.ConfigType.BOOLEAN, "");
+    Finding finding =
+        finding(new TopicOrBrokerConfig(new Config(List.of(entry))), "unclean-leader-election");
+    assertEquals(Status.PASS, finding.status());
+    assertEquals(name + " false" + remark, finding.read());
   }
 
   private static void assertUnverifiable(List<Finding> findings, String check) {
