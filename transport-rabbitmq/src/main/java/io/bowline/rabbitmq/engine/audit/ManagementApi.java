@@ -8,7 +8,9 @@ import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,11 +88,26 @@ final class ManagementApi {
     return queue -> bound.contains(nameOf(queue)) || mapping.isMappedToTopic(topic, nameOf(queue));
   }
 
-  private Set<String> fetchBoundQueues(String exchange) throws IOException, InterruptedException {
-    return fetchBindings(exchange).stream()
-        .filter(ExchangeRouter.Binding::toQueue)
-        .map(ExchangeRouter.Binding::destination)
-        .collect(Collectors.toSet());
+  /**
+   * The queues that are bound to a topic. Behind further exchanges only those of its groups count,
+   * since others belong to the readers of those exchanges.
+   */
+  private Set<String> fetchBoundQueues(String topic) throws IOException, InterruptedException {
+    Set<String> queues = new HashSet<>();
+    List<String> exchanges = new ArrayList<>(List.of(topic));
+    for (int next = 0; next < exchanges.size(); next++) {
+      for (ExchangeRouter.Binding binding : fetchBindings(exchanges.get(next))) {
+        String destination = binding.destination();
+        if (!binding.toQueue()) {
+          if (!exchanges.contains(destination)) {
+            exchanges.add(destination);
+          }
+        } else if (next == 0 || !RabbitNames.groupOf(topic, destination).equals(destination)) {
+          queues.add(destination);
+        }
+      }
+    }
+    return queues;
   }
 
   private List<ExchangeRouter.Binding> fetchBindings(String exchange)

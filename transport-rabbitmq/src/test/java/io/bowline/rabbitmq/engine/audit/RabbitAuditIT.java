@@ -258,6 +258,23 @@ final class RabbitAuditIT {
   }
 
   @Test
+  void behindAnotherExchangeOnlyTheQueuesOfGroupsAreAudited() throws Exception {
+    String name = name();
+    String inner = queue(true, Map.of("x-queue-type", "quorum", "x-message-ttl", 1000));
+    String lane = RabbitNames.queue(name, "billing", 0);
+    try (Channel channel = plain.createChannel()) {
+      channel.exchangeDeclare(name, BuiltinExchangeType.FANOUT, true);
+      channel.exchangeBind(inner, name, "");
+      channel.exchangeBind(name, inner, "");
+      channel.queueDeclare(
+          lane, true, false, false, Map.of("x-queue-type", "quorum", "x-max-length", 9));
+      channel.queueBind(lane, inner, "");
+    }
+    TopicAudit audit = auditOnce(name, one -> has(one, "overflow", Status.FAIL));
+    assertEquals(Status.PASS, status(audit, "message-ttl"));
+  }
+
+  @Test
   void aNamedQueueMayBeFedThroughAnotherExchange() throws Exception {
     String inner = queue(true, Map.of("x-queue-type", "quorum"));
     String outer = name();
