@@ -114,8 +114,27 @@ public final class RabbitManagement {
   }
 
   /** Sets an operator's policy for queues, which limits what other policies allow. */
-  void operatorPolicy(String name, String pattern, String definition) {
+  public void operatorPolicy(String name, String pattern, String definition) {
     putPolicy("operator-policies", name, pattern, "queues", 0, definition);
+  }
+
+  /** Deletes a user's policy. */
+  public void deletePolicy(String name) {
+    call("DELETE", "/api/policies/%2F/" + name, "");
+  }
+
+  /** Gives the matching quorum queues a member on a node, as rabbitmq-queues grow does. */
+  public void growQueues(String node, String pattern) {
+    call(
+        "POST",
+        "/api/queues/quorum/replicas/on/" + encoded(node) + "/grow",
+        "{\"vhost_pattern\":\"/\",\"queue_pattern\":\"%s\",\"strategy\":\"all\"}"
+            .formatted(pattern));
+  }
+
+  /** The queues with their statistics, as JSON. */
+  public String queues() {
+    return call("GET", "/api/queues/%2F", "");
   }
 
   /** Deletes an operator's policy. */
