@@ -141,7 +141,9 @@ final class RocketAuditIT {
     bowline.admin().ensure(TopicSpec.of(mine).lanes(1).groups("mine").deadLetters(mine + "-dead"));
     Audited use = Audited.topic(mine).groups("mine").deadLetters(mine + "-dead");
     TopicAudit audit = bowline.audit(List.of(use)).topics().get(0);
-    for (String check : List.of("group", "group-settings", "backlog-age", "dead-letters")) {
+    for (String check :
+        List.of(
+            "group", "group-settings", "backlog-age", "dead-letters", "dead-letter-retention")) {
       assertEquals(Status.PASS, status(audit, check), audit::toString);
     }
     TopicAudit other = bowline.audit(List.of(use.groups("nobodys"))).topics().get(0);
