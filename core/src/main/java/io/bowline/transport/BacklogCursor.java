@@ -3,7 +3,9 @@ package io.bowline.transport;
 
 import io.bowline.message.Received;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,25 @@ public interface BacklogCursor extends AutoCloseable {
   default void rewind(@Nullable String key) {
     throw new TransportException(
         Verdict.REFUSED, "This transport cannot read acknowledged messages");
+  }
+
+  /**
+   * Leaves out messages that were {@linkplain #storedAt stored} outside a range of time, as far as
+   * the broker can seek by time; by default none. The caller must still compare the time of each
+   * message. Call it after {@link #rewind}, and before {@link #skipToNewest} and {@link #next}.
+   *
+   * @param since the first instant of the range; null for no bound
+   * @param until the first instant after the range; null for no bound
+   * @throws TransportException if the broker did not answer
+   */
+  default void narrowToTime(@Nullable Instant since, @Nullable Instant until) {}
+
+  /**
+   * The time that the broker stores with a message of the last {@link #next}; empty if it has none.
+   * By default it is the message's {@linkplain Received#timestamp timestamp}.
+   */
+  default Optional<Instant> storedAt(Received message) {
+    return message.timestamp();
   }
 
   /**

@@ -320,6 +320,18 @@ public interface BrokerAdmin {
   }
 
   /**
+   * Whether all queues of a group are in service. One that is not may count as empty in the {@link
+   * #backlog}, as a queue without a leader does on RabbitMQ. Only transports for such a broker
+   * implement it; true by default. Changes nothing.
+   *
+   * @return an unknown fact if this connection cannot find out
+   * @throws TransportException as {@link #backlog}
+   */
+  default Fact<Boolean> areQueuesInService(String topic, String group) {
+    return Fact.of(true);
+  }
+
+  /**
    * Whether the broker applies a group's filter to messages that are already stored, so that it
    * could drop a replayed dead letter because of its tag. A replay then sends the group {@linkplain
    * io.bowline.message.DeadLetterHeaders#REPLAY_FOR a copy of its own} of each letter that has a

@@ -11,6 +11,7 @@ import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Loss;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,6 +38,12 @@ final class KafkaBacklogCursor implements BacklogCursor {
   private static final long LATEST_TIMESTAMP = 1L << 42;
 
   /**
+   * How far a read goes beyond the end of a range of time. Producers set the timestamps, so a
+   * record may be stored after others with later ones.
+   */
+  private static final Duration MAX_TIMESTAMP_DISORDER = Duration.ofMinutes(1);
+
+  /**
    * The offsets of a partition.
    *
    * @param oldest the first that is retained
@@ -61,6 +68,9 @@ final class KafkaBacklogCursor implements BacklogCursor {
   /** The ends of the partitions that are still being read. */
   private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
 
+  /** The ranges that are read, of the partitions that have any. */
+  private List<OffsetRange> selectedRanges = List.of();
+
   private long totalOffsetCount;
 
   /**
@@ -79,6 +89,7 @@ final class KafkaBacklogCursor implements BacklogCursor {
   private void assignAndSeek(List<OffsetRange> ranges, ToLongFunction<OffsetRange> startOffsetOf) {
     List<OffsetRange> filled =
         ranges.stream().filter(one -> startOffsetOf.applyAsLong(one) < one.end).toList();
+    selectedRanges = filled;
     endOffsets.clear();
     filled.forEach(range -> endOffsets.put(range.partition, range.end));
     consumer.assign(Set.copyOf(endOffsets.keySet()));
@@ -111,41 +122,69 @@ final class KafkaBacklogCursor implements BacklogCursor {
         OffsetRange::oldest);
   }
 
+  @Override
+  public void narrowToTime(@Nullable Instant since, @Nullable Instant until) {
+    Map<TopicPartition, OffsetAndTimestamp> firsts = findFirstRecordsFrom(since);
+    Map<TopicPartition, OffsetAndTimestamp> beyond =
+        findFirstRecordsFrom(until == null ? null : until.plus(MAX_TIMESTAMP_DISORDER));
+    long now = System.currentTimeMillis();
+    List<OffsetRange> narrowed = new ArrayList<>();
+    for (OffsetRange range : selectedRanges) {
+      OffsetAndTimestamp first = firsts.get(range.partition);
+      OffsetAndTimestamp later = beyond.get(range.partition);
+      long from = since == null ? range.oldest : first == null ? range.end : first.offset();
+      // A timestamp in the future is wrong, and says nothing about the records after it.
+      long end =
+          later == null || later.timestamp() > now
+              ? range.end
+              : Math.min(range.end, later.offset());
+      narrowed.add(new OffsetRange(range.partition, from, range.firstUnread, end));
+    }
+    assignAndSeek(narrowed, OffsetRange::oldest);
+  }
+
+  /** Finds each partition's first record with at least this timestamp; none for null. */
+  private Map<TopicPartition, OffsetAndTimestamp> findFirstRecordsFrom(@Nullable Instant time) {
+    if (time == null) {
+      return Map.of();
+    }
+    Map<TopicPartition, Long> times = new HashMap<>();
+    selectedRanges.forEach(range -> times.put(range.partition, Math.max(0, time.toEpochMilli())));
+    try {
+      return consumer.offsetsForTimes(times, positionTimeout);
+    } catch (KafkaException e) {
+      throw KafkaErrorClassifier.toTransportException(
+          FailurePhase.POLLED, "Seeking by time in topic " + unreadRanges.topic, e);
+    }
+  }
+
   /**
    * Bisects the time from which on the partitions together have this many records, since traffic
    * may be spread unevenly. No partition needs more than that number, whatever its timestamps are.
    */
   @Override
   public void skipToNewest(long count) {
-    List<OffsetRange> ranges =
-        unreadRanges.ranges.stream().filter(one -> endOffsets.containsKey(one.partition)).toList();
+    List<OffsetRange> ranges = selectedRanges;
     ToLongFunction<OffsetRange> start = range -> Math.max(range.oldest, range.end - count);
     long kept = countFrom(ranges, start);
     long early = 0;
     long late = LATEST_TIMESTAMP;
-    try {
-      while (late - early > 1 && kept - count > count / 100) {
-        long middle = (early + late) / 2;
-        Map<TopicPartition, Long> times = new HashMap<>();
-        ranges.forEach(range -> times.put(range.partition, middle));
-        Map<TopicPartition, OffsetAndTimestamp> firsts =
-            consumer.offsetsForTimes(times, positionTimeout);
-        ToLongFunction<OffsetRange> later =
-            range -> {
-              OffsetAndTimestamp first = firsts.get(range.partition);
-              return first == null ? range.end : Math.max(first.offset(), range.end - count);
-            };
-        if (countFrom(ranges, later) >= count) {
-          early = middle;
-          start = later;
-          kept = countFrom(ranges, later);
-        } else {
-          late = middle;
-        }
+    while (late - early > 1 && kept - count > count / 100) {
+      long middle = (early + late) / 2;
+      Map<TopicPartition, OffsetAndTimestamp> firsts =
+          findFirstRecordsFrom(Instant.ofEpochMilli(middle));
+      ToLongFunction<OffsetRange> later =
+          range -> {
+            OffsetAndTimestamp first = firsts.get(range.partition);
+            return first == null ? range.end : Math.max(first.offset(), range.end - count);
+          };
+      if (countFrom(ranges, later) >= count) {
+        early = middle;
+        start = later;
+        kept = countFrom(ranges, later);
+      } else {
+        late = middle;
       }
-    } catch (KafkaException e) {
-      throw KafkaErrorClassifier.toTransportException(
-          FailurePhase.POLLED, "Finding the newest records of topic " + unreadRanges.topic, e);
     }
     assignAndSeek(ranges, start);
   }

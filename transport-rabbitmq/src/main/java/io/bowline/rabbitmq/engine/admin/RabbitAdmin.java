@@ -315,6 +315,17 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
         });
   }
 
+  /** A queue that AMQP counts messages in has a leader. Only the management API knows of others. */
+  @Override
+  public Fact<Boolean> areQueuesInService(String topic, String group) {
+    List<String> queues = queueNames(topic, group);
+    return audit.haveLeaders(
+        backlog(topic, group).lanes().entrySet().stream()
+            .filter(lane -> lane.getValue() == 0)
+            .map(lane -> queues.get(lane.getKey()))
+            .toList());
+  }
+
   /**
    * Counts the ready messages in the queues of a group, without those that members hold. A queue
    * without a leader counts as empty, so the backlog is at least this.

@@ -81,6 +81,36 @@ final class ManagementApi {
         });
   }
 
+  /** Whether each of these queues, which AMQP counts as empty, is seen to have a leader. */
+  Fact<Boolean> haveLeaders(List<String> emptyQueues) {
+    return fetchFact(
+        "the queues",
+        MONITORING_TAG_ADVICE,
+        () -> {
+          for (String name : emptyQueues) {
+            if (!hasLeader(client.fetch("queues", vhost, name))) {
+              return false;
+            }
+          }
+          return true;
+        });
+  }
+
+  /**
+   * RabbitMQ 4 judges a queue by its nodes alone. If they run while the queue does not, only the
+   * count from its leader's last report shows that it is not empty.
+   */
+  private static boolean hasLeader(ParsedJsonValue queue) {
+    if (queue.get("messages").value() instanceof Number reported && reported.longValue() > 0) {
+      return false;
+    }
+    if (!(queue.get("online").value() instanceof List<?> online)
+        || !(queue.get("members").value() instanceof List<?> members)) {
+      return true; // a classic queue, for which AMQP fails if it is down
+    }
+    return 2 * online.size() > members.size() && online.contains(queue.get("leader").value());
+  }
+
   private Predicate<ParsedJsonValue> fetchQueueFilter(String topic)
       throws IOException, InterruptedException {
     Set<String> bound =

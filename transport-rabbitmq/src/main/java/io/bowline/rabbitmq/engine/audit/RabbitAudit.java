@@ -80,6 +80,11 @@ public final class RabbitAudit {
     return openManagementApi().then(one -> one.queueNames(topic));
   }
 
+  /** Whether each of these queues, which AMQP counts as empty, is seen to have a leader. */
+  public Fact<Boolean> haveLeaders(List<String> emptyQueues) {
+    return openManagementApi().then(one -> one.haveLeaders(emptyQueues));
+  }
+
   /** The existing topics. */
   public Fact<List<String>> topics() {
     return openManagementApi().then(ManagementApi::topics);

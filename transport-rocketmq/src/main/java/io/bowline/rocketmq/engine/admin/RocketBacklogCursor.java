@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.admin;
 
+import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
 import io.bowline.rocketmq.engine.broker.GroupQueueClient;
@@ -19,6 +20,7 @@ import io.bowline.transport.Loss;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -61,6 +63,9 @@ final class RocketBacklogCursor implements BacklogCursor {
 
   /** The group's positions, by the {@linkplain #queueName names} of the queues. */
   private final Map<String, Long> positionsByQueue = new HashMap<>();
+
+  /** When the broker stored the messages of the last page, by their positions. */
+  private final Map<String, Instant> storeTimesByPosition = new HashMap<>();
 
   private final List<Loss> losses = new ArrayList<>();
   private long totalMessageCount;
@@ -150,6 +155,43 @@ final class RocketBacklogCursor implements BacklogCursor {
   }
 
   @Override
+  public void narrowToTime(@Nullable Instant since, @Nullable Instant until) {
+    retainedRanges.replaceAll(
+        range ->
+            new OffsetRange(
+                range.queue,
+                since == null ? range.from : findFirstOffsetFrom(range, since),
+                until == null ? range.end : findFirstOffsetFrom(range, until)));
+    rewind(null);
+  }
+
+  /**
+   * Bisects a queue by the times at which the broker stored its messages. Unlike the broker's own
+   * search, that needs no further permission.
+   */
+  private long findFirstOffsetFrom(OffsetRange range, Instant time) {
+    long low = range.from;
+    long high = range.end;
+    while (low < high) {
+      long middle = (low + high) / 2;
+      List<MessageExt> found =
+          requestRunner.apply(() -> browser.read(range.queue, middle, 1)).messages();
+      // A message is missing only if retention has just removed it.
+      if (found.isEmpty() || found.get(0).getStoreTimestamp() < time.toEpochMilli()) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  @Override
+  public Optional<Instant> storedAt(Received message) {
+    return Optional.ofNullable(storeTimesByPosition.get(message.origin().position()));
+  }
+
+  @Override
   public void skipToNewest(long count) {
     remainingRanges.clear();
     retainedRanges.forEach(
@@ -189,6 +231,7 @@ final class RocketBacklogCursor implements BacklogCursor {
               .formatted(range.queue, range.from, range.end));
     }
     remainingRanges.removeFirst();
+    storeTimesByPosition.clear();
     pushRangeIfNotEmpty(range.queue, found.get(found.size() - 1).getQueueOffset() + 1, range.end);
     return found.stream()
         .filter(message -> message.getQueueOffset() < range.end)
@@ -199,6 +242,7 @@ final class RocketBacklogCursor implements BacklogCursor {
   private Delivery toDelivery(GroupQueueClient queue, MessageExt message) {
     MessagePosition place =
         new MessagePosition(queueName(queue), message.getQueueOffset(), message.getMsgId());
+    storeTimesByPosition.put(place.toString(), Instant.ofEpochMilli(message.getStoreTimestamp()));
     return messageConverter.toDelivery(StoredMessageDecoder.toContent(message), place, 1, topic);
   }
 
