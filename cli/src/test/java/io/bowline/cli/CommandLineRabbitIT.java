@@ -2,6 +2,7 @@
 package io.bowline.cli;
 
 import static io.bowline.cli.Shell.patient;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,9 +12,15 @@ import io.bowline.cli.access.TravellingOrders;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.URLConnection;
+import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +67,45 @@ final class CommandLineRabbitIT {
       Result letter = orders.find("--id=bad-kept", group, dead, "--join", "--json");
       assertEquals(
           List.of("bad-kept DEAD_LETTER"), TravellingOrders.places(letter), letter::toString);
+    }
+  }
+
+  @Test
+  void findReadsASecondDeadLetterTopic() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      orders.aLetterInASecondTopicIsFound("--join");
+    }
+  }
+
+  @Test
+  void findDoesNotCallAQueueWithoutALeaderEmpty() {
+    try (LocalRabbit server = LocalRabbit.startNewest();
+        TravellingOrders orders = new TravellingOrders(server.address(), TravellingOrders.h2())) {
+      assertTrue(orders.find("--id=a", "--json").json().get("complete").asBoolean());
+      orders.send("anna", "a");
+      Patience.until(
+          "the leader has reported the message",
+          () -> reportedQueues(server).contains("\"messages\":1"));
+      server.control(
+          "eval",
+          "[ra:stop_server(quorum_queues, amqqueue:get_pid(Q)) || Q <- rabbit_amqqueue:list()].");
+      Result found = orders.find("--id=a", "--json");
+      assertTrue(found.err().contains("may have no leader"), found::toString);
+    }
+  }
+
+  private static String reportedQueues(LocalRabbit server) {
+    try {
+      URLConnection api = server.management().resolve("/api/queues").toURL().openConnection();
+      api.setRequestProperty(
+          "Authorization",
+          "Basic " + Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8)));
+      api.setRequestProperty("Accept", "application/json");
+      try (InputStream answer = api.getInputStream()) {
+        return new String(answer.readAllBytes(), UTF_8);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -3,13 +3,16 @@ package io.bowline.cli;
 
 import static io.bowline.cli.Shell.patient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.TravellingOrders;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.TopicSpec;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,6 +40,28 @@ final class CommandLineRocketIT {
   }
 
   @Test
+  void theConsoleFindsNoFaultWithATopicWithoutAGroup() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      String unread = orders.topic + "-unread";
+      orders.bowline.admin().ensure(TopicSpec.of(unread).lanes(1));
+      orders.send("anna", "a");
+      String[] words =
+          patient(
+              address,
+              orders.topic,
+              unread,
+              "--dead-letters",
+              orders.dead,
+              "--store",
+              orders.store);
+      try (ConsoleVisit console = new ConsoleVisit(Map.of(), words)) {
+        String page = console.search("größe").says("1 message found").text();
+        assertFalse(page.contains("Not checked"), page);
+      }
+    }
+  }
+
+  @Test
   void aMessageIsFoundWhereverItIs() throws Exception {
     try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
       orders.travel().areAllFound();
@@ -45,6 +70,14 @@ final class CommandLineRocketIT {
       assertTrue(
           places.contains("new WAITING") && !places.contains("paid APPLIED"), newest::toString);
       assertTrue(newest.err().contains("older messages"), newest::toString);
+      orders.onlyARangeOfTimeIsFound();
+    }
+  }
+
+  @Test
+  void findReadsASecondDeadLetterTopic() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      orders.aLetterInASecondTopicIsFound();
     }
   }
 }

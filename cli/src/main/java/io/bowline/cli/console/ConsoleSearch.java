@@ -2,19 +2,22 @@
 package io.bowline.cli.console;
 
 import io.bowline.Bowline;
+import io.bowline.cli.find.MessageMatcher;
 import io.bowline.cli.find.MessageSearch;
-import io.bowline.cli.find.MessageSearchState;
-import io.bowline.cli.find.MessageSearchState.MessageLocation;
+import io.bowline.cli.find.Place;
 import io.bowline.cli.find.SearchControl;
 import io.bowline.cli.find.SearchRequest;
+import io.bowline.cli.find.SearchResult;
+import io.bowline.cli.find.StoreSearch;
+import io.bowline.cli.find.TimeRange;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.topics.TailCommand;
-import io.bowline.jdbc.JdbcMessageSearch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
@@ -41,17 +44,23 @@ final class ConsoleSearch implements SearchControl {
   /**
    * What the operator has asked for.
    *
+   * @param term empty for all messages in the range of time
    * @param topic null for all topics of the console
    * @param newest how many of each topic's newest messages are read
    * @param join whether dead letters are read even where that counts as a delivery
    */
-  record Question(String term, @Nullable String topic, long newest, boolean join) {}
+  record Question(
+      String term, @Nullable String topic, TypedTimes times, long newest, boolean join) {}
+
+  /** A range of time, with the texts that it was read from; each is null if it was left empty. */
+  record TypedTimes(
+      @Nullable String since, @Nullable String until, @Nullable String zone, TimeRange range) {}
 
   /** How many messages of a topic were read so far; the total is 0 if it is not known. */
   record Progress(String topic, long done, long total) {}
 
   /** The finished search of one topic. */
-  record TopicResult(String topic, MessageSearchState findings) {}
+  record TopicResult(String topic, SearchResult found) {}
 
   final Question question;
   final List<TopicResult> results = new CopyOnWriteArrayList<>();
@@ -68,7 +77,11 @@ final class ConsoleSearch implements SearchControl {
   private volatile int topicCount;
   private volatile boolean cancelled;
 
+  private final MessageMatcher matcher;
+  private final List<StoreSearch> storeSearches = new ArrayList<>();
+
   private ConsoleTopology topology;
+  private List<String> namedLikeDeadLetters = List.of();
   private @Nullable Bowline connection;
   private DeadLetterGroupFinder.Result deadLetters =
       new DeadLetterGroupFinder.Result(List.of(), List.of(), Map.of());
@@ -87,6 +100,11 @@ final class ConsoleSearch implements SearchControl {
     this.stores = stores;
     this.named = named;
     this.topology = lastKnownTopology;
+    this.matcher =
+        new MessageMatcher(
+            SearchRequest.Criteria.asTyped(question.term, question.times.range),
+            OptionalInt.of(MAX_BODY_BYTES),
+            true);
   }
 
   void run() {
@@ -94,6 +112,7 @@ final class ConsoleSearch implements SearchControl {
     if (stores.all().isEmpty()) {
       skip("outboxes, retry stores and inboxes", "start the console with --store");
     }
+    prepareStoreSearches();
     List<String> topics = question.topic == null ? chooseTopics() : List.of(question.topic);
     topicCount = topics.size();
     long found = 0;
@@ -106,15 +125,35 @@ final class ConsoleSearch implements SearchControl {
         return;
       }
       showProgress(topic, 0, 0);
-      MessageSearchState findings = searchTopic(topic);
-      results.add(new TopicResult(topic, findings));
-      found += findings.sortedLocations().stream().map(MessageLocation::id).distinct().count();
+      SearchResult result = searchTopic(topic);
+      results.add(new TopicResult(topic, result));
+      found += result.byId().size();
     }
+  }
+
+  private void prepareStoreSearches() {
+    List<String> only = question.topic == null ? named.topics() : List.of(question.topic);
+    Set<String> spellings = Set.copyOf(topology.spellings().inStores(only));
+    StoreSearch.Scope scope =
+        new StoreSearch.Scope(
+            matcher,
+            topic -> only.isEmpty() || spellings.contains(topic),
+            MAX_MATCHES_PER_PLACE,
+            timeLeft());
+    for (ConsoleStores.CachedStore one : stores.all()) {
+      String label = stores.all().size() == 1 ? "the store" : one.queryCache().displayAddress();
+      storeSearches.add(
+          StoreSearch.of(new Place.StoreName(one.index(), label), one.store(), scope, this));
+    }
+  }
+
+  private Duration timeLeft() {
+    return Duration.ofNanos(deadlineNanos - System.nanoTime());
   }
 
   private @Nullable String reasonToEnd(long messagesFound) {
     if (cancelled) {
-      return MessageSearchState.CANCELLED;
+      return CANCELLED;
     }
     if (messagesFound >= MAX_MESSAGES) {
       return "too many messages match: " + remedy(Bound.MATCHES);
@@ -131,33 +170,31 @@ final class ConsoleSearch implements SearchControl {
       connection = bowline;
       topology.omissionWarnings().forEach(why -> skip("some topics or groups", why));
       deadLetters.omissions().forEach(why -> skip("some dead letters", why));
+      listOtherDeadLetterTopics(bowline);
     } catch (RuntimeException failed) {
       skip("the broker", String.valueOf(failed.getMessage()));
+    }
+  }
+
+  /** A console for named topics does not show these, but a group may send its letters there. */
+  private void listOtherDeadLetterTopics(Bowline bowline) {
+    try {
+      namedLikeDeadLetters = MessageSearch.listTopicsNamedLikeDeadLetters(bowline.admin());
+    } catch (RuntimeException failed) {
+      skip("dead-letter topics that were not named", String.valueOf(failed.getMessage()));
     }
   }
 
   /**
    * Returns the topics of the console, except for dead-letter topics that are read with another
    * one. It adds the topics of those dead letters and, unless the operator has named the topics,
-   * those that only stores know.
+   * those with matches in stores.
    */
   private List<String> chooseTopics() {
-    // A topic is searched once. A store's spelling is added first, since links to its keys need it.
+    // A topic is searched once, under any of its spellings.
     Set<String> topics = new TreeSet<>(Comparator.comparing(topology.spellings()::usual));
     if (named.topics().isEmpty()) {
-      for (ConsoleStores.CachedStore store : stores.all()) {
-        try {
-          if (store.isSql()) {
-            topics.addAll(
-                JdbcMessageSearch.topics(
-                    store.store().database(), ConsoleTopology.MAX_ENTRIES + 1));
-          }
-        } catch (RuntimeException failed) {
-          skip(
-              "topics that only " + store.queryCache().displayAddress() + " knows",
-              String.valueOf(failed.getMessage()));
-        }
-      }
+      storeSearches.forEach(store -> topics.addAll(store.findTopicsWithMatches()));
     }
     topics.addAll(topology.topics());
     deadLetters.originsByTopic().values().forEach(topics::addAll);
@@ -215,25 +252,34 @@ final class ConsoleSearch implements SearchControl {
     return Stream.concat(byLetters, byName).distinct().toList();
   }
 
-  private MessageSearchState searchTopic(String topic) {
+  /**
+   * Returns the further topics that are named like dead letters, except for those that were read to
+   * their end and had no letter of this topic.
+   */
+  private List<String> otherDeadLetterTopics(String topic, List<String> own) {
+    return namedLikeDeadLetters.stream()
+        .filter(dead -> !deadLetters.originsByTopic().containsKey(dead))
+        .filter(
+            dead ->
+                Stream.concat(Stream.of(topic), own.stream())
+                    .noneMatch(known -> topology.spellings().areSame(known, dead)))
+        .toList();
+  }
+
+  private SearchResult searchTopic(String topic) {
+    List<String> own = deadLetterTopicsOf(topic);
     SearchRequest request =
         new SearchRequest(
             topic,
-            SearchRequest.Criteria.anyOf(question.term),
+            matcher,
             named.groups().isEmpty() && connection != null ? List.of() : groupsOf(topic),
-            deadLetterTopicsOf(topic),
+            new SearchRequest.DeadLetterTopics(own, otherDeadLetterTopics(topic, own)),
             question.join,
             true,
             MAX_MATCHES_PER_PLACE,
             question.newest,
-            Duration.ofNanos(deadlineNanos - System.nanoTime()),
-            OptionalInt.of(MAX_BODY_BYTES));
-    MessageSearch search = new MessageSearch(request, this);
-    for (ConsoleStores.CachedStore one : stores.all()) {
-      search.addStore(
-          stores.all().size() == 1 ? "the store" : one.queryCache().displayAddress(), one.store());
-    }
-    return search.run(() -> connection);
+            timeLeft());
+    return MessageSearch.run(request, this, storeSearches, () -> connection);
   }
 
   void skip(String what, String why) {
@@ -266,11 +312,16 @@ final class ConsoleSearch implements SearchControl {
   @Override
   public String remedy(Bound bound) {
     return switch (bound) {
-      case MATCHES -> "search for an id, or a longer text";
-      case RANGE -> "choose a longer range";
+      case MATCHES -> "search for an id, a longer text or a shorter time";
+      case RANGE -> "choose a longer range, or enter a time";
       case TIME -> "choose one topic or a shorter range, or use bowline find";
       case DELIVERY -> "Reading them counts as a delivery";
     };
+  }
+
+  @Override
+  public Optional<String> anyGroup() {
+    return topology.groups().stream().map(ConsoleTopicGroup::groupName).findFirst();
   }
 
   @Override

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
-import io.bowline.cli.find.MessageSearchState.Details;
-import io.bowline.cli.find.MessageSearchState.MessageLocation;
-import io.bowline.cli.find.MessageSearchState.State;
-import io.bowline.cli.text.BodyText;
+import io.bowline.cli.find.Evidence;
+import io.bowline.cli.find.GroupVerdict;
+import io.bowline.cli.find.Place;
+import io.bowline.cli.find.Place.Fate;
+import io.bowline.cli.find.Place.State;
+import io.bowline.cli.find.Sighting;
 import io.bowline.engine.LogSafeText;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -17,38 +21,42 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A message that a search has found, with the places of its way.
  *
  * @param term what was searched for
+ * @param searched what was searched completely
  */
-record FoundMessage(String topic, String id, List<MessageLocation> places, String term) {
+record FoundMessage(
+    String topic, String id, List<Sighting> sightings, String term, Set<Evidence> searched) {
   private static final int MAX_DETAIL_CHARS = 200;
-  private static final Set<State> IN_TOPIC =
-      Set.of(State.STORED, State.WAITING, State.ACKNOWLEDGED);
-  private static final Set<State> IN_GROUP_STORE =
-      Set.of(State.RETRYING, State.RETRY_PARKED, State.APPLIED);
 
-  static List<FoundMessage> allOf(ConsoleSearch.TopicResult result, String term) {
-    List<FoundMessage> messages = new ArrayList<>();
-    result.findings().sortedLocations().stream()
-        .collect(
-            Collectors.groupingBy(MessageLocation::id, LinkedHashMap::new, Collectors.toList()))
-        .forEach((id, places) -> messages.add(new FoundMessage(result.topic(), id, places, term)));
-    return messages;
+  /**
+   * @param sawAllTopics false if the console may have missed a place that is no part of the result
+   */
+  static List<FoundMessage> allOf(
+      ConsoleSearch.TopicResult result, String term, boolean sawAllTopics) {
+    Set<Evidence> searched = new HashSet<>(result.found().searched());
+    if (!sawAllTopics) {
+      searched.remove(Evidence.DEAD_LETTERS);
+    }
+    return result.found().byId().entrySet().stream()
+        .map(one -> new FoundMessage(result.topic(), one.getKey(), one.getValue(), term, searched))
+        .toList();
   }
 
   /** Whether the term is the id or the key, and not only a piece of the body. */
   boolean isExact() {
-    return id.equals(term) || places.stream().anyMatch(one -> one.key().equals(Optional.of(term)));
+    return id.equalsIgnoreCase(term)
+        || sightings.stream().flatMap(one -> one.key().stream()).anyMatch(term::equalsIgnoreCase);
   }
 
   Instant firstSeen() {
-    return places.stream()
-        .flatMap(place -> Optional.ofNullable(place.details().since()).stream())
+    return sightings.stream()
+        .flatMap(one -> Optional.ofNullable(one.since()).stream())
         .min(Comparator.naturalOrder())
         .orElse(Instant.MIN);
   }
@@ -58,56 +66,53 @@ record FoundMessage(String topic, String id, List<MessageLocation> places, Strin
    * comes before the groups. Times decide only within that order, since they are from different
    * clocks.
    */
-  private List<MessageLocation> way() {
-    List<MessageLocation> steps = new ArrayList<>();
-    places.stream()
-        .filter(place -> IN_TOPIC.contains(place.state()))
-        .map(FoundMessage::withoutGroup)
-        .distinct()
-        .forEach(steps::add);
-    places.stream()
-        .filter(place -> place.state() != State.STORED && !hasKnownOutcome(place))
-        .forEach(steps::add);
-    steps.sort(
-        Comparator.comparingInt(this::roundOf)
-            .thenComparing(step -> step.group() != null)
-            .thenComparing(step -> step.group() == null ? step.state() : State.STORED)
-            .thenComparing(FoundMessage::timeOf, Comparator.nullsLast(Comparator.naturalOrder())));
-    return steps;
+  private List<Sighting> way() {
+    Set<Sighting> steps = new LinkedHashSet<>();
+    for (Sighting one : sightings) {
+      if (one.place() instanceof Place.Group position) {
+        steps.add(one.in(position.copy()));
+      }
+    }
+    sightings.stream().filter(one -> !isExplainedByAnotherStep(one)).forEach(steps::add);
+    return steps.stream()
+        .sorted(
+            Comparator.comparingInt(this::roundOf)
+                .thenComparing(step -> step.place().group() != null)
+                .thenComparing(
+                    step -> step.place().group() == null ? step.place().state() : State.STORED)
+                .thenComparing(step -> timeOf(step).orElse(Instant.MAX)))
+        .toList();
   }
 
-  private static MessageLocation withoutGroup(MessageLocation copy) {
-    return new MessageLocation(
-        State.STORED, copy.id(), copy.key(), null, null, copy.location(), "", copy.details());
+  private boolean hasVerdict(Sighting one, GroupVerdict verdict) {
+    return GroupVerdict.of(one, sightings, searched).equals(Optional.of(verdict));
   }
 
   /** Whether another place says more about a copy than its group's position at the broker does. */
-  private boolean hasKnownOutcome(MessageLocation copy) {
-    return IN_TOPIC.contains(copy.state())
-        && places.stream()
-            .filter(other -> !IN_TOPIC.contains(other.state()))
-            .filter(other -> Objects.equals(other.group(), copy.group()))
-            .filter(
-                other -> IN_GROUP_STORE.contains(other.state()) || roundOf(other) == roundOf(copy))
-            .anyMatch(
-                other -> copy.state() == State.ACKNOWLEDGED || other.state() == State.APPLIED);
+  private boolean isExplainedByAnotherStep(Sighting one) {
+    return one.place() instanceof Place.Group
+        && (hasVerdict(one, GroupVerdict.FAILED) || hasVerdict(one, GroupVerdict.APPLIED));
+  }
+
+  private static boolean isInStoreOfGroup(Sighting one) {
+    return one.place() instanceof Place.RetryStore || one.place() instanceof Place.Processed;
   }
 
   /**
    * Returns the number of replays before a step. The stores of a group do not record it, so they
    * are taken to have the first copy after the group's last dead letter.
    */
-  private int roundOf(MessageLocation step) {
-    if (!IN_GROUP_STORE.contains(step.state())) {
-      return step.details().replays();
+  private int roundOf(Sighting step) {
+    if (!isInStoreOfGroup(step)) {
+      return step.place().replays();
     }
     NavigableSet<Integer> rounds = new TreeSet<>();
     int lastFailure = -1;
-    for (MessageLocation other : places) {
-      if (Objects.equals(other.group(), step.group()) && !IN_GROUP_STORE.contains(other.state())) {
-        rounds.add(other.details().replays());
-        if (!IN_TOPIC.contains(other.state())) {
-          lastFailure = Math.max(lastFailure, other.details().replays());
+    for (Sighting other : sightings) {
+      if (Objects.equals(other.place().group(), step.place().group()) && !isInStoreOfGroup(other)) {
+        rounds.add(other.place().replays());
+        if (other.place() instanceof Place.DeadLetter letter) {
+          lastFailure = Math.max(lastFailure, letter.replays());
         }
       }
     }
@@ -115,131 +120,151 @@ record FoundMessage(String topic, String id, List<MessageLocation> places, Strin
   }
 
   /** Returns when a step happened. The broker does not record when a group read a message. */
-  private static @Nullable Instant timeOf(MessageLocation step) {
-    return step.state() == State.WAITING || step.state() == State.ACKNOWLEDGED
-        ? null
-        : step.details().since();
+  private static Optional<Instant> timeOf(Sighting step) {
+    return step.place() instanceof Place.Group
+        ? Optional.empty()
+        : Optional.ofNullable(step.since());
   }
 
-  /**
-   * @param complete whether every place was searched
-   */
-  Map<String, Object> toModel(PageFormatter formatter, boolean complete) {
-    List<MessageLocation> way = way();
-    Map<BodyText, MessageLocation> firstStepByBody = new LinkedHashMap<>();
-    for (MessageLocation step : way) {
-      Optional.ofNullable(step.details().body())
-          .ifPresent(body -> firstStepByBody.putIfAbsent(body, step));
-    }
+  Map<String, Object> toModel(PageFormatter formatter) {
+    List<Sighting> way = way();
+    Map<Sighting.Content, Sighting> firstStepByContent = new LinkedHashMap<>();
+    way.stream()
+        .filter(step -> step.content().body() != null)
+        .forEach(step -> firstStepByContent.putIfAbsent(step.content(), step));
     List<Map<String, Object>> bodies = new ArrayList<>();
-    firstStepByBody.forEach(
-        (body, step) -> {
-          Map<String, Object> model = formatter.markedBodyModel(body, term);
-          model.put("from", firstStepByBody.size() > 1 ? describe(step, complete).label : "");
+    firstStepByContent.forEach(
+        (content, step) -> {
+          Map<String, Object> model =
+              formatter.markedBodyModel(Objects.requireNonNull(content.body()), content.excerpt());
+          model.put("from", firstStepByContent.size() > 1 ? describe(step).label : "");
+          model.put("header", formatter.formatLine(content.matchingHeader()));
           bodies.add(model);
         });
     return PageView.model(
         "id", PageFormatter.formatName(id),
         "topic", PageFormatter.formatName(topic),
-        "keys",
-            places.stream()
-                .flatMap(place -> place.key().stream())
-                .distinct()
-                .map(PageFormatter::formatName)
-                .toList(),
+        "keys", formatNames(one -> one.key()),
+        "types", formatNames(one -> Optional.ofNullable(one.content().type())),
         "bodies", bodies,
-        "steps", way.stream().map(step -> stepModel(formatter, step, complete)).toList());
+        "steps", way.stream().map(step -> stepModel(formatter, step)).toList());
+  }
+
+  private List<String> formatNames(Function<Sighting, Optional<String>> name) {
+    return sightings.stream()
+        .flatMap(one -> name.apply(one).stream())
+        .distinct()
+        .map(PageFormatter::formatName)
+        .toList();
   }
 
   private record Description(String label, String level, String detail) {}
 
-  private static Description describe(MessageLocation step, boolean complete) {
-    String reason = step.reason();
-    String outbox = "Outbox " + step.details().outbox();
-    return switch (step.state()) {
-      case SCHEDULED -> new Description("scheduled", "none", outbox);
-      case OUTBOX -> new Description("in the outbox", "warn", outbox + ", waiting for a relay");
-      case OUTBOX_PARKED -> new Description("parked in the outbox", "bad", outbox + ": " + reason);
-      case STORED -> new Description("at the broker", "none", "In " + step.location());
-      case WAITING ->
-          new Description(
-              "waiting", "warn", "Not yet acknowledged; it may be running or just done");
-      case ACKNOWLEDGED ->
-          new Description(
-              "acknowledged",
-              "none",
-              complete
-                  ? "No failure and no inbox record was found"
-                  : "Its outcome may be in a place that was not checked");
-      case RETRYING -> new Description("in the retry store", "warn", reason);
-      case RETRY_PARKED -> new Description("parked in the retry store", "bad", reason);
-      case DEAD_LETTER -> new Description("dead letter", "bad", reason);
-      case REPLAYED -> new Description("failed, then replayed", "none", reason);
-      case DISCARDED -> new Description("failed, then discarded", "none", reason);
-      case REPLAYED_OR_DISCARDED ->
-          new Description("failed, then replayed or discarded", "none", reason);
-      case APPLIED ->
-          new Description(
-              "applied",
-              "good",
-              "Recorded by the "
-                  + step.location().replaceFirst(" in .*", "")
-                  + (reason.isEmpty() ? "" : "; " + reason));
-    };
+  private Description describe(Sighting step) {
+    Place place = step.place();
+    if (place instanceof Place.Scheduled in) {
+      return new Description("scheduled", "none", "Outbox " + in.outbox());
+    }
+    if (place instanceof Place.Outbox in) {
+      String outbox = "Outbox " + in.outbox();
+      return in.parked()
+          ? new Description("parked in the outbox", "bad", outbox + ": " + in.reason())
+          : new Description("in the outbox", "warn", outbox + ", waiting for a relay");
+    }
+    if (place instanceof Place.Group position) {
+      return describePosition(step, position);
+    }
+    if (place instanceof Place.RetryStore in) {
+      return in.due() == null
+          ? new Description("parked in the retry store", "bad", in.reason())
+          : new Description("in the retry store", "warn", in.reason());
+    }
+    if (place instanceof Place.DeadLetter letter) {
+      return describeLetter(letter);
+    }
+    if (place instanceof Place.Processed in) {
+      String recorded =
+          "Recorded by the " + in.recorder() + (in.reason().isEmpty() ? "" : "; " + in.reason());
+      return hasVerdict(step, GroupVerdict.APPLIED)
+          ? new Description("applied", "good", recorded)
+          : new Description("id recorded", "none", recorded + ", possibly for another message");
+    }
+    return new Description("at the broker", "none", "In " + place.describe());
   }
 
-  private Map<String, Object> stepModel(
-      PageFormatter formatter, MessageLocation step, boolean complete) {
-    Description description = describe(step, complete);
-    boolean hasDueTime = step.state() == State.SCHEDULED || step.state() == State.RETRYING;
+  private Description describePosition(Sighting step, Place.Group position) {
+    if (!position.acknowledged()) {
+      return new Description(
+          "waiting", "warn", "Not yet acknowledged; it may be running or just done");
+    }
+    if (hasVerdict(step, GroupVerdict.POSSIBLY_SKIPPED)) {
+      return new Description(
+          "possibly skipped",
+          "warn",
+          position.copy().reusesId()
+              ? "Another message has the same id, and the later one counts as a duplicate"
+              : "Its id was recorded before it was sent: it is a duplicate, or the clocks differ");
+    }
+    return hasVerdict(step, GroupVerdict.ACKNOWLEDGED)
+        ? new Description("acknowledged", "none", "No failure and no inbox record was found")
+        : new Description(
+            "outcome unknown",
+            "none",
+            "The group has read past it; its outcome may be in a place that was not checked");
+  }
+
+  private static Description describeLetter(Place.DeadLetter letter) {
+    String label =
+        switch (letter.fate()) {
+          case KEPT -> "dead letter";
+          case REPLAYED -> "failed, then replayed";
+          case DISCARDED -> "failed, then discarded";
+          case REPLAYED_OR_DISCARDED -> "failed, then replayed or discarded";
+        };
+    return new Description(label, letter.fate() == Fate.KEPT ? "bad" : "none", letter.reason());
+  }
+
+  private Map<String, Object> stepModel(PageFormatter formatter, Sighting step) {
+    Description description = describe(step);
     return PageView.model(
         "label", description.label,
         "level", description.level,
         "detail",
             LogSafeText.truncateAndEscape(
                 formatter.formatLine(description.detail), MAX_DETAIL_CHARS),
-        "where", formatter.formatLine(step.location()),
-        "group", PageFormatter.formatName(step.group()),
-        "at", Optional.ofNullable(timeOf(step)).map(PageFormatter::timeModel).orElse(null),
-        "due",
-            Optional.ofNullable(step.at())
-                .filter(at -> hasDueTime)
-                .map(PageFormatter::timeModel)
-                .orElse(null),
+        "where", formatter.formatLine(step.place().describe()),
+        "group", PageFormatter.formatName(step.place().group()),
+        "at", timeOf(step).map(PageFormatter::timeModel).orElse(null),
+        "due", Optional.ofNullable(step.place().due()).map(PageFormatter::timeModel).orElse(null),
         "repair", repairLink(step));
   }
 
   /** Returns the link to the page that has the repairs for a step; null if it needs none. */
-  private @Nullable Map<String, Object> repairLink(MessageLocation step) {
-    Details details = step.details();
-    String group = Objects.requireNonNullElse(step.group(), "");
-    return switch (step.state()) {
-      case SCHEDULED, OUTBOX -> link("Open the outbox", new ConsoleLink("/outbox"));
-      case OUTBOX_PARKED ->
-          link(
-              "Open the key",
-              OutboxPages.linkToKey(
-                  "/outbox/key", details.store(), details.outbox(), details.keyToken()));
-      case RETRYING, RETRY_PARKED ->
-          link(
-              "Open the key",
-              step.key()
-                  .map(
-                      key ->
-                          RetryKeyPages.linkToKey(
-                              "/keys/key",
-                              details.store(),
-                              new ConsoleTopicGroup(topic, group),
-                              key))
-                  .orElse(new ConsoleLink("/keys")));
-      case DEAD_LETTER ->
-          link(
-              "Open the letter",
-              new DeadLetterAccess.LetterFilter(
-                      new ConsoleTopicGroup(step.location(), group), null, null, id)
-                  .link("/dead-letters/letter"));
-      default -> null;
-    };
+  private @Nullable Map<String, Object> repairLink(Sighting step) {
+    Place place = step.place();
+    if (place instanceof Place.Outbox in && in.parked()) {
+      return link(
+          "Open the key",
+          OutboxPages.linkToKey("/outbox/key", in.store().index(), in.outbox(), in.keyToken()));
+    }
+    if (place instanceof Place.Outbox || place instanceof Place.Scheduled) {
+      return link("Open the outbox", new ConsoleLink("/outbox"));
+    }
+    if (place instanceof Place.RetryStore in) {
+      ConsoleTopicGroup group = new ConsoleTopicGroup(in.topic(), in.group());
+      return link(
+          "Open the key",
+          step.key()
+              .map(key -> RetryKeyPages.linkToKey("/keys/key", in.store().index(), group, key))
+              .orElse(new ConsoleLink("/keys")));
+    }
+    if (place instanceof Place.DeadLetter letter && letter.fate() == Fate.KEPT) {
+      ConsoleTopicGroup group = new ConsoleTopicGroup(letter.topic(), letter.group());
+      return link(
+          "Open the letter",
+          new DeadLetterAccess.LetterFilter(group, null, null, id).link("/dead-letters/letter"));
+    }
+    return null;
   }
 
   private static Map<String, Object> link(String name, ConsoleLink target) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.text.BidiControls;
+import io.bowline.cli.text.BodyExcerpt;
 import io.bowline.cli.text.BodyText;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.LogSafeText;
@@ -40,7 +42,9 @@ final class PageFormatter {
    * contain the name anyway.
    */
   static String formatName(@Nullable String name) {
-    return name == null ? "" : LogSafeText.truncateAndEscape(name, MAX_NAME_CHARS);
+    return name == null
+        ? ""
+        : BidiControls.escape(LogSafeText.truncateAndEscape(name, MAX_NAME_CHARS));
   }
 
   static String formatNumber(long number) {
@@ -67,7 +71,8 @@ final class PageFormatter {
   String formatLine(@Nullable String text) {
     return text == null
         ? ""
-        : LogSafeText.truncateAndEscape(secretMasker.apply(text), MAX_TEXT_CHARS);
+        : BidiControls.escape(
+            LogSafeText.truncateAndEscape(secretMasker.apply(text), MAX_TEXT_CHARS));
   }
 
   /** Masks, shortens and escapes a text that may have several lines, such as a stack trace. */
@@ -80,6 +85,7 @@ final class PageFormatter {
     return cut.replace("\t", "  ")
         .lines()
         .map(LogSafeText::escape)
+        .map(BidiControls::escape)
         .collect(Collectors.joining("\n"));
   }
 
@@ -97,23 +103,35 @@ final class PageFormatter {
         secretMasker.apply(address).replaceFirst("//.*@", "//").replaceFirst("[?;].*", ""));
   }
 
-  /** Returns the values that show a body, split at the first occurrence of a searched text. */
-  Map<String, Object> markedBodyModel(BodyText body, String searched) {
-    String text = secretMasker.apply(body.shown());
-    int at = body.isText() ? text.indexOf(searched) : -1;
-    return PageView.model(
-        "bodyKind", body.description(),
-        "before", at < 0 ? text : text.substring(0, at),
-        "match", at < 0 ? null : searched,
-        "after", at < 0 ? null : text.substring(at + searched.length()));
+  /** Returns the values that show a body, split at the match of a search if it has an excerpt. */
+  Map<String, Object> markedBodyModel(BodyText body, @Nullable BodyExcerpt excerpt) {
+    String text = excerpt == null ? body.shown() : excerpt.text();
+    String masked = secretMasker.apply(text);
+    Map<String, Object> model =
+        PageView.model(
+            "bodyKind",
+            excerpt == null ? body.description() : excerpt.description(),
+            "before",
+            BidiControls.escape(masked));
+    // Masking moves the match, and the parts of a split secret would not be masked.
+    if (excerpt != null && masked.equals(text) && excerpt.match().end() > excerpt.match().start()) {
+      model.putAll(
+          PageView.model(
+              "before", BidiControls.escape(text.substring(0, excerpt.match().start())),
+              "match",
+                  BidiControls.escape(
+                      text.substring(excerpt.match().start(), excerpt.match().end())),
+              "after", BidiControls.escape(text.substring(excerpt.match().end()))));
+    }
+    return model;
   }
 
   /** Returns the values with which the template {@code message} shows headers and a body. */
   Map<String, Object> messageModel(Map<String, String> headers, byte[] fullBody) {
     BodyText body = BodyText.of(fullBody, MAX_BODY_BYTES);
-    String text = secretMasker.apply(body.shown());
+    String text = BidiControls.escape(secretMasker.apply(body.shown()));
     // A body is editable only if it is shown unchanged. Otherwise the form would save masked
-    // secrets, a shortened text or changed line ends as the new body.
+    // secrets, escapes, a shortened text or changed line ends as the new body.
     boolean editable =
         body.isText() && !body.isCut() && text.equals(body.shown()) && !text.contains("\r");
     return PageView.model(

@@ -3,12 +3,15 @@ package io.bowline.cli.console;
 
 import io.bowline.cli.console.ConsoleSearch.Question;
 import io.bowline.cli.console.ConsoleSearch.TopicResult;
+import io.bowline.cli.console.ConsoleSearch.TypedTimes;
 import io.bowline.cli.find.SearchControl.Bound;
 import io.bowline.cli.find.SearchRequest;
+import io.bowline.cli.find.TimeRange;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.engine.Threads;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -17,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,15 +61,12 @@ final class SearchPages implements AutoCloseable {
   /** Starts a search, and returns the page of its result. */
   ConsoleLink start(PageContext page) {
     String term = page.parameters.requiredAllowingBlank("q").strip();
-    String topic =
-        Optional.ofNullable(page.parameters.optional("topic"))
-            .map(String::strip)
-            .filter(name -> !name.isEmpty())
-            .orElse(null);
-    if (term.isEmpty() || term.length() > MAX_TERM_CHARS) {
+    String topic = readField(page, "topic");
+    TypedTimes times = readTimes(page);
+    if ((term.isEmpty() && !times.range().isBounded()) || term.length() > MAX_TERM_CHARS) {
       throw new Refusal(
           400,
-          "Enter a key, an id or a piece of the body, of up to %d characters."
+          "Enter a key, an id or a text of up to %d characters, or a time."
               .formatted(MAX_TERM_CHARS));
     }
     if (topic != null && !named.topics().isEmpty() && !named.topics().contains(topic)) {
@@ -73,13 +74,31 @@ final class SearchPages implements AutoCloseable {
           400, "This console was started for other topics: " + String.join(", ", named.topics()));
     }
     long newest = RANGES.get(page.parameters.parseIndex("range", RANGES.size()));
-    return start(page, new Question(term, topic, newest, false));
+    return start(page, new Question(term, topic, times, newest, false));
+  }
+
+  private static @Nullable String readField(PageContext page, String name) {
+    String value = page.parameters.optional(name);
+    return value == null || value.isBlank() ? null : value.strip();
+  }
+
+  private static TypedTimes readTimes(PageContext page) {
+    String since = readField(page, "since");
+    String until = readField(page, "until");
+    // The browser fills in its zone, which must not fail a search that has no time.
+    String zone = since == null && until == null ? null : readField(page, "zone");
+    try {
+      return new TypedTimes(since, until, zone, TimeRange.parse(since, until, zone, Instant.now()));
+    } catch (IllegalArgumentException unreadable) {
+      throw new Refusal(400, unreadable.getMessage() + ".");
+    }
   }
 
   /** Repeats a search, and also reads the dead letters for which that counts as a delivery. */
   ConsoleLink repeatAsMember(PageContext page) {
     Question asked = requireRun(page.parameters.required("run")).search.question;
-    return start(page, new Question(asked.term(), asked.topic(), asked.newest(), true));
+    return start(
+        page, new Question(asked.term(), asked.topic(), asked.times(), asked.newest(), true));
   }
 
   ConsoleLink cancel(PageContext page) {
@@ -140,14 +159,18 @@ final class SearchPages implements AutoCloseable {
     List<TopicResult> results = List.copyOf(search.results);
     List<FoundMessage> messages =
         results.stream()
-            .flatMap(one -> FoundMessage.allOf(one, search.question.term()).stream())
+            .flatMap(
+                one ->
+                    FoundMessage.allOf(one, search.question.term(), search.unchecked.isEmpty())
+                        .stream())
             .sorted(
                 Comparator.comparing(FoundMessage::isExact)
                     .thenComparing(FoundMessage::firstSeen)
                     .reversed())
             .toList();
     List<Map<String, Object>> unchecked = uncheckedRows(page, search, results);
-    boolean offersJoin = results.stream().anyMatch(one -> one.findings().reached(Bound.DELIVERY));
+    boolean offersJoin =
+        results.stream().anyMatch(one -> one.found().reachedBounds().contains(Bound.DELIVERY));
     Map<String, Object> model = formModel(search.question);
     model.putAll(
         PageView.model(
@@ -158,7 +181,7 @@ final class SearchPages implements AutoCloseable {
             "count",
             messages.isEmpty() ? null : PageFormatter.formatCount(messages.size(), "message"),
             "messages",
-            messages.stream().map(one -> one.toModel(page.formatter, unchecked.isEmpty())).toList(),
+            messages.stream().map(one -> one.toModel(page.formatter)).toList(),
             "incomplete",
             !unchecked.isEmpty(),
             "unchecked",
@@ -179,8 +202,17 @@ final class SearchPages implements AutoCloseable {
               "size", PageFormatter.formatNumber(range),
               "chosen", range == question.newest()));
     }
+    TypedTimes times = question.times();
     return PageView.model(
-        "searching", true, "term", question.term(), "rawTopic", question.topic(), "ranges", ranges);
+        "searching", true,
+        "term", question.term(),
+        "rawTopic", question.topic(),
+        "ranges", ranges,
+        "since", times.since(),
+        "until", times.until(),
+        "zone", times.zone(),
+        "ownZone", ZoneId.systemDefault(),
+        "period", times.range().isBounded() ? times.range().describe() : null);
   }
 
   private static Map<String, Object> progressModel(ConsoleSearch search, String id) {
@@ -215,7 +247,7 @@ final class SearchPages implements AutoCloseable {
     Map<SkippedCheck, List<String>> topicsByPart = new LinkedHashMap<>();
     search.unchecked.forEach(part -> topicsByPart.put(part, new ArrayList<>()));
     for (TopicResult result : results) {
-      for (SkippedCheck part : result.findings().uncheckedParts()) {
+      for (SkippedCheck part : result.found().unchecked()) {
         topicsByPart.computeIfAbsent(part, first -> new ArrayList<>()).add(result.topic());
       }
     }
@@ -234,7 +266,7 @@ final class SearchPages implements AutoCloseable {
   }
 
   private static Map<String, Object> checkedRow(PageContext page, TopicResult result) {
-    List<String> parts = result.findings().checkedParts();
+    List<String> parts = result.found().checked();
     return PageView.model(
         "topic",
         PageFormatter.formatName(result.topic()),

@@ -2,9 +2,8 @@
 package io.bowline.cli.find;
 
 import io.bowline.Bowline;
-import io.bowline.cli.find.MessageSearchState.Fit;
-import io.bowline.cli.find.MessageSearchState.MessageLocation;
-import io.bowline.cli.find.MessageSearchState.State;
+import io.bowline.cli.find.MessageMatcher.Fit;
+import io.bowline.cli.find.Place.Fate;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -13,93 +12,214 @@ import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Loss;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The part of a search that reads one dead-letter topic. */
 final class DeadLetterSearch {
   private static final int MAX_REASON_CHARS = 200;
+  private static final Set<Evidence> DEAD_LETTERS = Set.of(Evidence.DEAD_LETTERS);
 
   private final Bowline bowline;
-  private final MessageSearchState findings;
+  private final SearchFindings findings;
   private final TimeLimitedTopicReader scan;
   private final String deadLetterTopic;
+  private final boolean isOwn;
 
-  /**
-   * The dead letters that match the search, each recorded as if its group had not yet replayed or
-   * discarded it.
-   */
-  private final Map<LetterIdentity, MessageLocation> matchingLetters = new LinkedHashMap<>();
+  /** The groups of the searched topic. */
+  private final Set<String> knownGroups;
 
-  /** The matching letters that their groups have neither replayed nor discarded. */
-  private final Set<LetterIdentity> unsettledLetters = new HashSet<>();
+  /** The letters that match the search. */
+  private final Pass matches;
 
-  /** The groups whose unsettled dead letters have all been read. */
-  private final Set<String> fullyReadGroups = new HashSet<>();
+  /** The letters that were looked up by the ids of the topic's messages. */
+  private final Pass lookedUp;
 
+  private final BestMatches<Letter> messagesOfOtherClients;
   private boolean canBrowseTopic = true;
-  private boolean exceededLimit;
-  private long otherMatchCount;
+  private boolean isForSearchedTopic;
+  private boolean leftOutByTime;
+  private long readCount;
 
   /** Identifies a dead letter, also among the copies that replays have written back. */
   private record LetterIdentity(String id, String group, int replays, String failedAt) {}
 
+  private record Letter(
+      LetterIdentity identity,
+      Fit fit,
+      long index,
+      Optional<String> key,
+      @Nullable Instant since,
+      String reason,
+      Set<String> headerIds,
+      Supplier<Sighting.Content> content) {
+    static final Comparator<Letter> OLDEST_FIRST =
+        Comparator.comparing((Letter one) -> Objects.requireNonNullElse(one.since, Instant.MIN))
+            .thenComparing(Letter::index);
+    static final Comparator<Letter> WORST_FIRST =
+        Comparator.comparing(Letter::fit).thenComparing(OLDEST_FIRST);
+  }
+
+  /** What one read of the topic has found. */
+  private static final class Pass {
+    final Map<LetterIdentity, Letter> letters = new HashMap<>();
+    final NavigableSet<Letter> worstFirst = new TreeSet<>(Letter.WORST_FIRST);
+
+    /** The letters that their groups have neither replayed nor discarded. */
+    final Set<LetterIdentity> unsettled = new HashSet<>();
+
+    /** The groups whose unsettled dead letters have all been read. */
+    final Set<String> fullyReadGroups = new HashSet<>();
+
+    final int limit;
+    boolean overflowed;
+
+    Pass(int limit) {
+      this.limit = limit;
+    }
+
+    void offer(Letter letter, boolean isUnsettled) {
+      if (letters.putIfAbsent(letter.identity, letter) == null) {
+        worstFirst.add(letter);
+      }
+      if (isUnsettled) {
+        unsettled.add(letter.identity);
+      }
+      if (letters.size() > limit) {
+        LetterIdentity worst = Objects.requireNonNull(worstFirst.pollFirst()).identity;
+        letters.remove(worst);
+        unsettled.remove(worst);
+        overflowed = true;
+      }
+    }
+
+    /** If a letter's group could not be read, it is unknown whether the letter was settled. */
+    boolean isRemoved(Letter letter) {
+      return fullyReadGroups.contains(letter.identity.group)
+          && !unsettled.contains(letter.identity);
+    }
+  }
+
+  /**
+   * @param isOwn whether the topic is known to be for the searched one, and not only named like
+   *     dead letters
+   */
   DeadLetterSearch(
       Bowline bowline,
-      MessageSearchState findings,
+      SearchFindings findings,
       TimeLimitedTopicReader scan,
-      String deadLetterTopic) {
+      String deadLetterTopic,
+      boolean isOwn,
+      Set<String> knownGroups) {
     this.bowline = bowline;
     this.findings = findings;
     this.scan = scan;
     this.deadLetterTopic = deadLetterTopic;
+    this.isOwn = isOwn;
+    this.knownGroups = knownGroups;
+    int limit = findings.request.maxMatches();
+    this.matches = new Pass(limit);
+    this.lookedUp = new Pass(limit * SearchFindings.MAX_FAILURES_PER_MESSAGE);
+    this.messagesOfOtherClients = new BestMatches<>(Letter.WORST_FIRST, limit);
+    this.isForSearchedTopic =
+        isOwn
+            || knownGroups.stream()
+                .anyMatch(
+                    group -> MessageSearch.isNamedLikeDeadLettersOf(group).test(deadLetterTopic));
   }
 
-  /**
-   * Finds all letters that the broker retains, and then asks which of them their groups still have.
-   *
-   * @param knownGroups the groups of the original topic
-   * @param mayJoinReplayGroup whether to read as a member where the broker has no cursor
-   */
-  void read(Set<String> knownGroups, boolean mayJoinReplayGroup) {
+  /** Whether its name, a letter or a group shows that the searched topic's letters go here. */
+  boolean isForSearchedTopic() {
+    return isForSearchedTopic;
+  }
+
+  /** Finds the newest matching letters. */
+  void read() {
+    read(matches, findings::fit);
+    matches.letters.keySet().forEach(letter -> findings.follow(letter.id));
+    if (matches.overflowed || messagesOfOtherClients.hasOverflowed()) {
+      findings.recordLimitExceeded(partName(), "newest");
+    }
+  }
+
+  /** Reads the topic again, if the limit or the range of time may have hidden letters of these. */
+  void readLeftOutLettersOf(Set<String> ids) {
+    if (!ids.isEmpty() && (matches.overflowed || leftOutByTime)) {
+      read(lookedUp, letter -> ids.contains(letter.id()) ? Fit.FOUND_ELSEWHERE : Fit.NONE);
+    }
+    if (lookedUp.overflowed) {
+      findings.recordIncomplete(Evidence.DEAD_LETTERS);
+      findings.recordLimitExceeded(partName(), "newest");
+    }
+  }
+
+  private String partName() {
+    return "dead letters in " + deadLetterTopic;
+  }
+
+  /** Finds the letters that the broker retains, and then asks which their groups still have. */
+  private void read(Pass pass, Function<Received, Fit> fit) {
     Set<String> groups = new TreeSet<>();
-    findings.trySearchPart("dead letters in " + deadLetterTopic, () -> readRetained(knownGroups));
+    findings.trySearchPart(partName(), DEAD_LETTERS, () -> readRetained(pass, fit));
     if (canBrowseTopic) {
-      matchingLetters.keySet().forEach(letter -> groups.add(letter.group));
+      pass.letters.keySet().forEach(letter -> groups.add(letter.group));
+    } else if (!isOwn) {
+      findings.trySearchPart(partName(), DEAD_LETTERS, () -> addGroupsThatReplayHere(groups));
     } else if (knownGroups.isEmpty()) {
-      findings.recordUnchecked(
-          "dead letters in " + deadLetterTopic,
-          "this broker needs a group to read them: give --group");
+      findings.recordIncomplete(Evidence.DEAD_LETTERS);
+      findings.recordUnchecked(partName(), "this broker needs a group to read them: give --group");
     } else {
       groups.addAll(knownGroups);
     }
     for (String group : groups) {
       if (findings.trySearchPart(
           "dead letters of %s in %s".formatted(group, deadLetterTopic),
-          () -> readUnsettledLetters(group, mayJoinReplayGroup))) {
-        fullyReadGroups.add(group);
+          canBrowseTopic ? Set.of() : DEAD_LETTERS,
+          () -> readUnsettledLetters(pass, fit, group))) {
+        pass.fullyReadGroups.add(group);
       }
     }
-    if (exceededLimit) {
-      findings.recordLimitExceeded("dead letters in " + deadLetterTopic, "first");
+  }
+
+  /** Adds the groups of the searched topic for which this one stores letters; always false. */
+  private boolean addGroupsThatReplayHere(Set<String> groups) {
+    List<String> readers = bowline.admin().groups(deadLetterTopic);
+    for (String group : knownGroups) {
+      if (readers.stream()
+          .anyMatch(reader -> findings.spellings.areSame(reader, ReplayBuilder.reader(group)))) {
+        groups.add(group);
+        isForSearchedTopic = true;
+      }
     }
+    return false; // each group is a part of its own
   }
 
   /**
    * Reads the dead letters that the broker retains, in all lanes, since a letter may be in another
    * lane than its key.
    */
-  private boolean readRetained(Set<String> groups) {
+  private boolean readRetained(Pass pass, Function<Received, Fit> fit) {
     Optional<BacklogCursor> opened = bowline.admin().browse(deadLetterTopic);
-    for (String group : groups) { // some brokers can be browsed only for a group
+    for (String group : knownGroups) { // some brokers can be browsed only for a group
       opened =
           opened.or(() -> bowline.admin().browse(deadLetterTopic, ReplayBuilder.reader(group)));
+    }
+    if (opened.isEmpty() && knownGroups.isEmpty()) {
+      opened =
+          findings.control.anyGroup().flatMap(any -> bowline.admin().browse(deadLetterTopic, any));
     }
     canBrowseTopic = opened.isPresent();
     if (!canBrowseTopic) {
@@ -107,40 +227,43 @@ final class DeadLetterSearch {
     }
     try (BacklogCursor cursor = opened.get()) {
       cursor.rewind(null);
-      scan.read(deadLetterTopic, cursor, this::recordRetained);
+      scan.read(
+          deadLetterTopic,
+          cursor,
+          message -> {
+            Map<String, String> headers = message.headers();
+            if (headers.containsKey(DeadLetterHeaders.GROUP)
+                && headers.containsKey(DeadLetterHeaders.TOPIC)) {
+              recordIfMatching(pass, fit, message, null);
+            } else if (isOwn && pass == matches && findings.request.criteria().text() != null) {
+              recordOfOtherClient(message, cursor.storedAt(message).orElse(null));
+            }
+          });
     }
     return true;
   }
 
-  /** Records a dead letter, or in a search by text also what another client has put there. */
-  private void recordRetained(Received message) {
-    Map<String, String> headers = message.headers();
-    if (headers.containsKey(DeadLetterHeaders.GROUP)
-        && headers.containsKey(DeadLetterHeaders.TOPIC)) {
-      recordIfMatching(message, "");
-    } else if (findings.request.criteria().text() != null && findings.fit(message) != Fit.NONE) {
-      if (++otherMatchCount > findings.request.maxMatches()) {
-        exceededLimit = true;
-        return;
-      }
-      findings.add(
-          new MessageLocation(
-              State.STORED,
-              message.id(),
+  private void recordOfOtherClient(Received message, @Nullable Instant storedAt) {
+    Fit fit = findings.fit(message);
+    if (fit != Fit.NONE && findings.request.criteria().time().mayContain(storedAt)) {
+      messagesOfOtherClients.offer(
+          new Letter(
+              new LetterIdentity(message.id(), "", 0, ""),
+              fit,
+              readCount++,
               message.key(),
-              null,
-              null,
-              deadLetterTopic + ", without the headers of a dead letter",
+              storedAt,
               "",
-              findings.detailsOf(message, message.timestamp())));
+              Set.of(),
+              findings.request.matcher().contentOf(message)));
     }
   }
 
-  private boolean readUnsettledLetters(String group, boolean mayJoinReplayGroup) {
+  private boolean readUnsettledLetters(Pass pass, Function<Received, Fit> fit, String group) {
     String reader = ReplayBuilder.reader(group);
     Optional<BacklogCursor> cursor = bowline.admin().browse(deadLetterTopic, reader);
     cursor.ifPresent(BacklogCursor::close);
-    if (cursor.isEmpty() && !mayJoinReplayGroup) {
+    if (cursor.isEmpty() && !findings.request.joinReplayGroup()) {
       TopicSearch.requireEmptyBacklog(
           bowline.admin(),
           deadLetterTopic,
@@ -152,16 +275,17 @@ final class DeadLetterSearch {
         () ->
             bowline
                 .replay(deadLetterTopic, group)
-                .where(letter -> findings.fit(letter) != Fit.NONE)
+                .where(letter -> fit.apply(letter) != Fit.NONE)
                 .onProgress(now -> scan.showProgress(deadLetterTopic, now.done(), now.total()))
-                .read(
-                    scan.timeLeft(),
-                    letter -> recordIfMatching(letter, group).ifPresent(unsettledLetters::add));
+                .read(scan.timeLeft(), letter -> recordIfMatching(pass, fit, letter, group));
     DeadLetterSummary read =
         cursor.isPresent()
             ? reading.get()
             : findings.control.readAsMember(deadLetterTopic, group, reading);
-    read.losses().forEach(loss -> findings.recordLoss(deadLetterTopic, group, loss));
+    for (Loss loss : read.losses()) {
+      findings.recordIncomplete(Evidence.DEAD_LETTERS);
+      findings.recordLoss(deadLetterTopic, group, loss);
+    }
     if (!read.complete()) {
       scan.failIfCancelled();
       throw read.end() == End.TIMEOUT
@@ -171,62 +295,77 @@ final class DeadLetterSearch {
     return true;
   }
 
-  /** Records a dead letter if it matches the search and the limit of matches is not reached. */
-  private Optional<LetterIdentity> recordIfMatching(Received letter, String defaultGroup) {
+  /**
+   * @param unsettledIn the group that was seen to still have the letter; null if none was asked
+   */
+  private void recordIfMatching(
+      Pass pass, Function<Received, Fit> fitOf, Received letter, @Nullable String unsettledIn) {
     Map<String, String> headers = letter.headers();
-    String group = headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup);
-    Fit fit = findings.fit(letter);
+    String group =
+        headers.getOrDefault(DeadLetterHeaders.GROUP, Objects.requireNonNullElse(unsettledIn, ""));
     if (group.isBlank()
-        || fit == Fit.NONE
         || !findings.spellings.areSame(
             findings.request.topic(), headers.getOrDefault(DeadLetterHeaders.TOPIC, ""))) {
-      return Optional.empty();
+      return;
     }
-    String at = headers.getOrDefault(DeadLetterHeaders.AT, "");
-    LetterIdentity failure =
-        new LetterIdentity(letter.id(), group, DeadLetterHeaderReader.replayCount(letter), at);
-    // Matches by text must leave room for those by id or key.
-    int shares = fit == Fit.EXACT && findings.request.criteria().anyOf() ? 2 : 1;
-    if (matchingLetters.size() >= shares * findings.request.maxMatches()
-        && !matchingLetters.containsKey(failure)) {
-      exceededLimit = true;
-      return Optional.empty();
+    isForSearchedTopic = true;
+    Fit fit = fitOf.apply(letter);
+    if (fit == Fit.NONE) {
+      return;
     }
-    String reason =
-        LogSafeText.truncateAndEscape(
-            headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS);
-    findings.addHeaderIds(letter.id(), MessageSearchState.otherRecordedIds(letter));
-    findings.follow(letter.id());
-    Optional<Instant> failedAt = DeadLetterHeaderReader.deadLetteredAt(letter);
-    matchingLetters.put(
-        failure,
-        new MessageLocation(
-            State.DEAD_LETTER,
+    Instant failedAt = DeadLetterHeaderReader.deadLetteredAt(letter).orElse(null);
+    LetterIdentity identity =
+        new LetterIdentity(
             letter.id(),
-            letter.key(),
             group,
-            failedAt.orElse(null),
-            deadLetterTopic,
-            reason,
-            findings.detailsOf(letter, failedAt)));
-    return Optional.of(failure);
+            DeadLetterHeaderReader.replayCount(letter),
+            headers.getOrDefault(DeadLetterHeaders.AT, ""));
+    if (pass == matches && !findings.request.criteria().time().mayContain(failedAt)) {
+      leftOutByTime = true;
+    } else if (pass == matches || !matches.letters.containsKey(identity)) {
+      pass.offer(
+          new Letter(
+              identity,
+              fit,
+              readCount++,
+              letter.key(),
+              failedAt,
+              LogSafeText.truncateAndEscape(
+                  headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS),
+              SearchFindings.otherRecordedIds(letter),
+              // The topic's copy shows the content of a letter that is looked up.
+              pass == matches
+                  ? findings.request.matcher().contentOf(letter)
+                  : () -> Sighting.Content.NONE),
+          unsettledIn != null);
+    }
   }
 
-  /**
-   * Adds the matching dead letters to the findings. The original topic must have been read first.
-   */
+  /** Adds the letters to the findings. The original topic must have been read first. */
   void addLettersToFindings(TopicSearch topic) {
-    matchingLetters.forEach(
-        (letter, place) -> {
-          // If a letter's group could not be read, it is unknown whether the letter was settled
-          // since.
-          boolean removed =
-              fullyReadGroups.contains(letter.group) && !unsettledLetters.contains(letter);
-          findings.add(
-              removed
-                  ? place.withState(
-                      topic.stateOfRemovedLetter(letter.id, letter.group, letter.replays))
-                  : place);
-        });
+    for (Pass pass : List.of(lookedUp, matches)) {
+      for (Letter letter : pass.worstFirst.stream().sorted(Letter.OLDEST_FIRST).toList()) {
+        LetterIdentity of = letter.identity;
+        Fate fate =
+            pass.isRemoved(letter)
+                ? topic.fateOfRemovedLetter(of.id, of.group, of.replays)
+                : Fate.KEPT;
+        if (fate == Fate.DISCARDED && pass == lookedUp) {
+          fate = Fate.REPLAYED_OR_DISCARDED; // it may have been replayed after the topic was read
+        }
+        findings.addHeaderIds(of.id, letter.headerIds);
+        add(
+            letter,
+            new Place.DeadLetter(deadLetterTopic, of.group, of.replays, fate, letter.reason));
+      }
+    }
+    messagesOfOtherClients.stream()
+        .sorted(Letter.OLDEST_FIRST)
+        .forEach(message -> add(message, new Place.AmongDeadLetters(deadLetterTopic)));
+  }
+
+  private void add(Letter letter, Place place) {
+    findings.add(
+        new Sighting(place, letter.identity.id, letter.key, letter.since, letter.content.get()));
   }
 }

@@ -5,27 +5,27 @@ import io.bowline.Bowline;
 import io.bowline.cli.access.MultiStoreOptions;
 import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.find.MessageSearchState.MessageLocation;
+import io.bowline.cli.console.Store;
+import io.bowline.cli.find.SearchRequest.Leniency;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
 import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.MessageView;
 import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Terminal;
-import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.cli.text.BodyText;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.Names;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,7 +36,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "find",
     description = {
-      "Finds messages by id, key or text, and shows where they are: at the broker and in stores.",
+      "Finds messages by id, key, text or time, and shows where they are: at the broker and in"
+          + " stores.",
       "Changes nothing, and creates no group. Ctrl-C shows what was found so far."
     },
     footer = {
@@ -45,14 +46,20 @@ import picocli.CommandLine.Parameters;
       "group's position on, so it may be running or done), ACKNOWLEDGED; RETRYING, RETRY_PARKED;",
       "DEAD_LETTER, REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED; APPLIED (inbox or dedupe store).",
       "AT: when it is due, if SCHEDULED or RETRYING; otherwise when it came there, if known.",
+      "ACKNOWLEDGED is only the group's position, and APPLIED only a record of the id. A group's",
+      "verdict is WAITING, FAILED, APPLIED, POSSIBLY_SKIPPED (as a duplicate), ACKNOWLEDGED (and",
+      "nothing more was found) or UNKNOWN (a place was not searched). REASON names the doubtful"
+          + " ones.",
       "RabbitMQ shows neither waiting nor acknowledged messages. For a message that is not shown,",
       "find the record of a group with an idHeader by --id HEADER=VALUE.",
       "Exit status 1 if nothing was found or something was not checked.",
-      "JSON: topic, complete, places[] with id, key, state, group, at, where, reason; checked[];",
-      "unchecked[] with what, why. With --bodies a place has body, encoding, bytes, cut.",
+      "JSON: topic, complete, places[] with id, key, state, group, at, where, reason, verdict,",
+      "type; checked[]; unchecked[] with what, why; notes[]. With --bodies a place has body,",
+      "encoding, bytes, cut and the matching header, and with --pretty excerpt.",
       "",
       "  bowline find kafka://localhost:9092 beans.deduct --id 019a…",
       "  bowline find kafka://localhost:9092 beans.deduct --text order-4711 --bodies",
+      "  bowline find kafka://localhost:9092 beans.deduct --text müller --ignore-case --since 2h",
       "  bowline find kafka://localhost:9092 beans.deduct --key u7 --store"
           + " jdbc:postgresql://db/beans"
     })
@@ -80,6 +87,36 @@ public final class FindCommand extends Subcommand.BrokerCommand {
       description = "A piece of the body, compared exactly, in UTF-8.")
   private @Nullable String text;
 
+  @Option(names = "--ignore-case", description = "Compares --text without regard to case.")
+  private boolean ignoreCase;
+
+  @Option(
+      names = "--json-escapes",
+      description = "Also finds --text where a JSON body writes its characters as escapes.")
+  private boolean jsonEscapes;
+
+  @Option(names = "--headers", description = "Also finds --text in the values of headers.")
+  private boolean inHeaders;
+
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      description =
+          "Finds only messages from this time on: 2030-01-31T14:00, or 2h for 2 hours ago.")
+  private @Nullable String since;
+
+  @Option(
+      names = "--until",
+      paramLabel = "TIME",
+      description = "Finds only messages from before this time.")
+  private @Nullable String until;
+
+  @Option(
+      names = "--zone",
+      paramLabel = "ZONE",
+      description = "The time zone of --since and --until, such as UTC; this machine's by default.")
+  private @Nullable String zone;
+
   @Option(
       names = "--last",
       paramLabel = "N",
@@ -91,6 +128,11 @@ public final class FindCommand extends Subcommand.BrokerCommand {
 
   @Option(names = "--bodies", description = "Also shows the bodies that are still stored.")
   private boolean showBodies;
+
+  @Option(
+      names = "--pretty",
+      description = "With --bodies, lays out JSON, and shows the part of a body that has --text.")
+  private boolean pretty;
 
   @Option(
       names = "--bytes",
@@ -118,7 +160,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
       names = "--dead-letters",
       paramLabel = "TOPIC",
       description =
-          "A dead-letter topic; may be repeated. By default those like TOPIC.dead or TOPIC-dlq.")
+          "A dead-letter topic; may be repeated. By default all like NAME.dead or NAME-dlq.")
   private List<String> namedDeadLetterTopics = new ArrayList<>();
 
   @Option(names = "--no-dead-letters", description = "Searches no dead-letter topic.")
@@ -142,7 +184,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
       names = "--within",
       paramLabel = "SPAN",
       defaultValue = "5m",
-      description = "Stops reading topics after this time, ${DEFAULT-VALUE} by default.")
+      description = "Stops reading after this time, ${DEFAULT-VALUE} by default.")
   private Duration readTimeout = Duration.ofMinutes(5);
 
   private final Terminal terminal;
@@ -159,26 +201,54 @@ public final class FindCommand extends Subcommand.BrokerCommand {
         WrongUsage.wrapIllegalArgument(
             () -> storeOptions.createConnectors(terminal, brokerOptions.timeout()));
     try (CommandStopSignal stop = CommandStopSignal.listenForCtrlC()) {
-      MessageSearchState findings = search(request, stores, stop);
-      if (stores.isEmpty() && findings.sortedLocations().isEmpty()) {
-        findings.recordUnchecked("outboxes, retry stores and inboxes", "give --store");
+      SearchResult found = search(request, stores, stop);
+      List<SkippedCheck> unchecked = new ArrayList<>(found.unchecked());
+      if (stores.isEmpty() && found.sightings().isEmpty()) {
+        unchecked.add(new SkippedCheck("outboxes, retry stores and inboxes", "give --store"));
       }
-      output.printResult(toJson(findings), () -> printMessageLocations(findings));
-      output.printUnchecked(findings.uncheckedParts());
-      return findings.exitStatus();
+      new FindReport(output, topic, found, unchecked, notesOn(found, stores)).print();
+      return found.exitStatus();
     }
   }
 
-  private MessageSearchState search(
+  /** What the answer leaves out, although that does not make it incomplete. */
+  private static List<String> notesOn(SearchResult found, List<StoreConnector> stores) {
+    List<String> notes = new ArrayList<>();
+    if (stores.isEmpty() && !found.sightings().isEmpty()) {
+      notes.add("Outboxes, retry stores and inboxes are searched with --store");
+    }
+    if (!stores.isEmpty() && found.hasUnreadHeaders()) {
+      notes.add(
+          "Groups with an idHeader are checked only for messages that the broker shows."
+              + " For others, give --id HEADER=VALUE");
+    }
+    if (stores.stream().anyMatch(store -> store.kind() == Store.Kind.SQL)) {
+      notes.add("The copies that an outbox keeps after sending (keepSent) are not searched");
+    }
+    return notes;
+  }
+
+  private SearchResult search(
       SearchRequest request, List<StoreConnector> stores, CommandStopSignal stop) {
     List<Bowline> connections = new ArrayList<>();
     try (ProgressLine progress = new ProgressLine(terminal, output)) {
-      MessageSearch search =
-          new MessageSearch(request, new TerminalControl(progress, stop, readTimeout));
+      SearchControl control = new TerminalControl(progress, stop, readTimeout);
+      Predicate<String> isTopic =
+          name ->
+              connections.isEmpty()
+                  ? name.equals(topic)
+                  : NameSpellings.of(connections.get(0).admin()).areSame(name, topic);
+      StoreSearch.Scope scope =
+          new StoreSearch.Scope(request.matcher(), isTopic, limit, readTimeout);
+      List<StoreSearch> searches = new ArrayList<>();
       for (int i = 0; i < stores.size(); i++) {
-        search.addStore(stores.size() == 1 ? "the store" : "store " + (i + 1), stores.get(i));
+        String label = stores.size() == 1 ? "the store" : "store " + (i + 1);
+        searches.add(StoreSearch.of(new Place.StoreName(i, label), stores.get(i), scope, control));
       }
-      return search.run(
+      return MessageSearch.run(
+          request,
+          control,
+          searches,
           () -> {
             connections.add(brokerOptions.connect());
             return connections.get(0);
@@ -211,12 +281,43 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     }
   }
 
-  private SearchRequest createRequest() {
-    if (id == null && key == null && text == null) {
-      throw new WrongUsage("Give --id, --key or --text, or several of them");
+  private SearchRequest.Criteria createCriteria() {
+    TimeRange time = TimeRange.parse(since, until, zone, Instant.now());
+    if (id == null && key == null && text == null && !time.isBounded()) {
+      throw new WrongUsage("Give --id, --key, --text, --since or --until, or several of them");
     }
     if (text != null && text.isEmpty()) {
       throw new WrongUsage("--text must not be empty");
+    }
+    if (zone != null && !time.isBounded()) {
+      throw new WrongUsage("--zone needs --since or --until");
+    }
+    Set<Leniency> leniency = EnumSet.noneOf(Leniency.class);
+    if (ignoreCase) {
+      leniency.add(Leniency.IGNORE_CASE);
+    }
+    if (jsonEscapes) {
+      leniency.add(Leniency.JSON_ESCAPES);
+    }
+    if (inHeaders) {
+      leniency.add(Leniency.HEADERS);
+    }
+    if (text == null && !leniency.isEmpty()) {
+      throw new WrongUsage("--ignore-case, --json-escapes and --headers need --text");
+    }
+    return new SearchRequest.Criteria(
+        id == null ? null : Names.required("message id", escapes.unescape(id)),
+        key == null ? null : escapes.unescape(key),
+        text == null ? null : escapes.unescape(text),
+        false,
+        leniency,
+        time);
+  }
+
+  private SearchRequest createRequest() {
+    SearchRequest.Criteria criteria = createCriteria();
+    if (pretty && !showBodies) {
+      throw new WrongUsage("--pretty needs --bodies");
     }
     if (noDeadLetters && (joinReplayGroup || !namedDeadLetterTopics.isEmpty())) {
       throw new WrongUsage("--no-dead-letters excludes --dead-letters and --join");
@@ -235,97 +336,17 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     groups.forEach(group -> Names.required("group", group));
     return new SearchRequest(
         Names.required("topic", topic),
-        new SearchRequest.Criteria(
-            id == null ? null : Names.required("message id", escapes.unescape(id)),
-            key == null ? null : escapes.unescape(key),
-            text == null ? null : escapes.unescape(text),
-            false),
+        new MessageMatcher(
+            criteria, showBodies ? OptionalInt.of(bytes) : OptionalInt.empty(), pretty),
         groups,
         noDeadLetters || !namedDeadLetterTopics.isEmpty()
-            ? namedDeadLetterTopics.stream().distinct().toList()
+            ? new SearchRequest.DeadLetterTopics(
+                namedDeadLetterTopics.stream().distinct().toList(), List.of())
             : null,
         joinReplayGroup,
         allLanes,
         limit,
         newest,
-        readTimeout,
-        showBodies ? OptionalInt.of(bytes) : OptionalInt.empty());
-  }
-
-  private void printMessageLocations(MessageSearchState findings) {
-    List<MessageLocation> places = findings.sortedLocations();
-    TextTable table = new TextTable("ID", "KEY", "GROUP", "STATE", "AT", "WHERE", "REASON");
-    for (MessageLocation place : places) {
-      table.addRow(
-          place.id(),
-          place.key(),
-          place.group() == null ? "-" : place.group(),
-          place.state(),
-          place.at() == null ? "-" : place.at().truncatedTo(ChronoUnit.SECONDS),
-          place.location(),
-          String.valueOf(output.hideSecrets(place.reason())));
-    }
-    if (places.isEmpty()) {
-      output.print(
-          findings.uncheckedParts().isEmpty() ? "Not found" : "Not found in what was checked");
-    } else {
-      output.print(table);
-      printBodies(places);
-    }
-    output.print(
-        "Checked: "
-            + (findings.checkedParts().isEmpty()
-                ? "nothing"
-                : String.join("; ", findings.checkedParts())));
-    if (storeOptions.isEmpty() && !places.isEmpty()) {
-      output.print("Outboxes, retry stores and inboxes are searched with --store");
-    }
-    if (!storeOptions.isEmpty() && findings.hasMessageWithUnreadHeaders()) {
-      output.print(
-          "Groups with an idHeader are checked only for messages that the broker shows."
-              + " For others, give --id HEADER=VALUE");
-    }
-  }
-
-  /** Prints each body once, and several for a message only if a correction has changed it. */
-  private void printBodies(List<MessageLocation> places) {
-    Set<List<Object>> printed = new HashSet<>();
-    for (MessageLocation place : places) {
-      BodyText body = place.details().body();
-      if (body != null && printed.add(List.of(place.id(), body))) {
-        output.print("");
-        output.print("%s, %s (%s)".formatted(place.id(), place.location(), body.description()));
-        body.shown().lines().forEach(line -> output.print("  " + line.replace("\t", "  ")));
-      }
-    }
-    if (!printed.isEmpty()) {
-      output.print("");
-    }
-  }
-
-  private Map<String, @Nullable Object> toJson(MessageSearchState findings) {
-    return CommandOutput.fields(
-        "topic", topic,
-        "complete", findings.uncheckedParts().isEmpty(),
-        "places", findings.sortedLocations().stream().map(this::toJson).toList(),
-        "checked", findings.checkedParts(),
-        "unchecked", output.uncheckedToJson(findings.uncheckedParts()));
-  }
-
-  private Map<String, @Nullable Object> toJson(MessageLocation place) {
-    Map<String, @Nullable Object> fields =
-        CommandOutput.fields(
-            "id", place.id(),
-            "key", place.key().orElse(null),
-            "state", place.state().name(),
-            "group", place.group(),
-            "at", place.at() == null ? null : place.at().toString(),
-            "where", place.location(),
-            "reason", output.hideSecrets(place.reason()));
-    BodyText body = place.details().body();
-    if (body != null) {
-      fields.putAll(body.toJson());
-    }
-    return fields;
+        readTimeout);
   }
 }

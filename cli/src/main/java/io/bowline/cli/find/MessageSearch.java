@@ -2,9 +2,9 @@
 package io.bowline.cli.find;
 
 import io.bowline.Bowline;
-import io.bowline.cli.console.Store;
-import io.bowline.cli.find.MessageSearchState.MessageLocation;
+import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.terminal.Unreachable;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TransportException;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,101 +23,137 @@ import org.jspecify.annotations.Nullable;
  * rather than in none. Confined to one thread.
  */
 public final class MessageSearch {
+  private static final String DEAD_LETTER_SUFFIX = "(?i)[._-]+(dead([._-]?letters?)?|dlq|dlt)";
+  private static final Pattern DEAD_LETTER_NAME = Pattern.compile(".+" + DEAD_LETTER_SUFFIX);
+
   private final SearchRequest request;
-  private final MessageSearchState findings;
-  private final List<StoreSearch> stores = new ArrayList<>();
+  private final SearchFindings findings;
+  private final List<StoreSearch> stores;
 
-  public MessageSearch(SearchRequest request, SearchControl control) {
-    this.request = request;
-    this.findings = new MessageSearchState(request, control);
+  private MessageSearch(SearchFindings findings, List<StoreSearch> stores) {
+    this.request = findings.request;
+    this.findings = findings;
+    this.stores = stores;
   }
 
   /**
-   * Adds a store to search.
-   *
-   * @param label names it in the result, without secrets
-   */
-  public void addStore(String label, Store store) {
-    stores.add(StoreSearch.of(findings, stores.size(), label, store));
-  }
-
-  /**
-   * Runs the search once. A part that fails is named in the result, and the others still answer.
+   * Runs a search. A part that fails is named in the result, and the others still answer.
    *
    * @param broker returns a connection that the caller closes; null to search only the stores
    */
-  public MessageSearchState run(Supplier<@Nullable Bowline> broker) {
-    Bowline bowline = tryConnect(broker);
-    if (bowline != null) {
-      findings.spellings = NameSpellings.of(bowline.admin());
+  public static SearchResult run(
+      SearchRequest request,
+      SearchControl control,
+      List<StoreSearch> stores,
+      Supplier<@Nullable Bowline> broker) {
+    Bowline bowline = null;
+    Unreachable brokerFailure = null;
+    try {
+      bowline = broker.get();
+    } catch (Unreachable away) {
+      brokerFailure = away;
     }
-    stores.forEach(StoreSearch::searchUnsent);
+    SearchFindings findings =
+        new SearchFindings(
+            request,
+            control,
+            bowline == null ? NameSpellings.EXACT : NameSpellings.of(bowline.admin()));
+    if (brokerFailure != null) {
+      findings.recordFailure("the broker", brokerFailure);
+    }
+    new MessageSearch(findings, stores).searchAllPlaces(bowline);
+    return findings.toResult();
+  }
+
+  private void searchAllPlaces(@Nullable Bowline bowline) {
+    stores.forEach(store -> store.searchUnsent(findings));
+    stores.forEach(store -> store.searchRetryStore(findings));
     Set<String> groups = new TreeSet<>(request.groups());
     boolean topicWasRead = false;
-    if (bowline == null) {
-      stores.forEach(StoreSearch::searchRetryStore);
-    } else {
+    if (bowline != null) {
       TopicSearch messages = new TopicSearch(bowline.admin(), findings);
       messages.readPositions(request.groups());
-      stores.forEach(StoreSearch::searchRetryStore);
       readTopics(bowline, messages);
-      stores.forEach(store -> store.searchRetryStoreByIds(messages.idsOfCorrectedReplays()));
       groups.addAll(messages.groups());
       topicWasRead = messages.wasTopicRead();
     }
-    searchInboxesAndDedupeStores(groups, topicWasRead);
-    return findings;
-  }
-
-  private @Nullable Bowline tryConnect(Supplier<@Nullable Bowline> broker) {
-    try {
-      return broker.get();
-    } catch (Unreachable away) {
-      findings.recordFailure("the broker", away);
-      return null;
+    if (!topicWasRead) {
+      findings.recordIncomplete(Evidence.EARLIER_MESSAGES);
     }
+    if (stores.isEmpty()) {
+      findings.recordIncomplete(Evidence.RETRY_STORES);
+      findings.recordIncomplete(Evidence.PROCESSED_IDS);
+    }
+    searchInboxesAndDedupeStores(groups, topicWasRead);
   }
 
   /**
-   * Reads the dead letters and then the topic. The topic is last, so that it has the copy of each
-   * letter that was seen to be replayed.
+   * Reads the dead letters and then the topic, so that it has the copy of each letter that was seen
+   * to be replayed. Then it looks up the failures of the topic's acknowledged messages by id, since
+   * a limit, the range of time or a correction may have hidden them.
    */
   private void readTopics(Bowline bowline, TopicSearch messages) {
     TimeLimitedTopicReader scan =
         new TimeLimitedTopicReader(findings.control, request.readTimeout());
-    List<DeadLetterSearch> letters =
-        Objects.requireNonNullElseGet(
-                request.deadLetterTopics(), () -> usualDeadLetterTopics(bowline))
-            .stream()
-            .map(dead -> new DeadLetterSearch(bowline, findings, scan, dead))
-            .toList();
-    letters.forEach(search -> search.read(messages.groups(), request.joinReplayGroup()));
+    List<DeadLetterSearch> letters = readDeadLetters(bowline, messages.groups(), scan);
     messages.readMessages(scan);
-    letters.forEach(search -> search.addLettersToFindings(messages));
+    Set<String> acknowledged = findings.acknowledgedIds();
+    stores.forEach(store -> store.searchRetryStoreByIds(findings, acknowledged));
+    for (DeadLetterSearch search : letters) {
+      search.readLeftOutLettersOf(acknowledged);
+      search.addLettersToFindings(messages);
+    }
+  }
+
+  private List<DeadLetterSearch> readDeadLetters(
+      Bowline bowline, Set<String> groups, TimeLimitedTopicReader scan) {
+    SearchRequest.DeadLetterTopics topics = request.deadLetterTopics();
+    String whyNone = "no topic is named like " + request.topic() + ".dead";
+    if (topics == null) {
+      try {
+        topics = chooseDeadLetterTopics(bowline.admin());
+      } catch (TransportException unlisted) {
+        topics = new SearchRequest.DeadLetterTopics(List.of(), List.of());
+        whyNone = String.valueOf(unlisted.getMessage());
+      }
+    }
+    List<DeadLetterSearch> letters = new ArrayList<>();
+    for (String topic : Stream.concat(topics.own().stream(), topics.others().stream()).toList()) {
+      DeadLetterSearch search =
+          new DeadLetterSearch(
+              bowline, findings, scan, topic, topics.own().contains(topic), groups);
+      search.read();
+      letters.add(search);
+    }
+    // The letters may go to a topic with an unusual name, whatever other topics are named like.
+    if (request.deadLetterTopics() == null
+        && letters.stream().noneMatch(DeadLetterSearch::isForSearchedTopic)) {
+      findings.recordIncomplete(Evidence.DEAD_LETTERS);
+      findings.recordUnchecked(
+          "dead letters", whyNone + ". Give --dead-letters or --no-dead-letters");
+    }
+    return letters;
   }
 
   /** Matches the usual names of a topic's dead-letter topic, such as {@code TOPIC.dead}. */
   public static Predicate<String> isNamedLikeDeadLettersOf(String topic) {
-    return Pattern.compile(Pattern.quote(topic) + "(?i)[._-]+(dead([._-]?letters?)?|dlq|dlt)")
-        .asMatchPredicate();
+    return Pattern.compile(Pattern.quote(topic) + DEAD_LETTER_SUFFIX).asMatchPredicate();
   }
 
-  private List<String> usualDeadLetterTopics(Bowline bowline) {
-    String why = "no topic is named like " + request.topic() + ".dead";
-    try {
-      List<String> found =
-          bowline.admin().topics().stream()
-              .map(findings.spellings::usual)
-              .filter(isNamedLikeDeadLettersOf(findings.spellings.usual(request.topic())))
-              .toList();
-      if (!found.isEmpty()) {
-        return found;
-      }
-    } catch (TransportException unlisted) {
-      why = String.valueOf(unlisted.getMessage());
-    }
-    findings.recordUnchecked("dead letters", why + ". Give --dead-letters or --no-dead-letters");
-    return List.of();
+  /** Lists the broker's topics that are named like dead letters, in their usual spelling. */
+  public static List<String> listTopicsNamedLikeDeadLetters(BrokerAdmin admin) {
+    return admin.topics().stream()
+        .map(NameSpellings.of(admin)::usual)
+        .filter(DEAD_LETTER_NAME.asMatchPredicate())
+        .toList();
+  }
+
+  private SearchRequest.DeadLetterTopics chooseDeadLetterTopics(BrokerAdmin admin) {
+    String topic = findings.spellings.usual(request.topic());
+    List<String> all = listTopicsNamedLikeDeadLetters(admin);
+    List<String> own = all.stream().filter(isNamedLikeDeadLettersOf(topic)).toList();
+    return new SearchRequest.DeadLetterTopics(
+        own, all.stream().filter(dead -> !own.contains(dead) && !dead.equals(topic)).toList());
   }
 
   /**
@@ -124,18 +161,20 @@ public final class MessageSearch {
    * be read only by group and message id.
    */
   private void searchInboxesAndDedupeStores(Set<String> knownGroups, boolean topicWasRead) {
-    findings.sortedLocations().stream()
-        .map(MessageLocation::group)
+    findings
+        .sightings()
+        .map(one -> one.place().group())
         .filter(Objects::nonNull)
         .forEach(knownGroups::add);
+    boolean hasMessages = !findings.messageIds().isEmpty();
     Set<String> ids = findings.idsToLookUpInStores();
     Set<String> groups = new TreeSet<>(findings.spellings.inStores(knownGroups));
-    stores.forEach(search -> search.searchProcessedIds(groups, ids));
-    if (!stores.isEmpty() && knownGroups.isEmpty() && !ids.isEmpty()) {
+    stores.forEach(search -> search.searchProcessedIds(findings, groups, ids));
+    if (!stores.isEmpty() && knownGroups.isEmpty() && hasMessages) {
       findings.recordUnchecked(
           "inboxes and dedupe stores", "no group of the topic is known. Give --group");
     }
-    SearchRequest.Criteria wanted = request.criteria();
+    Criteria wanted = request.criteria();
     if (!stores.isEmpty() && wanted.requiredId() == null && !topicWasRead) {
       findings.recordUnchecked(
           "other applied messages" + (wanted.requiredKey() == null ? "" : " of the key"),

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** What a search needs from the command or the page that runs it. */
 public interface SearchControl {
+  /** The reason for a part that was not searched because the operator ended the search. */
+  String CANCELLED = "the search was cancelled";
+
   /** A bound that can leave a search incomplete. */
   enum Bound {
     /** More messages match than are kept. */
@@ -25,6 +29,11 @@ public interface SearchControl {
 
   /** Says how the operator can search beyond a bound, to end a sentence. */
   String remedy(Bound bound);
+
+  /** A group of any topic, for brokers that need one to browse a topic that has none. */
+  default Optional<String> anyGroup() {
+    return Optional.empty();
+  }
 
   /** Runs a read of dead letters that would disturb a replay of the same group. */
   default <T> T readAsMember(String deadLetterTopic, String group, Supplier<T> read) {

@@ -3,7 +3,7 @@ package io.bowline.cli.find;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalInt;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,22 +15,39 @@ import org.jspecify.annotations.Nullable;
  * @param allLanes whether a search by key also reads the lanes that the key cannot have
  * @param maxMatches the most matching messages that are kept from one topic or table
  * @param newest how many of the topic's newest messages are read at least
- * @param readTimeout the time for reading the topic and its dead letters
- * @param bodyBytes how many bytes are kept of each body; empty to keep no bodies
+ * @param readTimeout the time for reading topics and scanning tables
  */
 public record SearchRequest(
     String topic,
-    Criteria criteria,
+    MessageMatcher matcher,
     List<String> groups,
-    @Nullable List<String> deadLetterTopics,
+    @Nullable DeadLetterTopics deadLetterTopics,
     boolean joinReplayGroup,
     boolean allLanes,
     int maxMatches,
     long newest,
-    Duration readTimeout,
-    OptionalInt bodyBytes) {
+    Duration readTimeout) {
   /** How many of a topic's newest messages a search by text reads by default. */
   public static final long DEFAULT_NEWEST = 100_000;
+
+  Criteria criteria() {
+    return matcher.criteria;
+  }
+
+  /**
+   * The topics in which dead letters are searched.
+   *
+   * @param own those that are known to be for this topic
+   * @param others those that are only named like dead letters, and may be for any topic
+   */
+  public record DeadLetterTopics(List<String> own, List<String> others) {}
+
+  /** A way in which a text also matches. */
+  public enum Leniency {
+    IGNORE_CASE,
+    JSON_ESCAPES,
+    HEADERS
+  }
 
   /**
    * The id, the key and a piece of the body of the wanted messages; null where none is given.
@@ -38,10 +55,20 @@ public record SearchRequest(
    * @param anyOf whether one of them is enough; otherwise all must match
    */
   public record Criteria(
-      @Nullable String id, @Nullable String key, @Nullable String text, boolean anyOf) {
-    /** Matches the messages that have this term as their id, as their key or in their body. */
-    public static Criteria anyOf(String term) {
-      return new Criteria(term, term, term, true);
+      @Nullable String id,
+      @Nullable String key,
+      @Nullable String text,
+      boolean anyOf,
+      Set<Leniency> leniency,
+      TimeRange time) {
+    /**
+     * Matches the messages that have this term as their id, as their key, in their body or in a
+     * header, in any case. An empty term matches all.
+     */
+    public static Criteria asTyped(String term, TimeRange time) {
+      return term.isEmpty()
+          ? new Criteria(null, null, null, false, Set.of(), time)
+          : new Criteria(term, term, term, true, Set.of(Leniency.values()), time);
     }
 
     /** The id that every match has, if any. */
@@ -54,14 +81,9 @@ public record SearchRequest(
       return anyOf ? null : key;
     }
 
-    /** Splits these criteria into those whose parts must all match, the most exact first. */
-    List<Criteria> alternatives() {
-      return anyOf
-          ? List.of(
-              new Criteria(id, null, null, false),
-              new Criteria(null, key, null, false),
-              new Criteria(null, null, text, false))
-          : List.of(this);
+    /** Whether a database can select the matching rows by itself. */
+    boolean isExact() {
+      return !anyOf && leniency.isEmpty() && !time.isBounded();
     }
   }
 }

@@ -2,249 +2,267 @@
 package io.bowline.cli.find;
 
 import io.bowline.cli.console.Store;
-import io.bowline.cli.find.MessageSearchState.Details;
-import io.bowline.cli.find.MessageSearchState.MessageLocation;
-import io.bowline.cli.find.MessageSearchState.State;
-import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.JdbcMessageSearch.Found;
-import io.bowline.jdbc.JdbcMessageSearch.Match;
-import io.bowline.jdbc.JdbcMessageSearch.Place;
-import io.bowline.jdbc.JdbcMessageSearch.Query;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisDedupeStore;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import javax.sql.DataSource;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
-/** The part of a search that reads one store. */
-abstract class StoreSearch {
-  final MessageSearchState findings;
+/**
+ * The part of a search that reads one store. A search of several topics uses one for all of them.
+ * Confined to one thread.
+ */
+public abstract sealed class StoreSearch {
+  private static final Set<Evidence> RETRY_STORES = Set.of(Evidence.RETRY_STORES);
+  private static final Set<Evidence> PROCESSED_IDS = Set.of(Evidence.PROCESSED_IDS);
 
-  /** Names the store without its address, which may contain secrets. */
-  final String storeLabel;
+  final Place.StoreName name;
 
-  final int storeIndex;
-
-  private StoreSearch(MessageSearchState findings, int storeIndex, String storeLabel) {
-    this.findings = findings;
-    this.storeIndex = storeIndex;
-    this.storeLabel = storeLabel;
+  private StoreSearch(Place.StoreName name) {
+    this.name = name;
   }
 
-  static StoreSearch of(MessageSearchState findings, int index, String name, Store store) {
+  /**
+   * What the stores are searched for.
+   *
+   * @param topics accepts the topics of the search, in each spelling
+   * @param maxMatches the most messages that are kept of one topic from one table
+   */
+  public record Scope(
+      MessageMatcher matcher, Predicate<String> topics, int maxMatches, Duration timeLimit) {}
+
+  /** Prepares the search of a store, without using it yet. */
+  public static StoreSearch of(
+      Place.StoreName name, Store store, Scope scope, SearchControl control) {
     return switch (store.kind()) {
-      case SQL -> new SqlSearch(findings, index, name, store.database());
-      case MONGODB -> new MongoSearch(findings, index, name);
-      case REDIS -> new RedisSearch(findings, index, name, store.redisAddress());
+      case SQL ->
+          new SqlSearch(
+              name,
+              new TableMatches(
+                  store.database(),
+                  name,
+                  scope.matcher,
+                  scope.maxMatches,
+                  scope.topics,
+                  new TimeLimitedTopicReader(control, scope.timeLimit)));
+      case MONGODB -> new MongoSearch(name);
+      case REDIS -> new RedisSearch(name, store.redisAddress());
     };
   }
 
+  /** Finds the topics that have matches here. A failure is reported with each topic later. */
+  public Set<String> findTopicsWithMatches() {
+    return Set.of();
+  }
+
   /** Searches for messages that the broker does not have yet. */
-  void searchUnsent() {}
+  void searchUnsent(SearchFindings findings) {}
 
   /** Searches the retry store. */
-  void searchRetryStore() {}
+  void searchRetryStore(SearchFindings findings) {}
 
-  /** Searches the retry store for further messages, whatever their bodies are. */
-  void searchRetryStoreByIds(List<String> ids) {}
+  /** Searches the retry store for further messages, whatever their bodies and times are. */
+  void searchRetryStoreByIds(SearchFindings findings, Set<String> ids) {}
 
   /** Looks up whether groups have processed the messages that were found. */
-  abstract void searchProcessedIds(Set<String> groups, Set<String> ids);
+  abstract void searchProcessedIds(SearchFindings findings, Set<String> groups, Set<String> ids);
 
   private static final class SqlSearch extends StoreSearch {
-    private final DataSource database;
+    private final TableMatches tables;
     private boolean mayHaveBowlineTables;
     private boolean unreachable;
 
-    SqlSearch(MessageSearchState findings, int index, String name, DataSource database) {
-      super(findings, index, name);
-      this.database = database;
+    SqlSearch(Place.StoreName name, TableMatches tables) {
+      super(name);
+      this.tables = tables;
     }
 
     @Override
-    void searchUnsent() {
-      List<Criteria> wanted = findings.request.criteria().alternatives();
-      searchMessages("scheduled messages", Place.SCHEDULED, wanted);
-      searchMessages("outboxes", Place.OUTBOX, wanted);
+    public Set<String> findTopicsWithMatches() {
+      return tables.findTopics();
     }
 
     @Override
-    void searchRetryStore() {
-      searchMessages("retry store", Place.RETRYING, findings.request.criteria().alternatives());
+    void searchUnsent(SearchFindings findings) {
+      searchMessages(findings, TableMatches.Table.SCHEDULED, "first");
+      searchMessages(findings, TableMatches.Table.OUTBOX, "first");
     }
 
     @Override
-    void searchRetryStoreByIds(List<String> ids) {
-      String key = findings.request.criteria().requiredKey();
-      if (!ids.isEmpty()) {
-        searchMessages(
-            "retry store",
-            Place.RETRYING,
-            ids.stream().map(id -> new Criteria(id, key, null, false)).toList());
-      }
+    void searchRetryStore(SearchFindings findings) {
+      searchMessages(findings, TableMatches.Table.RETRY, "newest");
     }
 
-    @Override
-    void searchProcessedIds(Set<String> groups, Set<String> ids) {
-      searchRecords("inbox", search -> search.inbox(groups, ids));
-      searchRecords("dedupe store", search -> search.dedupe(groups, ids));
-      if (!mayHaveBowlineTables && !findings.control.isCancelled()) {
-        findings.recordUnchecked(storeLabel, "it has none of Bowline's tables: check its address");
-      }
-    }
-
-    private void searchMessages(String tableLabel, Place table, List<Criteria> alternatives) {
-      int limit = findings.request.maxMatches();
-      boolean withBodies = findings.request.bodyBytes().isPresent();
+    private void searchMessages(SearchFindings findings, TableMatches.Table table, String kept) {
       searchTable(
-          tableLabel,
-          where -> {
-            boolean exceeded = false;
-            for (Criteria one : alternatives) {
-              Query query = new Query(one.id(), one.key(), one.text(), withBodies, limit + 1);
-              Optional<List<MessageLocation>> found =
-                  runQuery(search -> search.search(table, query, match -> toPlace(match, where)));
+          findings,
+          table.label,
+          Set.of(),
+          topic -> tables.find(table, topic),
+          rows -> {
+            rows.sightings().forEach(findings::add);
+            if (rows.more()) {
+              findings.recordLimitExceeded(nameOfPart(table.label), kept);
+            }
+          });
+    }
+
+    @Override
+    void searchRetryStoreByIds(SearchFindings findings, Set<String> ids) {
+      if (ids.isEmpty()) {
+        return;
+      }
+      Set<List<String>> known =
+          findings
+              .sightings()
+              .filter(one -> one.place() instanceof Place.RetryStore in && in.store().equals(name))
+              .map(SqlSearch::idAndGroupOf)
+              .collect(Collectors.toSet());
+      searchTable(
+          findings,
+          TableMatches.Table.RETRY.label,
+          RETRY_STORES,
+          topic -> tables.findRetriesOf(ids, topic),
+          rows -> {
+            rows.sightings().stream()
+                .filter(one -> !known.contains(idAndGroupOf(one)))
+                .forEach(findings::add);
+            if (rows.more()) {
+              findings.recordIncomplete(Evidence.RETRY_STORES);
+              findings.recordLimitExceeded(nameOfPart(TableMatches.Table.RETRY.label), "newest");
+            }
+          });
+    }
+
+    private static List<String> idAndGroupOf(Sighting one) {
+      return List.of(one.id(), String.valueOf(one.place().group()));
+    }
+
+    @Override
+    void searchProcessedIds(SearchFindings findings, Set<String> groups, Set<String> ids) {
+      searchTable(
+          findings,
+          "inbox",
+          PROCESSED_IDS,
+          topic -> JdbcMessageSearch.in(tables.database, topic).inbox(groups, ids),
+          records -> addProcessed(findings, records, true));
+      searchTable(
+          findings,
+          "dedupe store",
+          PROCESSED_IDS,
+          topic -> JdbcMessageSearch.in(tables.database, topic).dedupe(groups, ids),
+          records -> addProcessed(findings, records, false));
+      if (!mayHaveBowlineTables && !findings.control.isCancelled()) {
+        findings.recordIncomplete(Evidence.PROCESSED_IDS);
+        findings.recordUnchecked(
+            name.label(), "it has none of Bowline's tables: check its address");
+      }
+    }
+
+    private void addProcessed(SearchFindings findings, List<Found> records, boolean inInbox) {
+      for (Found one : records) {
+        findings.addProcessed(
+            new Place.Processed(name, inInbox, one.holder(), null), one.id(), one.at());
+      }
+    }
+
+    private String nameOfPart(String table) {
+      return table + " in " + name.label();
+    }
+
+    /**
+     * Runs a query for each name of the topic.
+     *
+     * @param query returns empty if the table does not exist
+     */
+    private <T> void searchTable(
+        SearchFindings findings,
+        String table,
+        Set<Evidence> evidence,
+        Function<String, Optional<T>> query,
+        Consumer<T> collector) {
+      if (unreachable) {
+        evidence.forEach(findings::recordIncomplete);
+        findings.recordUnchecked(nameOfPart(table), "the database was not reached");
+        return;
+      }
+      findings.trySearchPart(
+          nameOfPart(table),
+          evidence,
+          () -> {
+            for (String topic : findings.topicNamesInStores()) {
+              Optional<T> found = runQuery(() -> query.apply(topic));
               if (found.isEmpty()) {
                 return false;
               }
-              exceeded |= found.get().size() > limit;
-              found.get().stream()
-                  .limit(limit)
-                  .filter(place -> !findings.contains(place))
-                  .toList()
-                  .forEach(findings::add);
-            }
-            if (exceeded) {
-              findings.recordLimitExceeded(where, "first");
+              collector.accept(found.get());
             }
             return true;
           });
     }
 
-    private void searchRecords(
-        String tableLabel, Function<JdbcMessageSearch, Optional<List<Found>>> query) {
-      searchTable(
-          tableLabel,
-          where -> {
-            Optional<List<Found>> found = runQuery(query);
-            for (Found one : found.orElse(List.of())) {
-              findings.add(toPlace(new Match(one, one.at(), "", Optional.empty()), where));
-            }
-            return found.isPresent();
-          });
-    }
-
-    /**
-     * @param searchAt takes the name of the place, and returns whether the table exists
-     */
-    private void searchTable(String tableLabel, Predicate<String> searchAt) {
-      String where = tableLabel + " in " + storeLabel;
-      if (unreachable) {
-        findings.recordUnchecked(where, "the database was not reached");
-      } else {
-        findings.trySearchPart(where, () -> searchAt.test(where));
-      }
-    }
-
-    /** Runs a query for each name of the topic; empty if the table does not exist. */
-    private <T> Optional<List<T>> runQuery(Function<JdbcMessageSearch, Optional<List<T>>> query) {
+    private <T> Optional<T> runQuery(Supplier<Optional<T>> query) {
       try {
-        List<T> all = new ArrayList<>();
-        for (String topic : findings.topicNamesInStores()) {
-          Optional<List<T>> found = query.apply(JdbcMessageSearch.in(database, topic));
-          if (found.isEmpty()) {
-            return found;
-          }
-          all.addAll(found.get());
-        }
-        mayHaveBowlineTables = true;
-        return Optional.of(all);
+        Optional<T> found = query.get();
+        mayHaveBowlineTables |= found.isPresent();
+        return found;
       } catch (RuntimeException failed) {
         mayHaveBowlineTables = true; // a failed query does not show that the tables are missing
         unreachable = ExitStatus.of(failed) == ExitStatus.UNREACHABLE;
         throw failed;
       }
     }
-
-    private MessageLocation toPlace(Match match, String location) {
-      Found found = match.found();
-      State state = State.valueOf(found.place().name());
-      boolean unsent = state.compareTo(State.STORED) < 0;
-      return new MessageLocation(
-          state,
-          found.id(),
-          found.key(),
-          unsent ? null : found.holder(),
-          found.at(),
-          unsent ? "outbox " + found.holder() + " in " + storeLabel : location,
-          found.reason(),
-          new Details(
-              match.storedAt(),
-              0,
-              match.body().map(findings::shorten).orElse(null),
-              storeIndex,
-              unsent ? found.holder() : "",
-              match.keyToken()));
-    }
   }
 
   private static final class MongoSearch extends StoreSearch {
-    MongoSearch(MessageSearchState findings, int index, String name) {
-      super(findings, index, name);
+    MongoSearch(Place.StoreName name) {
+      super(name);
     }
 
     @Override
-    void searchProcessedIds(Set<String> groups, Set<String> ids) {
+    void searchProcessedIds(SearchFindings findings, Set<String> groups, Set<String> ids) {
+      findings.recordIncomplete(Evidence.PROCESSED_IDS);
       findings.recordUnchecked(
-          "outboxes and inbox in " + storeLabel, "this command does not search MongoDB");
+          "outboxes and inbox in " + name.label(), "this command does not search MongoDB");
     }
   }
 
   private static final class RedisSearch extends StoreSearch {
     private final String address;
 
-    RedisSearch(MessageSearchState findings, int index, String name, String address) {
-      super(findings, index, name);
+    RedisSearch(Place.StoreName name, String address) {
+      super(name);
       this.address = address;
     }
 
     @Override
-    void searchProcessedIds(Set<String> groups, Set<String> ids) {
-      String where = "dedupe store in " + storeLabel;
+    void searchProcessedIds(SearchFindings findings, Set<String> groups, Set<String> ids) {
       List<String> topics = findings.topicNamesInStores();
-      Details details = new Details(null, 0, null, storeIndex, "", "");
       findings.trySearchPart(
-          where,
+          "dedupe store in " + name.label(),
+          PROCESSED_IDS,
           () -> {
             try (RedisAccess redis =
                 WrongUsage.wrapIllegalArgument(() -> RedisAccess.connect(address))) {
               RedisDedupeStore store = RedisDedupeStore.in(redis);
               for (String group : groups) {
-                ids.stream()
-                    .filter(
-                        id ->
-                            topics.stream()
-                                .anyMatch(topic -> store.isDone(new DedupeKey(topic, group, id))))
-                    .forEach(
-                        id ->
-                            findings.add(
-                                new MessageLocation(
-                                    State.APPLIED,
-                                    id,
-                                    Optional.empty(),
-                                    group,
-                                    null,
-                                    where,
-                                    "",
-                                    details)));
+                for (String id : ids) {
+                  if (topics.stream()
+                      .anyMatch(one -> store.isDone(new DedupeKey(one, group, id)))) {
+                    findings.addProcessed(new Place.Processed(name, false, group, null), id, null);
+                  }
+                }
               }
               return true;
             }

@@ -36,7 +36,14 @@ final class TimeLimitedTopicReader {
 
   void failIfCancelled() {
     if (control.isCancelled()) {
-      throw new CancellationException(MessageSearchState.CANCELLED);
+      throw new CancellationException(SearchControl.CANCELLED);
+    }
+  }
+
+  void failIfCancelledOrLate() {
+    failIfCancelled();
+    if (timeLeft().isZero()) {
+      throw timeoutFailure();
     }
   }
 

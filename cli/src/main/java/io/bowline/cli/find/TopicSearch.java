@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
-import io.bowline.cli.find.MessageSearchState.Details;
-import io.bowline.cli.find.MessageSearchState.Fit;
-import io.bowline.cli.find.MessageSearchState.MessageLocation;
-import io.bowline.cli.find.MessageSearchState.State;
+import io.bowline.audit.Fact;
+import io.bowline.cli.find.MessageMatcher.Fit;
+import io.bowline.cli.find.Place.Fate;
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.engine.Plural;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
+import io.bowline.message.engine.DeadLetterHeaderReader;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TopicSpec;
@@ -19,7 +19,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -27,18 +26,20 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The part of a search that reads the topic and the positions of its groups. */
 final class TopicSearch {
-
   private final BrokerAdmin admin;
-  private final MessageSearchState findings;
+  private final SearchFindings findings;
   private final String topic;
   private final Set<String> groups = new TreeSet<>();
   private final Map<String, Predicate<Origin>> unacknowledgedByGroup = new TreeMap<>();
 
   /** The messages that fit the search best, and of these the newest; the worst is first. */
-  private final NavigableSet<MatchedMessage> newestMatches;
+  private final BestMatches<MatchedMessage> newestMatches;
+
+  private final ReusedIds reusedIds = new ReusedIds();
 
   private long matchCount;
   private long skippedCount;
@@ -48,7 +49,7 @@ final class TopicSearch {
    * A message of the topic that matches the search.
    *
    * @param matchIndex counts the matches as they are read
-   * @param corrected whether it is a replay whose body no longer has the searched text
+   * @param reusesId whether an earlier message has its id and another body
    * @param source of its producer, which is the reading group for a replay
    * @param onlyForOneGroup whether it was replayed to one group only
    */
@@ -58,19 +59,23 @@ final class TopicSearch {
       Optional<String> key,
       Origin origin,
       Fit fit,
-      boolean corrected,
-      Details details,
+      @Nullable Instant storedAt,
+      int replays,
+      boolean reusesId,
+      Supplier<Sighting.Content> content,
       String source,
       boolean onlyForOneGroup,
       boolean onlyForOtherGroups,
       Set<String> headerIds) {}
 
-  TopicSearch(BrokerAdmin admin, MessageSearchState findings) {
+  TopicSearch(BrokerAdmin admin, SearchFindings findings) {
     this.admin = admin;
     this.findings = findings;
     this.topic = findings.request.topic();
     this.newestMatches =
-        new TreeSet<>(Comparator.comparing(MatchedMessage::fit).thenComparing(oldestFirst()));
+        new BestMatches<>(
+            Comparator.comparing(MatchedMessage::fit).thenComparing(oldestFirst()),
+            findings.request.maxMatches());
   }
 
   /**
@@ -82,11 +87,10 @@ final class TopicSearch {
         Comparator.<MatchedMessage>comparingInt(copy -> copy.origin.lane())
             .thenComparing(MatchedMessage::matchIndex);
     SearchRequest.Criteria wanted = findings.request.criteria();
-    return wanted.text() == null || wanted.requiredKey() != null
+    return wanted.requiredKey() != null || (wanted.text() == null && wanted.id() != null)
         ? byLane
         : Comparator.comparing(
-                (MatchedMessage copy) ->
-                    Objects.requireNonNullElse(copy.details.since(), Instant.MIN))
+                (MatchedMessage copy) -> Objects.requireNonNullElse(copy.storedAt, Instant.MIN))
             .thenComparing(byLane);
   }
 
@@ -100,6 +104,7 @@ final class TopicSearch {
     if (namedGroups.isEmpty()) {
       findings.trySearchPart(
           "the list of groups",
+          Set.of(),
           () -> {
             admin.groups(topic).stream()
                 .filter(group -> !TailCommand.isTailGroup(group))
@@ -108,7 +113,8 @@ final class TopicSearch {
           });
     }
     for (String group : groups) {
-      findings.trySearchPart("group " + group, () -> readPosition(group, !namedGroups.isEmpty()));
+      findings.trySearchPart(
+          "group " + group, Set.of(), () -> readPosition(group, !namedGroups.isEmpty()));
     }
   }
 
@@ -145,18 +151,31 @@ final class TopicSearch {
                   group,
                   advice.get()));
     }
+    Fact<Boolean> inService = admin.areQueuesInService(topic, group);
+    if (inService.value().isEmpty()) {
+      throw new IllegalStateException(
+          "a queue without a leader would count as empty too, and %s: %s"
+              .formatted(inService.why(), inService.remedy()));
+    }
+    if (!inService.value().get()) {
+      throw new IllegalStateException(
+          "a queue counts as empty, but may have no leader, or had messages a moment ago: search"
+              + " again, and check the queues of group "
+              + group);
+    }
   }
 
   /** Reads what the broker retains of the topic. */
   void readMessages(TimeLimitedTopicReader scan) {
-    Optional<String> reader = unacknowledgedByGroup.keySet().stream().findFirst();
     String key = findings.request.allLanes() ? null : findings.request.criteria().requiredKey();
+    TimeRange time = findings.request.criteria().time();
     topicWasRead =
         findings.trySearchPart(
-            key == null ? "topic " + topic : "the key's lanes of topic " + topic,
+            (key == null ? "topic " + topic : "the key's lanes of topic " + topic)
+                + (time.isBounded() ? " " + time.describe() : ""),
+            Set.of(),
             () -> {
-              Optional<BacklogCursor> opened =
-                  reader.isPresent() ? admin.browse(topic, reader.get()) : admin.browse(topic);
+              Optional<BacklogCursor> opened = openCursor();
               if (opened.isEmpty() && groups.isEmpty()) {
                 throw new IllegalStateException(
                     "this broker needs a group to read it: give --group");
@@ -166,11 +185,17 @@ final class TopicSearch {
               }
               try (BacklogCursor cursor = opened.get()) {
                 cursor.rewind(key);
+                if (time.isBounded()) {
+                  cursor.narrowToTime(time.since(), time.until());
+                }
                 skipToNewest(cursor);
-                scan.read(topic, cursor, this::recordIfMatching);
+                scan.read(topic, cursor, message -> recordIfMatching(message, cursor));
               }
               return true;
             });
+    if (skippedCount > 0 || time.since() != null || key != null) {
+      findings.recordIncomplete(Evidence.EARLIER_MESSAGES);
+    }
     if (skippedCount > 0) {
       findings.recordUnchecked(
           String.format(Locale.ROOT, "up to %,d older messages of topic %s", skippedCount, topic),
@@ -180,12 +205,28 @@ final class TopicSearch {
               findings.request.newest(),
               findings.recordBound(SearchControl.Bound.RANGE)));
     }
-    if (matchCount > findings.request.maxMatches()) {
-      boolean ranked =
-          newestMatches.stream().anyMatch(copy -> copy.fit != newestMatches.first().fit);
+    if (newestMatches.hasOverflowed()) {
+      boolean ranked = newestMatches.stream().map(MatchedMessage::fit).distinct().count() > 1;
       findings.recordLimitExceeded("topic " + topic, ranked ? "best" : "newest");
     }
     newestMatches.stream().sorted(oldestFirst()).forEach(this::addMatchToFindings);
+  }
+
+  /** Some brokers can be browsed only for a group, which may be one of another topic. */
+  private Optional<BacklogCursor> openCursor() {
+    Optional<String> reader = unacknowledgedByGroup.keySet().stream().findFirst();
+    if (reader.isPresent()) {
+      return admin.browse(topic, reader.get());
+    }
+    return admin
+        .browse(topic)
+        .or(
+            () ->
+                findings
+                    .control
+                    .anyGroup()
+                    .filter(other -> groups.isEmpty())
+                    .flatMap(other -> admin.browse(topic, other)));
   }
 
   private void skipToNewest(BacklogCursor cursor) {
@@ -201,56 +242,46 @@ final class TopicSearch {
     return topicWasRead;
   }
 
-  /** The ids of the replays that a search by text finds only through their dead letters. */
-  List<String> idsOfCorrectedReplays() {
-    return newestMatches.stream()
-        .filter(MatchedMessage::corrected)
-        .map(MatchedMessage::id)
-        .toList();
-  }
-
-  private void recordIfMatching(Received message) {
+  private void recordIfMatching(Received message, BacklogCursor cursor) {
+    // Only the verdicts of groups need it.
+    boolean reusesId = !unacknowledgedByGroup.isEmpty() && reusedIds.recordAndCheck(message);
     Fit fit = findings.fit(message);
-    if (fit != Fit.NONE) {
-      newestMatches.add(
+    Instant storedAt = fit == Fit.NONE ? null : cursor.storedAt(message).orElse(null);
+    if (fit != Fit.NONE && findings.request.criteria().time().mayContain(storedAt)) {
+      newestMatches.offer(
           new MatchedMessage(
               ++matchCount,
               message.id(),
               message.key(),
               message.origin(),
               fit,
-              fit == Fit.FOUND_ELSEWHERE && !findings.hasText(message),
-              findings.detailsOf(message, message.timestamp()),
+              storedAt,
+              DeadLetterHeaderReader.replayCount(message),
+              reusesId,
+              findings.request.matcher().contentOf(message),
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR),
-              MessageSearchState.otherRecordedIds(message)));
-      if (matchCount > findings.request.maxMatches()) {
-        newestMatches.pollFirst();
-      }
+              SearchFindings.otherRecordedIds(message)));
     }
   }
 
   private void addMatchToFindings(MatchedMessage copy) {
     findings.addHeaderIds(copy.id, copy.headerIds);
-    String where =
-        "lane %d, position %s%s"
-            .formatted(
-                copy.origin.lane(),
-                copy.origin.position(),
-                copy.details.replays() > 0 ? ", a replay" : "");
+    Place.Topic place =
+        new Place.Topic(
+            copy.origin.lane(),
+            copy.origin.position(),
+            copy.replays,
+            copy.reusesId || reusedIds.isUsedInSeveralLanes(copy.id));
+    Sighting stored = new Sighting(place, copy.id, copy.key, copy.storedAt, copy.content.get());
     if (unacknowledgedByGroup.isEmpty()) {
-      findings.add(
-          new MessageLocation(
-              State.STORED, copy.id, copy.key, null, null, where, "", copy.details));
+      findings.add(stored);
     }
     unacknowledgedByGroup.forEach(
         (group, waits) -> {
           if (isReplayOf(group, copy) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
-            State state = waits.test(copy.origin) ? State.WAITING : State.ACKNOWLEDGED;
-            findings.add(
-                new MessageLocation(
-                    state, copy.id, copy.key, group, null, where, "", copy.details));
+            findings.add(stored.in(new Place.Group(place, group, !waits.test(copy.origin))));
           }
         });
   }
@@ -265,16 +296,16 @@ final class TopicSearch {
    *
    * @param replays how often the failed message had been replayed
    */
-  State stateOfRemovedLetter(String id, String group, int replays) {
+  Fate fateOfRemovedLetter(String id, String group, int replays) {
     List<MatchedMessage> same = newestMatches.stream().filter(copy -> copy.id.equals(id)).toList();
-    if (same.stream()
-        .anyMatch(copy -> isReplayOf(group, copy) && copy.details.replays() == replays + 1)) {
-      return State.REPLAYED;
+    if (same.stream().anyMatch(copy -> isReplayOf(group, copy) && copy.replays == replays + 1)) {
+      return Fate.REPLAYED;
     }
     return topicWasRead
             && skippedCount == 0
-            && same.stream().anyMatch(copy -> copy.details.replays() == replays)
-        ? State.DISCARDED
-        : State.REPLAYED_OR_DISCARDED;
+            && findings.request.criteria().time().until() == null
+            && same.stream().anyMatch(copy -> copy.replays == replays)
+        ? Fate.DISCARDED
+        : Fate.REPLAYED_OR_DISCARDED;
   }
 }

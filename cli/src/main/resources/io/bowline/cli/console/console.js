@@ -22,6 +22,17 @@ function identity(control) {
     ?? [control.form?.getAttribute('action'), control.name, control.textContent].join(' ');
 }
 
+/** Proposes the browser's time zone for a search, and scrolls each body to its match. */
+function prepareSearch() {
+  const zone = main.querySelector('input[name=zone]');
+  if (zone && !zone.defaultValue) {
+    zone.defaultValue = Intl.DateTimeFormat().resolvedOptions().timeZone ?? '';
+  }
+  main.querySelectorAll('pre > mark').forEach((match) => {
+    match.parentElement.scrollTop = match.offsetTop - match.parentElement.clientHeight / 2;
+  });
+}
+
 function show(next) {
   const content = next.getElementById('main');
   const active = document.activeElement;
@@ -32,6 +43,7 @@ function show(next) {
   main.dataset.refresh = content.dataset.refresh;
   main.setAttribute('aria-busy', content.getAttribute('aria-busy'));
   main.replaceChildren(...content.childNodes);
+  prepareSearch();
   main.querySelectorAll('details').forEach((details, i) => { details.open = open[i] ?? false; });
   [...main.querySelectorAll(FOCUSABLE)]
     .find((control) => identity(control) === focused)
@@ -60,4 +72,5 @@ function schedule() {
   }
 }
 
+prepareSearch();
 schedule();

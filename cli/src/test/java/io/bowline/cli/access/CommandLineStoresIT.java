@@ -150,4 +150,14 @@ final class CommandLineStoresIT {
           TravellingOrders.places(orders.find("--id=a", "--store", address, "--json")));
     }
   }
+
+  @Test
+  void eachPageOfATableIsScannedInPostgresAndMariaDb() throws Exception {
+    for (String store : List.of(Servers.postgres().address(), Servers.mariaDb().address())) {
+      try (TravellingOrders orders =
+          new TravellingOrders(InMemoryBroker.named(name).address(), store)) {
+        orders.eachPageOfATableIsScanned();
+      }
+    }
+  }
 }

@@ -9,6 +9,7 @@ import io.bowline.cli.ConsoleVisit;
 import io.bowline.cli.ConsoleVisit.Answer;
 import io.bowline.cli.Shell;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
@@ -22,8 +23,10 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -181,6 +184,127 @@ final class ConsoleSearchTest {
     String page = console.search("17").says("Not checked", "25 messages found").text();
     int wanted = page.indexOf("the wanted one");
     assertTrue(wanted >= 0 && wanted < page.indexOf("17 beans"), page);
+  }
+
+  private void awaitAcknowledged(String group) {
+    Patience.until(
+        group + " has acknowledged all",
+        () -> orders.bowline.admin().backlog(orders.topic, group).messages() == 0);
+  }
+
+  /** Lets billing make a dead letter of each message, and delivery store each for a retry. */
+  @SuppressWarnings("try") // the consumers only have to run
+  private void failInTwoGroups() {
+    orders.bowline.admin().ensure(TopicSpec.of(orders.topic).lanes(2).groups("delivery"));
+    try (ReliableConsumer delivery = orders.startFailingConsumer("delivery");
+        ReliableConsumer billing =
+            orders
+                .bowline
+                .consumer(orders.topic, orders.billing)
+                .deadLetters(orders.dead)
+                .start(
+                    order -> {
+                      throw new Unprocessable("no such user");
+                    })) {
+      awaitAcknowledged("delivery");
+      awaitAcknowledged(orders.billing);
+    }
+  }
+
+  @Test
+  void eachShownMessageOfABusyKeyHasItsFailures() {
+    orders.send("anna", IntStream.range(0, 80).mapToObj(i -> "m" + i).toArray(String[]::new));
+    failInTwoGroups();
+    List<String> steps = way(console.search("anna").says("m79"));
+    assertEquals(Set.of("at the broker", "dead letter", "in the retry store"), Set.copyOf(steps));
+    assertEquals(25, Collections.frequency(steps, "at the broker"));
+  }
+
+  @Test
+  void aMessageInARangeOfTimeHasItsLaterFailures() {
+    orders.send("anna", "early");
+    Instant until = TravellingOrders.awaitNextMillisecond();
+    orders.send("anna", "late");
+    failInTwoGroups();
+    Answer result = console.search("", "&until=" + until + "&zone=Asia/Tokyo");
+    assertEquals(
+        Set.of("at the broker", "dead letter", "in the retry store"),
+        Set.copyOf(way(result.says("1 message found until", "(Asia/Tokyo)", "early"))));
+    Answer refused = console.send("GET /search/start?q=a&since=noon", "", console.cookie);
+    assertEquals(400, refused.says("write it like 2030-01-31 14:00").status());
+  }
+
+  @Test
+  @SuppressWarnings("try") // the consumer only has to run
+  void aMessageThatReusesAnIdIsNotCalledApplied() {
+    try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
+      Message payment = Message.to(orders.topic).key("anna").id("payment");
+      shop.send(payment.text("requested")).join();
+      shop.send(payment.text("cancelled")).join();
+    }
+    try (JdbcInbox inbox = JdbcInbox.in(orders.database, orders.billing).open();
+        ReliableConsumer billing =
+            orders
+                .bowline
+                .consumer(orders.topic, orders.billing)
+                .start(inbox.handler((order, connection) -> {}))) {
+      awaitAcknowledged(orders.billing);
+    }
+    assertEquals(List.of("at the broker", "applied"), way(console.search("requested")));
+    assertEquals(
+        List.of("at the broker", "id recorded", "possibly skipped"),
+        way(console.search("cancelled")));
+  }
+
+  @Test
+  void aConsoleForNamedTopicsReadsOtherDeadLetterTopics() {
+    orders.aLetterInASecondTopicIsFound();
+    try (ConsoleVisit named =
+        new ConsoleVisit(
+            Map.of(),
+            Shell.patient(broker.address(), orders.topic, "--dead-letters", orders.dead))) {
+      named.search("bad-second").says("dead letter no such user");
+    }
+  }
+
+  @Test
+  void aTopicWithoutAGroupOrAMatchNeedsNoInbox() {
+    orders.bowline.admin().ensure(TopicSpec.of("archive.dead"));
+    orders.send("anna", "a");
+    Answer result = console.search("Größe").says("1 message found");
+    assertFalse(result.text().contains("inboxes and dedupe stores"), result::text);
+  }
+
+  @Test
+  void whatPeopleTypeIsFoundInEachPlace() throws Exception {
+    Message order =
+        Message.to(orders.topic)
+            .key("anna")
+            .type("order.placed")
+            .header("trace", "Trace-17")
+            .text("{\"name\":\"Müller\",\"city\":\"K\\u00f6ln\",\"item\":\"27\\\" screen\"}");
+    try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
+      shop.send(order).join();
+    }
+    failInTwoGroups();
+    outbox.inTransaction(one -> outbox.append(one, order));
+    outbox.inTransaction(one -> outbox.schedule(one, order, Instant.parse("2100-01-01T00:00:00Z")));
+    for (String term : List.of("müller", "köln", "27\" screen", "trace-17", "ANNA")) {
+      assertEquals(
+          Set.of(
+              "scheduled", "in the outbox", "at the broker", "dead letter", "in the retry store"),
+          Set.copyOf(way(console.search(term).says("3 messages found", "type order.placed"))),
+          term);
+    }
+    console.search("no such user").says("Not found");
+  }
+
+  @Test
+  void aControlOfTheTextDirectionIsShownAsAnEscape() {
+    try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
+      shop.send(Message.to(orders.topic).key("\u202e12").text("sum \u202e1000")).join();
+    }
+    assertFalse(console.search("sum").says("\\u202e1000").text().contains("\u202e"));
   }
 
   @Test

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 
@@ -150,9 +151,95 @@ public final class TravellingOrders implements AutoCloseable {
   }
 
   public String[] words(String... options) {
-    return Shell.patient(
-        Stream.concat(Stream.of("find", broker, topic, "--store", store), Stream.of(options))
-            .toArray(String[]::new));
+    List<String> words = new ArrayList<>(List.of("find", broker, topic, "--store", store));
+    words.addAll(List.of(options));
+    if (!broker.startsWith("memory:")) {
+      words.add("--dead-letters=" + dead); // a shared server has those of other tests too
+    }
+    return Shell.patient(words.toArray(String[]::new));
+  }
+
+  /** Lets another group fail on an order, with a dead-letter topic that is not named after ours. */
+  @SuppressWarnings("try") // the consumer only has to run
+  public void aLetterInASecondTopicIsFound(String... options) {
+    String ledger = "ledger-" + UUID.randomUUID();
+    TopicSpec ofLedger = TopicSpec.of(topic).lanes(2).groups(ledger).deadLetters(ledger + ".dead");
+    bowline.admin().ensure(ofLedger);
+    send("carl", "bad-second");
+    try (ReliableConsumer consumer =
+        bowline.consumer(ofLedger, ledger).start(TravellingOrders::bill)) {
+      Patience.until("it is dead", () -> backlog(ledger + ".dead", ledger + ".replay") == 1);
+    }
+    Result found =
+        Shell.run(
+            Shell.patient(
+                Stream.concat(
+                        Stream.of("find", broker, topic, "--id=bad-second", "--json"),
+                        Stream.of(options))
+                    .toArray(String[]::new)));
+    assertTrue(places(found).contains("bad-second DEAD_LETTER"), found::toString);
+  }
+
+  /** Fills each table with more rows than a scan reads at once, and finds all by their text. */
+  @SuppressWarnings("try") // the consumer only has to run
+  public void eachPageOfATableIsScanned() throws Exception {
+    List<Message> messages =
+        IntStream.range(0, 1_100)
+            .mapToObj(
+                i ->
+                    Message.to(topic)
+                        .key("user-" + i % 2)
+                        .id("page-" + i)
+                        .text(i % 100 == 99 ? "x".repeat(i * 10) + "Müller" : "Meier"))
+            .toList();
+    try (ReliableProducer shop = bowline.producer("shop").open();
+        ReliableConsumer failing = startFailingConsumer(billing)) {
+      assertTrue(shop.sendAll(messages).join().allConfirmed());
+      Patience.until("all are in the retry store", () -> backlog(topic, billing) == 0);
+    }
+    JdbcOutbox outbox = JdbcOutbox.in(database, topic).scheduling();
+    outbox.inTransaction(connection -> outbox.append(connection, messages));
+    outbox.inTransaction(
+        connection -> {
+          for (Message one : messages) {
+            outbox.schedule(connection, one, Instant.parse("2100-01-01T00:00:00Z"));
+          }
+          return messages;
+        });
+    Result found = find("--text=MÜLLER", "--ignore-case", "--json");
+    for (String state : List.of("SCHEDULED", "OUTBOX", "RETRYING")) {
+      assertEquals(
+          11, places(found).stream().filter(one -> one.endsWith(state)).count(), found::toString);
+    }
+  }
+
+  /** Starts a group that moves every message to the retry store. */
+  public ReliableConsumer startFailingConsumer(String group) {
+    return bowline
+        .consumer(topic, group)
+        .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
+        .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
+        .start(
+            order -> {
+              throw new IllegalStateException("the partner is down");
+            });
+  }
+
+  /** For a broker that stores times. Its clock is that of this machine. */
+  public void onlyARangeOfTimeIsFound() {
+    send("dora", "before");
+    Instant since = awaitNextMillisecond();
+    send("dora", "within");
+    Instant until = awaitNextMillisecond();
+    send("dora", "after");
+    Result found = find("--key=dora", "--since=" + since, "--until=" + until, "--json");
+    assertEquals(List.of("within WAITING"), places(found), found::toString);
+  }
+
+  public static Instant awaitNextMillisecond() {
+    Instant next = Instant.ofEpochMilli(System.currentTimeMillis() + 1);
+    Patience.until("the clock has advanced", () -> !Instant.now().isBefore(next));
+    return next;
   }
 
   /** The ids and states of an answer in JSON. */
@@ -199,6 +286,10 @@ public final class TravellingOrders implements AutoCloseable {
     }
     assertEquals(List.of("unsent OUTBOX"), places(find("--text=e unsent", "--json")));
     assertEquals(List.of(), places(find("--text=GRÖßE", "--json")));
+    List<String> inAnyCase =
+        new ArrayList<>(places(find("--text=GRÖßE", "--ignore-case", "--json")));
+    inAnyCase.removeIf(place -> place.startsWith("other "));
+    assertEquals(Set.copyOf(ofAnna), Set.copyOf(inAnyCase));
     assertEquals(List.of(), places(find("--text=anna", "--json")), "a key is no part of the body");
     assertEquals(groups, bowline.admin().groups(topic));
     assertEquals(2, backlog(topic, billing));

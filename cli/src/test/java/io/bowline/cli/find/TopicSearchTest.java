@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.access.TravellingOrders;
-import io.bowline.cli.find.MessageSearchState.MessageLocation;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -16,11 +15,13 @@ import io.bowline.transport.Loss;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -87,46 +88,51 @@ final class TopicSearchTest {
   void aCancelledSearchKeepsItsMatchesAndNamesTheRest() {
     orders.send("anna", "first", "second", "third");
     control.cancelAfter = 2;
-    MessageSearch search = new MessageSearch(request("anna", 10), control);
-    search.addStore(
-        "the store",
-        new StoreConnector(orders.store, Optional.empty(), Optional.empty(), Patience.connect()));
+    SearchRequest request = request("anna", 10);
+    StoreSearch store =
+        StoreSearch.of(
+            new Place.StoreName(0, "the store"),
+            new StoreConnector(
+                orders.store, Optional.empty(), Optional.empty(), Patience.connect()),
+            new StoreSearch.Scope(request.matcher(), orders.topic::equals, 10, Patience.limit()),
+            control);
 
-    MessageSearchState findings = search.run(() -> orders.bowline);
+    SearchResult found = MessageSearch.run(request, control, List.of(store), () -> orders.bowline);
 
-    assertEquals(
-        List.of("first", "second"),
-        findings.sortedLocations().stream().map(MessageLocation::id).toList());
+    assertEquals(List.of("first", "second"), found.sightings().stream().map(Sighting::id).toList());
     assertEquals(
         List.of(
             "the key's lanes of topic " + orders.topic,
             "inbox in the store",
             "dedupe store in the store"),
-        findings.uncheckedParts().stream()
-            .filter(part -> part.why().equals(MessageSearchState.CANCELLED))
+        found.unchecked().stream()
+            .filter(part -> part.why().equals(SearchControl.CANCELLED))
             .map(SkippedCheck::what)
             .toList());
   }
 
   private List<String> found(String key, int limit) {
-    MessageSearchState findings = new MessageSearchState(request(key, limit), control);
+    SearchFindings findings = new SearchFindings(request(key, limit), control, NameSpellings.EXACT);
     new TopicSearch(admin, findings)
         .readMessages(new TimeLimitedTopicReader(control, Patience.limit()));
-    return findings.sortedLocations().stream().map(MessageLocation::id).toList();
+    return findings.sightings().map(Sighting::id).toList();
   }
 
   private SearchRequest request(String key, int limit) {
     return new SearchRequest(
         orders.topic,
-        new SearchRequest.Criteria(null, key, null, false),
+        new MessageMatcher(
+            new SearchRequest.Criteria(
+                null, key, null, false, Set.of(), TimeRange.parse(null, null, null, Instant.EPOCH)),
+            OptionalInt.empty(),
+            false),
         List.of(),
-        List.of(),
+        new SearchRequest.DeadLetterTopics(List.of(), List.of()),
         false,
         false,
         limit,
         Long.MAX_VALUE,
-        Patience.limit(),
-        OptionalInt.empty());
+        Patience.limit());
   }
 
   private record HighestLaneFirst(BacklogCursor cursor) implements BacklogCursor {

@@ -113,7 +113,9 @@ final class CommandLineHeapIT {
     assertEquals(1, letters("discard", "--id=order-398").get("discarded").asInt());
     assertEquals(398, replayed("replay", "--all", "--dry-run"));
     assertEquals(398, replayed("replay", "--all"));
-    JsonNode found = fine("find", address, topic, "--key=hot", "--all-lanes", "--json");
+    JsonNode found =
+        fine(
+            "find", address, topic, "--dead-letters=" + dead, "--key=hot", "--all-lanes", "--json");
     assertEquals(200, found.get("places").size());
   }
 
@@ -124,9 +126,10 @@ final class CommandLineHeapIT {
     assertEquals(2_000, replayed("replay", ids(0, 2_000)));
     assertEquals(60_000, letters("discard", ids(2_000, 62_000)).get("discarded").asInt());
     assertEquals(38_000, letters("summary").get("letters").asInt());
-    Result found = run("find", address, topic, "--key=hot", "--limit=1000");
+    Result found =
+        run("find", address, topic, "--dead-letters=" + dead, "--key=hot", "--limit=1000");
     assertTrue(
-        found.status() == ExitStatus.PROBLEMS_FOUND && found.err().contains("only the first 1000"),
+        found.status() == ExitStatus.PROBLEMS_FOUND && found.err().contains("only the newest 1000"),
         found::err);
   }
 

@@ -25,6 +25,7 @@ import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -124,10 +125,9 @@ final class CommandLineKafkaIT {
     // Lane 0 is always read: it had every key if the topic began with one partition.
     String key = keyOfFirstLane();
     KafkaTools.send(address, topic, 1, key.getBytes(UTF_8));
-    Result own = Shell.run(patient("find", address, topic, "--key=" + key));
+    Result own = Shell.run(find("--key=" + key));
     assertEquals(ExitStatus.PROBLEMS_FOUND, own.status(), own::toString);
-    Result all =
-        Shell.run(patient("find", address, topic, "--key=" + key, "--all-lanes", "--json"));
+    Result all = Shell.run(find("--key=" + key, "--all-lanes", "--json"));
     assertEquals("STORED", all.json().at("/places/0/state").asText(), all::toString);
   }
 
@@ -147,13 +147,41 @@ final class CommandLineKafkaIT {
     long old = System.currentTimeMillis() - 60_000;
     KafkaTools.sendAt(address, topic, 0, old + 1, old + 2, old + 3, old + 7);
     KafkaTools.sendAt(address, topic, 1, old, old + 4, old + 5, old + 6);
-    Result found =
-        Shell.run(patient("find", address, topic, "--text=at ", "--last=4", "--bodies", "--json"));
+    Result found = Shell.run(find("--text=at ", "--last=4", "--bodies", "--json"));
     assertEquals(
         Stream.of(4, 5, 6, 7).map(later -> "at " + (old + later)).toList(),
         found.json().findValuesAsText("body"),
         found::toString);
     assertTrue(found.err().contains("NOT CHECKED: up to 4 older messages"), found::toString);
+  }
+
+  @Test
+  void aRangeOfTimeIsSoughtAndKeepsALateRecord() throws Exception {
+    long noon = Instant.now().minusSeconds(7_200).toEpochMilli();
+    long late = noon + 600_000;
+    KafkaTools.sendAt(address, topic, 0, noon - 2, noon - 1, noon, noon + 20, noon + 1, late, late);
+    // Three records are read. If the others were too, --last would leave some out.
+    Result found =
+        Shell.run(
+            find(
+                "--since=" + Instant.ofEpochMilli(noon),
+                "--until=" + Instant.ofEpochMilli(noon + 10),
+                "--last=3",
+                "--bodies",
+                "--json"));
+    assertEquals(
+        List.of("at " + noon, "at " + (noon + 1)),
+        found.json().findValuesAsText("body"),
+        found::toString);
+    assertEquals(ExitStatus.OK, found.status(), found::toString);
+  }
+
+  /** Names the dead-letter topic, since the server has those of other tests too. */
+  private String[] find(String... options) {
+    return patient(
+        Stream.concat(
+                Stream.of("find", address, topic, "--dead-letters=" + dead), Stream.of(options))
+            .toArray(String[]::new));
   }
 
   private static String keyOfFirstLane() {
@@ -168,7 +196,7 @@ final class CommandLineKafkaIT {
     byte[] key = {(byte) 0xff, 0};
     String text = "0xff00";
     KafkaTools.send(address, topic, 1 - Lanes.of(text, 2), key);
-    Result found = Shell.run(patient("find", address, topic, "--key=" + text));
+    Result found = Shell.run(find("--key=" + text));
     assertTrue(found.status() == ExitStatus.OK && found.out().contains("STORED"), found::toString);
   }
 
@@ -187,11 +215,11 @@ final class CommandLineKafkaIT {
         shop.send(Message.to(dead).id(id).key(key).text("1").headers(failed)).join();
       }
     }
-    String[] find = patient("find", address, topic, "--key=" + key);
-    assertEquals(ExitStatus.OK, Shell.run(find).status());
+    String[] words = find("--key=" + key);
+    assertEquals(ExitStatus.OK, Shell.run(words).status());
     for (String expired : List.of(dead, topic)) {
       KafkaTools.deleteBefore(address, expired, 1);
-      Result found = Shell.run(find);
+      Result found = Shell.run(words);
       assertEquals(ExitStatus.PROBLEMS_FOUND, found.status(), found::toString);
       assertTrue(found.err().contains("lost in lane 0 of " + expired + ":"), found::toString);
     }

@@ -24,6 +24,7 @@ import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -213,7 +214,7 @@ final class FindCommandTest {
     assertFalse(orders.find("--text=4711", "--json").out().contains("order 4711"));
     String shown = orders.find("--text=4711", "--bodies").out();
     assertTrue(shown.contains("  order 4711\n") && shown.contains("  1b5b324a34373131\n"), shown);
-    assertFalse(shown.contains("\u001b"), shown);
+    assertFalse(shown.contains("\u001b") || shown.contains("\u202e"), shown);
     Result cut = orders.find("--id=text", "--bodies", "--bytes=5", "--json");
     assertEquals("order", cut.json().at("/places/0/body").asText());
     assertTrue(cut.json().at("/places/0/cut").asBoolean());
@@ -230,11 +231,54 @@ final class FindCommandTest {
   }
 
   @Test
+  void aLetterInATopicThatIsNamedAfterItsGroupIsFound() {
+    orders.aLetterInASecondTopicIsFound();
+  }
+
+  @Test
+  void aRangeOfTimeSelectsMessages() {
+    orders.onlyARangeOfTimeIsFound();
+    String out = orders.find("--since=2020-06-01T14:00", "--zone=Europe/Berlin").out();
+    assertTrue(out.contains("from 2020-06-01 14:00:00 (Europe/Berlin)"), out);
+    assertTrue(out.contains("before") && out.contains("(keepSent) are not searched"), out);
+    assertTrue(orders.find("--since=yesterday").err().contains("write it like 2030-01-31 14:00"));
+  }
+
+  @Test
+  void aTableIsScannedToItsEnd() throws Exception {
+    orders.eachPageOfATableIsScanned();
+  }
+
+  @Test
+  void eachLeniencyNeedsItsOption() {
+    try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
+      Message order = Message.to(orders.topic).id("a").type("order.placed").header("trace", "t-17");
+      shop.send(order.text("{\"name\":\"Müller\",\"city\":\"K\\u00f6ln\",\"sum\":1.10}")).join();
+    }
+    Map.of("müller", "--ignore-case", "Köln", "--json-escapes", "t-17", "--headers")
+        .forEach(
+            (text, option) -> {
+              assertEquals(List.of(), places(orders.find("--text=" + text, "--json")));
+              assertEquals(
+                  List.of("a WAITING"), places(orders.find("--text=" + text, option, "--json")));
+            });
+    String out = orders.find("--text=t-17", "--headers", "--bodies", "--pretty").out();
+    Stream.of("order.placed", "header trace: t-17", "\n    \"sum\": 1.10\n")
+        .forEach(part -> assertTrue(out.contains(part), out));
+  }
+
+  @Test
   void unclearArgumentsAreRefused() {
     Stream.of(
             orders.find(),
             orders.find("--id= "),
             orders.find("--text="),
+            orders.find("--id=a", "--ignore-case"),
+            orders.find("--id=a", "--pretty"),
+            orders.find("--id=a", "--zone=UTC"),
+            orders.find("--since=2030-02-30"),
+            orders.find("--since=1h", "--until=2h"),
+            orders.find("--since=1h", "--zone=Berlin"),
             orders.find("--text=a", "--last=0"),
             orders.find("--text=a", "--bytes=9"),
             orders.find("--text=a", "--bodies", "--bytes=999999"),

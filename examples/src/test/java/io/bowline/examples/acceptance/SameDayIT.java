@@ -156,8 +156,7 @@ final class SameDayIT {
   /** Finds a trade that only the bean service has applied, and returns the id of its message. */
   private String findMessageId(String trade) throws Exception {
     List<String> arguments = new ArrayList<>(List.of(broker.address(), TOPIC.topic()));
-    arguments.addAll(
-        List.of("--text", trade, "--store", ledger.address, "--dead-letters", DEAD_LETTERS));
+    arguments.addAll(List.of("--text", trade, "--store", ledger.address));
     if (showsOnlyByDelivery()) {
       arguments.add("--join");
     }

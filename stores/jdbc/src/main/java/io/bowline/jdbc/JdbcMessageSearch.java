@@ -17,17 +17,17 @@ import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.SearchedRow;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Received;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +43,12 @@ import org.jspecify.annotations.Nullable;
 public final class JdbcMessageSearch {
   /** The most rows that a search by text reads in vain, since only their headers have the text. */
   private static final int MAX_FALSE_MATCHES = 1_000;
+
+  /** The rows that a scan reads with one statement. */
+  private static final int SCAN_PAGE_ROWS = 1_000;
+
+  /** The pages that a scan reads in one transaction, each of which may cost a new connection. */
+  private static final int SCAN_PAGES_PER_TRANSACTION = 20;
 
   private final DataSource database;
   private final String topic;
@@ -116,36 +122,41 @@ public final class JdbcMessageSearch {
     if (id == null && key == null) {
       throw new IllegalArgumentException("A search needs a message id or a key");
     }
-    return search(table, new Query(id, key, null, false, maxResults), Match::found);
+    Query query = new Query(id == null ? List.of() : List.of(id), key, null, maxResults);
+    return searchTableIfExists(
+        requiredTable(table),
+        transaction ->
+            findRows(transaction, table, query, false, maxResults).stream()
+                .map(SearchedRow::found)
+                .toList());
   }
 
   /**
    * The conditions of a search, of which null matches all.
    *
+   * @param ids empty for any; only the retry store takes more than one
    * @param text a piece of the body, or of the original of a corrected body, in UTF-8
    * @hidden for the command line
    */
   @Internal
   public record Query(
-      @Nullable String id,
-      @Nullable String key,
-      @Nullable String text,
-      boolean withBodies,
-      int maxResults) {}
+      List<String> ids, @Nullable String key, @Nullable String text, int maxResults) {}
 
   /**
    * A message in a table, with its details.
    *
    * @param keyToken the token of its key in an outbox
-   * @param body empty unless it was asked for, and the row was still there
+   * @param versions the message, and then its original if it was corrected; empty if the row was
+   *     deleted meanwhile
    * @hidden for the command line
    */
   @Internal
-  public record Match(Found found, Instant storedAt, String keyToken, Optional<byte[]> body) {}
+  public record Match(
+      String topic, Found found, Instant storedAt, String keyToken, List<Received> versions) {}
 
   /**
-   * Searches the table of scheduled, waiting or retrying messages, with one body in memory at a
-   * time.
+   * Finds the first scheduled or waiting messages, or the newest retrying ones, with one body in
+   * memory at a time.
    *
    * @param mapper reduces a match to what the caller keeps; it may be called again for a row
    * @hidden for the command line
@@ -153,33 +164,40 @@ public final class JdbcMessageSearch {
   @Internal
   public <T> Optional<List<T>> search(Place table, Query query, Function<Match, T> mapper) {
     return searchTableIfExists(
-        switch (table) {
-          case SCHEDULED -> OutboxTables.SCHEDULED;
-          case OUTBOX -> OutboxTables.PENDING_MESSAGES;
-          default -> RetryMessageRows.TABLE;
-        },
-        transaction -> readMatches(transaction, table, query, mapper));
+        requiredTable(table), transaction -> readMatches(transaction, table, query, mapper));
+  }
+
+  private static RequiredTable requiredTable(Place table) {
+    return switch (table) {
+      case SCHEDULED -> OutboxTables.SCHEDULED;
+      case OUTBOX -> OutboxTables.PENDING_MESSAGES;
+      default -> RetryMessageRows.TABLE;
+    };
+  }
+
+  private List<SearchedRow> findRows(
+      Transaction transaction, Place table, Query query, boolean newestRetries, int maxRows)
+      throws SQLException {
+    if (table == Place.RETRYING) {
+      return new RetryMessageSearch(transaction)
+          .find(topic, query.ids, query.key, query.text, newestRetries, maxRows);
+    }
+    String id = query.ids.isEmpty() ? null : query.ids.get(0);
+    return new OutboxSearch(transaction, table == Place.SCHEDULED)
+        .find(topic, id, query.key, query.text, maxRows);
   }
 
   private <T> List<T> readMatches(
       Transaction transaction, Place table, Query query, Function<Match, T> mapper)
       throws SQLException {
-    String text = query.text;
+    BodySearchText text = query.text == null ? null : new BodySearchText(query.text);
     int maxRows = query.maxResults + (text == null ? 0 : MAX_FALSE_MATCHES);
-    OutboxSearch outboxes = new OutboxSearch(transaction, topic, query.id, query.key, text);
-    List<SearchedRow> rows =
-        switch (table) {
-          case SCHEDULED -> outboxes.findScheduled(maxRows);
-          case OUTBOX -> outboxes.findWaiting(maxRows);
-          default ->
-              RetryMessageSearch.find(transaction, topic, query.id, query.key, text, maxRows);
-        };
+    List<SearchedRow> rows = findRows(transaction, table, query, true, maxRows);
     List<T> matches = new ArrayList<>();
     for (SearchedRow row : rows) {
-      List<byte[]> bodies = query.withBodies || text != null ? row.bodies().read() : List.of();
-      if (text == null || bodies.stream().anyMatch(new BodySearchText(text)::isIn)) {
-        Optional<byte[]> body = bodies.stream().filter(one -> query.withBodies).findFirst();
-        matches.add(mapper.apply(new Match(row.found(), row.storedAt(), row.keyToken(), body)));
+      Match match = readMatch(row);
+      if (text == null || match.versions.stream().anyMatch(one -> text.isIn(one.body()))) {
+        matches.add(mapper.apply(match));
       }
       if (matches.size() == query.maxResults) {
         return matches;
@@ -193,32 +211,72 @@ public final class JdbcMessageSearch {
     return matches;
   }
 
+  private static Match readMatch(SearchedRow row) throws SQLException {
+    return new Match(
+        row.topic(), row.found(), row.storedAt(), row.keyToken(), row.versions().read());
+  }
+
   /**
-   * Lists the topics that have scheduled, waiting or retrying messages, up to this many of each
-   * kind. A broker may not know them yet.
+   * Reads a table of scheduled, waiting or retrying messages once, for comparisons that SQL cannot
+   * make. It reads by pages, in short transactions.
    *
+   * @param topics selects the rows that the visitor receives
+   * @param beforePage may end the scan by an exception
+   * @return false if the database does not have the table
    * @hidden for the command line
    */
   @Internal
-  public static Set<String> topics(DataSource database, int maxTopics) {
-    Set<String> topics = new TreeSet<>();
-    Map.of(
-            OutboxTables.SCHEDULED, "bowline_outbox_scheduled",
-            OutboxTables.PENDING_MESSAGES, "bowline_outbox",
-            RetryMessageRows.TABLE, "bowline_retry_lane")
-        .forEach(
-            (required, table) ->
-                runIfTableExists(
-                        database,
-                        required,
-                        "Listing the topics in " + table,
-                        t ->
-                            t.queryWithLimit(
-                                "select distinct topic from " + table,
-                                row -> row.getString(1),
-                                maxTopics))
-                    .ifPresent(topics::addAll));
-    return topics;
+  public static boolean scan(
+      DataSource database,
+      Place table,
+      Predicate<String> topics,
+      Consumer<Match> visitor,
+      Runnable beforePage) {
+    RequiredTable required = requiredTable(table);
+    TableScan scan = new TableScan(table, topics, visitor, beforePage);
+    Optional<Boolean> ended;
+    do {
+      ended = runIfTableExists(database, required, "Searching " + required.name(), scan::readPages);
+    } while (ended.isPresent() && !ended.get());
+    return ended.isPresent();
+  }
+
+  private static final class TableScan {
+    private final Place table;
+    private final Predicate<String> topics;
+    private final Consumer<Match> visitor;
+    private final Runnable beforePage;
+    private @Nullable SearchedRow lastRow;
+
+    TableScan(Place table, Predicate<String> topics, Consumer<Match> visitor, Runnable beforePage) {
+      this.table = table;
+      this.topics = topics;
+      this.visitor = visitor;
+      this.beforePage = beforePage;
+    }
+
+    /** Visits the next pages, and returns whether the table has ended. */
+    boolean readPages(Transaction transaction) throws SQLException {
+      transaction.forceIndexes(); // or outdated statistics could make each page read all rows
+      for (int page = 0; page < SCAN_PAGES_PER_TRANSACTION; page++) {
+        beforePage.run();
+        List<SearchedRow> rows =
+            table == Place.RETRYING
+                ? new RetryMessageSearch(transaction).readPage(lastRow, SCAN_PAGE_ROWS)
+                : new OutboxSearch(transaction, table == Place.SCHEDULED)
+                    .readPage(lastRow, SCAN_PAGE_ROWS);
+        for (SearchedRow row : rows) {
+          if (topics.test(row.topic())) {
+            visitor.accept(readMatch(row));
+          }
+          lastRow = row;
+        }
+        if (rows.size() < SCAN_PAGE_ROWS) {
+          return true;
+        }
+      }
+      return false;
+    }
   }
 
   /** Finds which of the given messages the inboxes of these groups still remember as processed. */

@@ -9,6 +9,8 @@ import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.SearchedRow;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.ResultSet;
@@ -18,26 +20,32 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Finds messages of a topic in all outboxes, by id, key and text, in one transaction. */
+/** Finds scheduled or waiting messages in all outboxes, in one transaction. */
 public final class OutboxSearch {
   private static final String SELECT_DISPLAY_COLUMNS =
-      "select o.outbox, o.message_id, o.key_name, o.line_key, o.topic,";
+      "select %s, o.outbox, o.message_id, o.key_name, o.line_key, o.topic,";
   private static final String SELECT_SCHEDULED =
       SELECT_DISPLAY_COLUMNS
           + " o.due_at, o.scheduled_at, o.message_key from bowline_outbox_scheduled o where %s"
-          + " order by o.due_at, o.id";
+          + " order by %s";
 
   /** Selects waiting rows with their parking reason, except for rows that are already unparked. */
   private static final String SELECT_WAITING =
       SELECT_DISPLAY_COLUMNS
           + " o.appended_at, o.appended_at, o.id, p.reason from bowline_outbox o left join"
           + " bowline_outbox_parked p on p.outbox = o.outbox and p.line_key = o.line_key and"
-          + " (p.parked_at > 0 or o.lane < 0) where %s order by o.id";
+          + " (p.parked_at > 0 or o.lane < 0) where %s order by %s";
+
+  private static final String SMALL_MESSAGE =
+      "case when octet_length(o.message) <= %d then o.message end"
+          .formatted(SearchedRow.MAX_INLINE_BYTES);
 
   private static final String SELECT_SCHEDULED_MESSAGE =
       "select message from bowline_outbox_scheduled where message_key = ?";
@@ -45,25 +53,14 @@ public final class OutboxSearch {
       "select message from bowline_outbox where id = ?";
 
   private final Transaction transaction;
-  private final String topic;
-  private final @Nullable String messageId;
-  private final @Nullable String key;
-  private final @Nullable String text;
+  private final boolean scheduled;
 
   /**
-   * @param text selects the rows that have it anywhere in their message, also outside of the body
+   * @param scheduled whether to search the scheduled messages, and not those that wait
    */
-  public OutboxSearch(
-      Transaction transaction,
-      String topic,
-      @Nullable String messageId,
-      @Nullable String key,
-      @Nullable String text) {
+  public OutboxSearch(Transaction transaction, boolean scheduled) {
     this.transaction = transaction;
-    this.topic = topic;
-    this.messageId = messageId;
-    this.key = key;
-    this.text = text;
+    this.scheduled = scheduled;
   }
 
   /** Lists the outboxes that have a message or a parked key, or that a relay has used. */
@@ -94,31 +91,21 @@ public final class OutboxSearch {
     return names.stream().limit(maxNames).toList();
   }
 
-  public List<SearchedRow> findScheduled(int maxResults) throws SQLException {
-    return findMatches(
-        SELECT_SCHEDULED, maxResults, row -> readIfExactMatch(row, Place.SCHEDULED, ""));
-  }
-
-  public List<SearchedRow> findWaiting(int maxResults) throws SQLException {
-    return findMatches(
-        SELECT_WAITING,
-        maxResults,
-        row -> {
-          String reason = row.getString(9);
-          return reason == null
-              ? readIfExactMatch(row, Place.OUTBOX, "")
-              : readIfExactMatch(row, Place.OUTBOX_PARKED, reason);
-        });
-  }
-
-  private List<SearchedRow> findMatches(
-      String query, int maxResults, Transaction.RowReader<Optional<SearchedRow>> reader)
+  /**
+   * Finds the first messages of a topic by id, key and text, of which null matches all.
+   *
+   * @param text selects the rows that have it anywhere in their message, also outside of the body
+   */
+  public List<SearchedRow> find(
+      String topic, @Nullable String id, @Nullable String key, @Nullable String text, int maxRows)
       throws SQLException {
+    String storedTopic = RowKey.truncateName(topic);
+    String storedId = id == null ? null : RowKey.truncateName(id);
     String condition = "o.topic = ?";
-    List<Object> values = new ArrayList<>(List.of(RowKey.truncateName(topic)));
-    if (messageId != null) {
+    List<Object> values = new ArrayList<>(List.of(storedTopic));
+    if (storedId != null) {
       condition += " and o.message_id = ?";
-      values.add(RowKey.truncateName(messageId));
+      values.add(storedId);
     }
     if (key != null) {
       condition += " and o.line_key = ?";
@@ -128,45 +115,73 @@ public final class OutboxSearch {
       condition += " and position(? in o.message) > 0";
       values.add(text.getBytes(UTF_8));
     }
-    values.add(maxResults);
-    return transaction.queryWithLimit(query.formatted(condition), reader, values.toArray()).stream()
-        .flatMap(Optional::stream)
+    values.add(maxRows);
+    // The database's collation may equate other topics and ids with these.
+    return select("null", condition, scheduled ? "o.due_at, o.id" : "o.id", values).stream()
+        .filter(row -> row.topic().equals(storedTopic))
+        .filter(row -> storedId == null || row.found().id().equals(storedId))
         .toList();
   }
 
-  /** Maps a result row; empty if its topic or id matches only under the database's collation. */
-  private Optional<SearchedRow> readIfExactMatch(ResultSet row, Place place, String reason)
-      throws SQLException {
-    String shownId = row.getString(2);
-    if (!row.getString(5).equals(RowKey.truncateName(topic))
-        || (messageId != null && !shownId.equals(RowKey.truncateName(messageId)))) {
-      return Optional.empty();
-    }
-    String name = row.getString(3);
-    boolean hasKey =
-        !name.isEmpty() || Arrays.equals(row.getBytes(4), OutboxMessages.keyDigest(topic, ""));
-    Found found =
-        new Found(
-            place,
-            row.getString(1),
-            shownId,
-            hasKey ? Optional.of(name) : Optional.empty(),
-            Instant.ofEpochMilli(row.getLong(6)),
-            reason);
-    boolean scheduled = place == Place.SCHEDULED;
-    Object primaryKey = scheduled ? row.getBytes(8) : (Object) row.getLong(8);
-    String query = scheduled ? SELECT_SCHEDULED_MESSAGE : SELECT_WAITING_MESSAGE;
-    return Optional.of(
-        new SearchedRow(
-            found,
-            Instant.ofEpochMilli(row.getLong(7)),
-            HexFormat.of().formatHex(row.getBytes(4)),
-            () -> transaction.queryList(query, one -> decodeBody(one.getBytes(1)), primaryKey)));
+  /** Reads the rows of all topics that follow a row, or the first ones after null. */
+  public List<SearchedRow> readPage(@Nullable SearchedRow after, int maxRows) throws SQLException {
+    String order = scheduled ? "o.message_key" : "o.id";
+    return after == null
+        ? select(SMALL_MESSAGE, "1 = 1", order, List.of(maxRows))
+        : select(SMALL_MESSAGE, order + " > ?", order, List.of(after.primaryKey().get(0), maxRows));
   }
 
-  /** Returns the body of a stored message, or all its bytes if this version cannot decode them. */
-  private static byte[] decodeBody(byte[] stored) {
+  private List<SearchedRow> select(
+      String message, String condition, String order, List<Object> values) throws SQLException {
+    String query =
+        (scheduled ? SELECT_SCHEDULED : SELECT_WAITING).formatted(message, condition, order);
+    return transaction.queryWithLimit(query, this::readRow, values.toArray());
+  }
+
+  private SearchedRow readRow(ResultSet row) throws SQLException {
+    byte[] message = row.getBytes(1);
+    String name = row.getString(4);
+    byte[] keyDigest = row.getBytes(5);
+    String topic = row.getString(6);
+    boolean hasKey =
+        !name.isEmpty() || Arrays.equals(keyDigest, OutboxMessages.keyDigest(topic, ""));
+    String reason = scheduled ? null : row.getString(10);
+    Place waiting = reason == null ? Place.OUTBOX : Place.OUTBOX_PARKED;
+    Found found =
+        new Found(
+            scheduled ? Place.SCHEDULED : waiting,
+            row.getString(2),
+            row.getString(3),
+            hasKey ? Optional.of(name) : Optional.empty(),
+            Instant.ofEpochMilli(row.getLong(7)),
+            Objects.requireNonNullElse(reason, ""));
+    Object primaryKey = scheduled ? row.getBytes(9) : (Object) row.getLong(9);
+    String query = scheduled ? SELECT_SCHEDULED_MESSAGE : SELECT_WAITING_MESSAGE;
+    return new SearchedRow(
+        topic,
+        found,
+        Instant.ofEpochMilli(row.getLong(8)),
+        HexFormat.of().formatHex(keyDigest),
+        List.of(primaryKey),
+        () ->
+            message != null
+                ? List.of(decode(topic, found, message))
+                : transaction.queryList(
+                    query, one -> decode(topic, found, one.getBytes(1)), primaryKey));
+  }
+
+  /** Decodes a stored message. If this version cannot, all its bytes stand for the body. */
+  private static Received decode(String topic, Found found, byte[] stored) {
     OutboxRow decoded = OutboxRowDecodeResult.decode(0, 0, stored).decodedRow();
-    return decoded == null ? stored : decoded.message().body();
+    if (decoded == null) {
+      return SearchedRow.toMessage(topic, found.id(), found.key().orElse(null), Map.of(), stored);
+    }
+    Message message = decoded.message();
+    return SearchedRow.toMessage(
+        topic,
+        message.id().orElse(found.id()),
+        message.key().orElse(null),
+        message.headers(),
+        message.body());
   }
 }

@@ -7,44 +7,76 @@ import io.bowline.jdbc.JdbcMessageSearch.Found;
 import io.bowline.jdbc.JdbcMessageSearch.Place;
 import io.bowline.jdbc.engine.sql.SearchedRow;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Received;
+import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the stored messages of a topic by id, key and a text in the body. */
+/** Finds messages in the retry store, in one transaction. */
 public final class RetryMessageSearch {
-  private static final String FIND_MESSAGES =
+  private static final String SELECT_MESSAGES =
       "select l.whole_group, m.whole_id, k.whole_key, k.due_at, m.stored_at, k.whole_reason,"
-          + " m.queue_key, m.row_id"
+          + " m.queue_key, m.row_id, l.topic, %s"
           + " from bowline_retry_lane l"
           + " join bowline_retry_key k on k.group_key = l.group_key and k.lane = l.lane"
           + " join bowline_retry_message m on m.queue_key = k.queue_key"
-          + " where l.topic_key = ?%s order by m.stored_at, m.row_id";
+          + " where %s order by %s";
 
-  private static final String SELECT_BODIES =
-      "select body, edited_body from bowline_retry_message where queue_key = ? and row_id = ?";
+  private static final String SMALL_MESSAGE =
+      Stream.of("envelope", "body", "edited_body")
+          .map(
+              column ->
+                  "case when m.message_size <= %d then m.%s end"
+                      .formatted(SearchedRow.MAX_INLINE_BYTES, column))
+          .collect(Collectors.joining(", "));
 
-  private RetryMessageSearch() {}
+  /** The condition is given twice, since each database uses its index for only one form. */
+  private static final String AFTER_ROW =
+      "(m.queue_key, m.row_id) > (?, ?)"
+          + " and (m.queue_key > ? or (m.queue_key = ? and m.row_id > ?))";
 
-  /** Finds the oldest matching messages of a topic, in all its groups. */
-  public static List<SearchedRow> find(
-      Transaction transaction,
+  private static final String SELECT_MESSAGE =
+      "select envelope, body, edited_body from bowline_retry_message"
+          + " where queue_key = ? and row_id = ?";
+
+  private final Transaction transaction;
+
+  public RetryMessageSearch(Transaction transaction) {
+    this.transaction = transaction;
+  }
+
+  /**
+   * Finds messages of a topic in all its groups.
+   *
+   * @param ids empty for any
+   * @param key null for any
+   * @param text a piece of the body; null for any
+   */
+  public List<SearchedRow> find(
       String topic,
-      @Nullable String id,
+      List<String> ids,
       @Nullable String key,
       @Nullable String text,
-      int maxResults)
+      boolean newestFirst,
+      int maxRows)
       throws SQLException {
-    String condition = "";
+    String condition = "l.topic_key = ?";
     List<Object> values = new ArrayList<>();
     values.add(LosslessTextCodec.rowKeyOf(topic));
-    if (id != null) {
-      condition += " and m.whole_id = ?";
-      values.add(LosslessTextCodec.encode(id));
+    if (!ids.isEmpty()) {
+      condition +=
+          " and m.whole_id in (%s)"
+              .formatted(String.join(", ", Collections.nCopies(ids.size(), "?")));
+      ids.forEach(id -> values.add(LosslessTextCodec.encode(id)));
     }
     if (key != null) {
       condition += " and k.whole_key = ?";
@@ -54,27 +86,71 @@ public final class RetryMessageSearch {
       condition += " and (position(? in m.body) > 0 or position(? in m.edited_body) > 0)";
       values.addAll(List.of(text.getBytes(UTF_8), text.getBytes(UTF_8)));
     }
-    values.add(maxResults);
+    values.add(maxRows);
+    String order = newestFirst ? "m.stored_at desc, m.row_id desc" : "m.stored_at, m.row_id";
     return transaction.queryWithLimit(
-        FIND_MESSAGES.formatted(condition), row -> readRow(transaction, row), values.toArray());
+        SELECT_MESSAGES.formatted("null", condition, order), this::readRow, values.toArray());
   }
 
-  private static SearchedRow readRow(Transaction transaction, ResultSet row) throws SQLException {
-    Object[] primaryKey = {row.getBytes(7), row.getLong(8)};
+  /** Reads the rows of all topics that follow a row, or the first ones after null. */
+  public List<SearchedRow> readPage(@Nullable SearchedRow after, int maxRows) throws SQLException {
+    List<Object> values = new ArrayList<>();
+    if (after != null) {
+      values.addAll(after.primaryKey());
+      values.add(after.primaryKey().get(0));
+      values.addAll(after.primaryKey());
+    }
+    values.add(maxRows);
+    String query =
+        SELECT_MESSAGES.formatted(
+            SMALL_MESSAGE, after == null ? "1 = 1" : AFTER_ROW, "m.queue_key, m.row_id");
+    return transaction.queryWithLimit(query, this::readRow, values.toArray());
+  }
+
+  private SearchedRow readRow(ResultSet row) throws SQLException {
+    List<Object> primaryKey = List.of(row.getBytes(7), row.getLong(8));
+    String topic = row.getString(9);
+    Found found = readMatch(row);
+    List<Received> inline = row.getBytes(10) == null ? null : readVersions(row, 10, topic, found);
     return new SearchedRow(
-        readMatch(row),
+        topic,
+        found,
         Instant.ofEpochMilli(row.getLong(5)),
         "",
+        primaryKey,
         () ->
-            transaction
-                .queryFirst(SELECT_BODIES, RetryMessageSearch::readBodies, primaryKey)
-                .orElse(List.of()));
+            inline != null
+                ? inline
+                : transaction
+                    .queryFirst(
+                        SELECT_MESSAGE,
+                        one -> readVersions(one, 1, topic, found),
+                        primaryKey.toArray())
+                    .orElse(List.of()));
   }
 
-  private static List<byte[]> readBodies(ResultSet row) throws SQLException {
-    byte[] original = row.getBytes(1);
-    byte[] corrected = row.getBytes(2);
-    return corrected == null ? List.of(original) : List.of(corrected, original);
+  private static List<Received> readVersions(
+      ResultSet row, int envelopeColumn, String topic, Found found) throws SQLException {
+    Map<String, String> headers = decodeHeaders(row.getBytes(envelopeColumn));
+    Received original =
+        SearchedRow.toMessage(
+            topic, found.id(), found.key().orElse(null), headers, row.getBytes(envelopeColumn + 1));
+    byte[] corrected = row.getBytes(envelopeColumn + 2);
+    return corrected == null ? List.of(original) : List.of(original.withBody(corrected), original);
+  }
+
+  /**
+   * Returns the headers in an envelope; none if this version cannot read it. The stamp is left out,
+   * so that the message has the id of its row.
+   */
+  private static Map<String, String> decodeHeaders(byte[] envelope) {
+    try {
+      return RetryEnvelopeCodec.decode(envelope, new byte[0], bytes -> bytes)
+          .asReceived()
+          .headers();
+    } catch (IllegalArgumentException unreadable) {
+      return Map.of();
+    }
   }
 
   private static Found readMatch(ResultSet row) throws SQLException {

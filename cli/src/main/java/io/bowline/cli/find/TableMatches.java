@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.find;
+
+import io.bowline.cli.find.SearchRequest.Criteria;
+import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.jdbc.JdbcMessageSearch;
+import io.bowline.jdbc.JdbcMessageSearch.Found;
+import io.bowline.jdbc.JdbcMessageSearch.Match;
+import io.bowline.jdbc.JdbcMessageSearch.Query;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the matching rows of a SQL store. If the database cannot compare them itself, each table is
+ * scanned once, for all topics of the search. Confined to one thread.
+ */
+final class TableMatches {
+  /** The most topics whose matches are kept from one scan. */
+  private static final int MAX_TOPICS = 200;
+
+  /** A table that has whole messages. */
+  enum Table {
+    SCHEDULED("scheduled messages", JdbcMessageSearch.Place.SCHEDULED),
+    OUTBOX("outboxes", JdbcMessageSearch.Place.OUTBOX),
+    RETRY("retry store", JdbcMessageSearch.Place.RETRYING);
+
+    final String label;
+    final JdbcMessageSearch.Place inDatabase;
+
+    Table(String label, JdbcMessageSearch.Place inDatabase) {
+      this.label = label;
+      this.inDatabase = inDatabase;
+    }
+  }
+
+  /**
+   * The matches of one topic in a table.
+   *
+   * @param more whether the limit has left some out
+   */
+  record Rows(List<Sighting> sightings, boolean more) {}
+
+  private record Row(
+      MessageMatcher.Fit fit, Instant storedAt, long index, Supplier<Sighting> read) {}
+
+  /** The outcome of scanning one table. What was found before a failure is not used. */
+  private static final class Scan {
+    final Map<String, BestMatches<Row>> rowsByTopic = new HashMap<>();
+    long matchCount;
+    boolean tableExists;
+    @Nullable RuntimeException failure;
+  }
+
+  final DataSource database;
+  private final Place.StoreName store;
+  private final MessageMatcher matcher;
+  private final int limit;
+  private final Predicate<String> topics;
+  private final TimeLimitedTopicReader time;
+  private final Map<Table, Scan> scans = new EnumMap<>(Table.class);
+
+  TableMatches(
+      DataSource database,
+      Place.StoreName store,
+      MessageMatcher matcher,
+      int limit,
+      Predicate<String> topics,
+      TimeLimitedTopicReader time) {
+    this.database = database;
+    this.store = store;
+    this.matcher = matcher;
+    this.limit = limit;
+    this.topics = topics;
+    this.time = time;
+  }
+
+  /** Scans all tables, and returns the topics with matches. */
+  Set<String> findTopics() {
+    Set<String> found = new TreeSet<>();
+    for (Table table : Table.values()) {
+      found.addAll(scanOnce(table).rowsByTopic.keySet());
+    }
+    return found;
+  }
+
+  /** Returns the first unsent or the newest retrying matches; empty without the table. */
+  Optional<Rows> find(Table table, String topic) {
+    Criteria wanted = matcher.criteria;
+    if (wanted.isExact()) {
+      List<String> ids = wanted.id() == null ? List.of() : List.of(wanted.id());
+      return select(table, topic, new Query(ids, wanted.key(), wanted.text(), limit + 1));
+    }
+    Scan scan = scanOnce(table);
+    if (scan.failure != null) {
+      throw scan.failure;
+    }
+    BestMatches<Row> best = scan.rowsByTopic.get(topic);
+    if (best == null) {
+      return Optional.of(new Rows(List.of(), false)).filter(none -> scan.tableExists);
+    }
+    return Optional.of(
+        new Rows(
+            best.stream()
+                .sorted(Comparator.comparing(Row::storedAt).thenComparing(Row::index))
+                .map(row -> row.read.get())
+                .toList(),
+            best.hasOverflowed()));
+  }
+
+  /** Returns the retrying messages with these ids, of all groups; empty without the table. */
+  Optional<Rows> findRetriesOf(Set<String> ids, String topic) {
+    int maxRows = ids.size() * SearchFindings.MAX_FAILURES_PER_MESSAGE + 1;
+    return select(
+        Table.RETRY,
+        topic,
+        new Query(List.copyOf(ids), matcher.criteria.requiredKey(), null, maxRows));
+  }
+
+  /** Runs a query whose last allowed row only shows that there are more. */
+  private Optional<Rows> select(Table table, String topic, Query query) {
+    // The rows of several groups share the content of their message, to bound the memory.
+    Map<Sighting.Content, Sighting.Content> contents = new HashMap<>();
+    Function<Match, Sighting> mapper =
+        match -> {
+          Sighting one = toSighting(match).get();
+          Sighting.Content shared = contents.computeIfAbsent(one.content(), first -> first);
+          return new Sighting(one.place(), one.id(), one.key(), one.since(), shared);
+        };
+    return JdbcMessageSearch.in(database, topic)
+        .search(table.inDatabase, query, mapper)
+        .map(
+            all -> {
+              boolean more = all.size() == query.maxResults();
+              List<Sighting> kept = new ArrayList<>(all.subList(0, all.size() - (more ? 1 : 0)));
+              if (table == Table.RETRY) {
+                Collections.reverse(kept);
+              }
+              return new Rows(kept, more);
+            });
+  }
+
+  private Scan scanOnce(Table table) {
+    Scan known = scans.get(table);
+    if (known != null) {
+      return known;
+    }
+    Scan scan = new Scan();
+    scan.failure =
+        scans.values().stream()
+            .map(earlier -> earlier.failure)
+            .filter(failed -> failed != null && ExitStatus.of(failed) == ExitStatus.UNREACHABLE)
+            .findAny()
+            .orElse(null);
+    scans.put(table, scan);
+    try {
+      scan.tableExists =
+          scan.failure == null
+              && JdbcMessageSearch.scan(
+                  database,
+                  table.inDatabase,
+                  topics,
+                  match -> recordIfMatching(table, match, scan),
+                  time::failIfCancelledOrLate);
+    } catch (RuntimeException failed) {
+      scan.failure = failed;
+    }
+    return scan;
+  }
+
+  private void recordIfMatching(Table table, Match match, Scan scan) {
+    MessageMatcher.Fit fit =
+        match.versions().stream()
+            .map(version -> matcher.fit(version, Set.of()))
+            .max(Comparator.naturalOrder())
+            .orElse(MessageMatcher.Fit.NONE);
+    if (fit == MessageMatcher.Fit.NONE || !matcher.criteria.time().mayContain(match.storedAt())) {
+      return;
+    }
+    Comparator<Row> byAge = Comparator.comparing(Row::storedAt).thenComparing(Row::index);
+    Comparator<Row> worstFirst =
+        Comparator.comparing(Row::fit)
+            .thenComparing(table == Table.RETRY ? byAge : byAge.reversed());
+    scan.rowsByTopic
+        .computeIfAbsent(match.topic(), first -> new BestMatches<>(worstFirst, limit))
+        .offer(new Row(fit, match.storedAt(), scan.matchCount++, toSighting(match)));
+    if (scan.rowsByTopic.size() > MAX_TOPICS) {
+      throw new IllegalStateException(
+          "more than %d topics have matches: choose one topic".formatted(MAX_TOPICS));
+    }
+  }
+
+  private Supplier<Sighting> toSighting(Match match) {
+    Found found = match.found();
+    Place place =
+        switch (found.place()) {
+          case SCHEDULED -> new Place.Scheduled(store, found.holder(), found.at());
+          case OUTBOX ->
+              new Place.Outbox(store, found.holder(), match.keyToken(), false, found.reason());
+          case OUTBOX_PARKED ->
+              new Place.Outbox(store, found.holder(), match.keyToken(), true, found.reason());
+          case RETRYING ->
+              new Place.RetryStore(
+                  store, match.topic(), found.holder(), found.at(), found.reason());
+          case RETRY_PARKED ->
+              new Place.RetryStore(store, match.topic(), found.holder(), null, found.reason());
+          case APPLIED -> throw new IllegalArgumentException("An inbox stores no messages");
+        };
+    Instant storedAt = match.storedAt();
+    Supplier<Sighting.Content> content =
+        match.versions().isEmpty()
+            ? () -> Sighting.Content.NONE
+            : matcher.contentOf(match.versions().get(0));
+    return () -> new Sighting(place, found.id(), found.key(), storedAt, content.get());
+  }
+}
