@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples.demo;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
+import io.bowline.codec.jackson.JacksonCodec;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.examples.beans.BeanService;
@@ -16,6 +15,7 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.outbox.OutboxRelay;
@@ -24,12 +24,14 @@ import io.bowline.retrystore.StoredKeys;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.transport.TopicSpec;
+import java.math.BigDecimal;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -58,12 +60,26 @@ public final class BeanIncident {
   private static final List<String> USERS_WITHOUT_ADDRESS =
       List.of(Order.userName(21), Order.userName(34));
 
+  private static final String CUSTOMER_TO_SEARCH_FOR = "Anna Müller";
+  private static final List<String> CUSTOMERS = List.of("Bert Weber", "Chen Wei", "Dora Novak");
+  private static final int FIRST_ORDER_ID = 500_000;
+  private static final String TRACE_HEADER = "trace-id";
+  private static final Codec<PlacedOrder> JSON = JacksonCodec.of(PlacedOrder.class);
+
+  /**
+   * The body of a message.
+   *
+   * @param number 1, 2, 3 … for each user
+   */
+  record PlacedOrder(String order, String user, String customer, int number, BigDecimal price) {}
+
   private final String brokerAddress;
   private final Bowline bowline;
   private final DataSource database;
   private final JdbcOutbox outbox;
   private final Map<Integer, Integer> lastOrderNumberByUser = new HashMap<>();
   private final AtomicInteger deductedCount = new AtomicInteger();
+  private int orderCount;
   private volatile boolean mailServerIsDown = true;
 
   private BeanIncident(String brokerAddress, Bowline bowline, DataSource database) {
@@ -148,7 +164,8 @@ public final class BeanIncident {
         The broker has lost 3 orders of user-7: resend the gap from the outbox.
         The bean service has parked user-3, and waits with user-12.
         An order of user-18 is too large for the broker, and analytics falls behind.
-        The outbox of refunds has no relay. Search for order-4711 to see where an order is.
+        The outbox of refunds has no relay. Search for müller to see where her order is,
+        or for its number order-4711, or its header trace-4bf92f35.
         Ctrl-C ends everything.\
         """);
   }
@@ -158,18 +175,15 @@ public final class BeanIncident {
    * repetition that is scheduled.
    */
   private void placeOrderToSearchFor() throws Exception {
-    Message order = nextOrder(12);
-    String text = new String(order.body(), UTF_8) + " order-4711";
-    appendToOutbox(List.of(order.text(text)));
+    Message order =
+        nextOrder(12, "order-4711", CUSTOMER_TO_SEARCH_FOR).header(TRACE_HEADER, "trace-4bf92f35");
+    appendToOutbox(List.of(order));
     JdbcOutbox refunds = JdbcOutbox.in(database, "refunds").keySequences(SOURCE);
-    refunds.inTransaction(
-        connection -> refunds.append(connection, order.text(text + " is refunded")));
+    refunds.inTransaction(connection -> refunds.append(connection, order.type("order.refunded")));
     outbox.inTransaction(
         connection ->
             outbox.schedule(
-                connection,
-                order.text(text + " is repeated"),
-                Instant.now().plus(Duration.ofDays(7))));
+                connection, order.type("order.repeated"), Instant.now().plus(Duration.ofDays(7))));
   }
 
   /** Deletes orders while the bean service is stopped, as a short retention would. */
@@ -212,8 +226,18 @@ public final class BeanIncident {
   }
 
   private Message nextOrder(int user) {
+    int orderId = FIRST_ORDER_ID + orderCount++;
+    return nextOrder(user, "order-" + orderId, CUSTOMERS.get(user % CUSTOMERS.size()))
+        .header(TRACE_HEADER, String.format(Locale.ROOT, "trace-%08x", orderId));
+  }
+
+  private Message nextOrder(int user, String order, String customer) {
     int number = lastOrderNumberByUser.merge(user, 1, Integer::sum);
-    return newMessage(user, new Order(Order.userName(user), number, 100).text());
+    String name = Order.userName(user);
+    return Message.to(TOPIC)
+        .key(name)
+        .body(new PlacedOrder(order, name, customer, number, new BigDecimal("12.50")), JSON)
+        .type("order.placed");
   }
 
   private static Message newMessage(int user, String text) {
@@ -237,7 +261,7 @@ public final class BeanIncident {
   }
 
   private void deductBeans(Received message) {
-    Order order = Order.parse(message);
+    PlacedOrder order = message.body(JSON);
     if (order.user().equals(USER_WITH_PARTNER_DOWN) && order.number() > 1) {
       throw new IllegalStateException("The partner of " + order.user() + " does not answer");
     }
@@ -250,7 +274,7 @@ public final class BeanIncident {
   }
 
   private void sendMail(Received message) throws SocketTimeoutException {
-    Order order = Order.parse(message);
+    PlacedOrder order = message.body(JSON);
     if (USERS_WITHOUT_ADDRESS.contains(order.user()) && order.number() <= INITIAL_ORDERS_PER_USER) {
       throw new Unprocessable("No mail address for " + order.user());
     }
