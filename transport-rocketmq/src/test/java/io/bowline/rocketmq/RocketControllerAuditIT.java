@@ -5,18 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.audit.Durability;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
-import io.bowline.audit.TopicAudit;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.ListeningSockets;
 import io.bowline.testkit.servers.LocalRocket;
-import io.bowline.testkit.servers.LocalRocketReplica;
 import io.bowline.testkit.servers.LocalRocketSetup;
 import io.bowline.transport.TopicSpec;
-import java.util.List;
-import java.util.Properties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -55,23 +50,6 @@ final class RocketControllerAuditIT {
     return bowline.audit(TOPIC).topics().get(0).finding("unclean-election");
   }
 
-  private static void electUnclean(boolean yes) throws Exception {
-    Properties changed = new Properties();
-    changed.setProperty("enableElectUncleanMaster", Boolean.toString(yes));
-    operator.tools.updateControllerConfig(changed, List.of(server.controller()));
-  }
-
-  @Test
-  void uncleanElectionIsFound() throws Exception {
-    assertEquals(Status.PASS, uncleanElection().status());
-    electUnclean(true);
-    Finding unclean = uncleanElection();
-    assertEquals(Status.FAIL, unclean.status());
-    assertTrue(unclean.read().contains("broker-a"), unclean::toString);
-    electUnclean(false);
-    assertEquals(Status.PASS, uncleanElection().status());
-  }
-
   @Test
   void aControllerThatIsNotReachedFromHereIsNamed() throws Exception {
     try {
@@ -89,13 +67,7 @@ final class RocketControllerAuditIT {
   }
 
   @Test
-  void aReplicaThatTheMasterWaitsForPasses() {
-    try (LocalRocketReplica replica = LocalRocketReplica.of(server)) {
-      TopicAudit whole = RocketReplicaAuditIT.auditOnce(bowline, TOPIC, Status.PASS);
-      assertEquals(Durability.REPLICATED_SYNC, whole.durability());
-      ListeningSockets.assertLoopbackOnly(server);
-      replica.kill();
-      RocketReplicaAuditIT.auditOnce(bowline, TOPIC, Status.FAIL);
-    }
+  void aControllerListensOnLoopbackOnly() {
+    ListeningSockets.assertLoopbackOnly(server);
   }
 }

@@ -7,6 +7,7 @@ import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 
 /**
@@ -46,14 +47,23 @@ public final class LocalRocketReplica implements AutoCloseable {
    * default. Throws as {@link #of}.
    */
   public static LocalRocketReplica another(LocalRocket cluster, String brokerName) {
-    String lines = "brokerName=" + brokerName + "\nautoCreateSubscriptionGroup=true\n";
-    return startWithConfig(home -> cluster.additionalBrokerConfig(home, lines));
+    return another(cluster, brokerName, Map.of("autoCreateSubscriptionGroup", "true"));
+  }
+
+  /**
+   * Starts a broker with further settings for its broker.conf. It is a master unless they give it
+   * another role. Throws as {@link #of}.
+   */
+  public static LocalRocketReplica another(
+      LocalRocket cluster, String brokerName, Map<String, String> settings) {
+    StringBuilder lines = new StringBuilder("brokerName=" + brokerName + "\n");
+    settings.forEach((name, value) -> lines.append(name).append('=').append(value).append('\n'));
+    return startWithConfig(home -> cluster.additionalBrokerConfig(home, lines.toString()));
   }
 
   /** Starts a replica of {@link #another}. Throws as {@link #of}. */
   public static LocalRocketReplica ofAnother(LocalRocket cluster, String brokerName) {
-    String lines = "brokerName=" + brokerName + "\nbrokerId=1\nbrokerRole=SLAVE\n";
-    return startWithConfig(home -> cluster.additionalBrokerConfig(home, lines));
+    return another(cluster, brokerName, Map.of("brokerId", "1", "brokerRole", "SLAVE"));
   }
 
   private static LocalRocketReplica startWithConfig(Function<Path, String> configForFolder) {
