@@ -12,8 +12,8 @@ final class JsonText {
   /** A deeper document is treated as plain text. */
   private static final int MAX_DEPTH = 64;
 
-  private static final String ESCAPE_LETTERS = "\"\\/bfnrt";
-  private static final String ESCAPED_CHARS = "\"\\/\b\f\n\r\t";
+  static final String ESCAPE_LETTERS = "\"\\/bfnrt";
+  static final String ESCAPED_CHARS = "\"\\/\b\f\n\r\t";
   private static final int UNICODE_ESCAPE_LENGTH = 6;
 
   private static final JsonFactory PARSERS =

@@ -14,6 +14,7 @@ public final class SearchText {
   private final boolean ignoresCase;
   private final boolean readsJsonEscapes;
   private final BodySearchText exactBytes;
+  private final LenientPrefilter prefilter;
 
   /** A range of characters; the end is exclusive. */
   public record Range(int start, int end) {
@@ -29,12 +30,13 @@ public final class SearchText {
     this.ignoresCase = ignoresCase;
     this.readsJsonEscapes = readsJsonEscapes;
     this.exactBytes = new BodySearchText(text);
+    this.prefilter = new LenientPrefilter(text);
   }
 
   /** Bytes that are no UTF-8 are passed over, so a string within a binary format is found too. */
   public boolean isInBody(byte[] body) {
     return (ignoresCase || readsJsonEscapes)
-        ? locateInBody(new String(body, UTF_8)).isPresent()
+        ? prefilter.accepts(body) && locateInBody(new String(body, UTF_8)).isPresent()
         : exactBytes.isIn(body);
   }
 
@@ -80,7 +82,7 @@ public final class SearchText {
     return -1;
   }
 
-  private static char foldCase(char letter) {
+  static char foldCase(char letter) {
     return Character.toLowerCase(Character.toUpperCase(letter));
   }
 }

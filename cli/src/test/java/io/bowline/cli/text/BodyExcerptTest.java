@@ -54,6 +54,15 @@ final class BodyExcerptTest {
   }
 
   @Test
+  void eachSpellingOfACharacterIsFound() {
+    String body = "[\"İzmir \\u006Fde 5€ a\\/b \\\\n ΟΔΟΣ \\ud83d\\ude00 27\\\" K\\u00f6ln\"]";
+    for (String text : List.of("izmir", "ode", "5€", "A/B", "\\n", "οδος", "😀", "27\" köln\"]")) {
+      assertTrue(typed(text).isInBody(body.getBytes(UTF_8)), text);
+    }
+    assertFalse(typed("\"]x").isInBody(body.getBytes(UTF_8)));
+  }
+
+  @Test
   void aMatchFarIntoABodyIsInView() {
     for (String end : List.of("]", "")) {
       BodyExcerpt part =
