@@ -86,8 +86,6 @@ public final class ConsumerBuilder {
   /** The default {@link #replayedFor}: 7 days. */
   public static final Duration DEFAULT_REPLAYED_FOR = Duration.ofDays(7);
 
-  private static final Duration COMMIT_INTERVAL_WITH_INBOX = Duration.ofMillis(250);
-
   private final Connected broker;
   private final String topic;
   private final String group;
@@ -324,10 +322,10 @@ public final class ConsumerBuilder {
 
   /**
    * How often progress is committed, on brokers that keep one position for each lane, such as
-   * Kafka. The default is 10 ms, or 250 ms if the handler is that of an inbox, which skips
-   * redelivered messages. Reading does not wait for these commits; a rebalance and closing commit
-   * at once, and wait. A longer interval saves requests to the broker, but more messages are
-   * redelivered after a crash. No effect on other brokers.
+   * Kafka. The default is 10 ms. Unless it is set, a busy consumer with an inbox waits up to 250 ms
+   * to commit messages that its inbox would skip. Reading does not wait for these commits; a
+   * rebalance and closing commit at once, and wait. A longer interval saves requests to the broker,
+   * but more messages are redelivered after a crash. No effect on other brokers.
    *
    * @param interval zero commits as soon as the previous commit is answered
    */
@@ -868,15 +866,10 @@ public final class ConsumerBuilder {
             databaseOf);
   }
 
-  private Duration chooseCommitInterval(Object handler) {
-    if (commitInterval != null) {
-      return commitInterval;
-    }
-    // A version guard remembers no ids, and so may let a redelivered message pass.
-    boolean isInbox = handler instanceof DeduplicatingHandler && handler instanceof Remembers;
-    return isInbox || bulkheads != null
-        ? COMMIT_INTERVAL_WITH_INBOX
-        : SubscriptionSpec.DEFAULT_COMMIT_INTERVAL;
+  /** A version guard is no inbox: it remembers no ids, and may let a redelivered message pass. */
+  private boolean isInbox(Object handler) {
+    return (handler instanceof DeduplicatingHandler && handler instanceof Remembers)
+        || bulkheads != null;
   }
 
   private ConsumerSettings buildSettings(Object handler) {
@@ -888,8 +881,9 @@ public final class ConsumerBuilder {
             group,
             maxMessagesInMemory,
             maxMessagesPastOldestUnacknowledged,
-            chooseCommitInterval(handler),
+            Objects.requireNonNullElse(commitInterval, SubscriptionSpec.DEFAULT_COMMIT_INTERVAL),
             filter),
+        commitInterval == null && isInbox(handler),
         messageFilter.predicate() != null,
         groupStart,
         concurrency,

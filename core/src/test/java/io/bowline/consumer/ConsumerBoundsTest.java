@@ -89,24 +89,33 @@ class ConsumerBoundsTest {
   }
 
   @Test
-  void aConsumerWithAnInboxCommitsLessOftenUnlessTheUserHasSetAnInterval()
+  void onlyWhatAnInboxWouldSkipIsCommittedLateUnlessTheUserHasSetAnInterval()
       throws InterruptedException {
-    assertEquals(Duration.ofMillis(250), commitIntervalWith(new Inbox()));
-    assertEquals(Duration.ofMillis(10), commitIntervalWith(new VersionGuard()));
+    fixture.builder.deadLetters("dead");
+    assertEquals(List.of("within 250 ms", "bad promptly"), commitRequestsOf(new Inbox()));
+    assertEquals(List.of(), commitRequestsOf(new VersionGuard()));
     fixture.builder.commitInterval(Duration.ofMillis(10));
-    assertEquals(Duration.ofMillis(10), commitIntervalWith(new Inbox()));
+    assertEquals(List.of(), commitRequestsOf(new Inbox()));
   }
 
-  private Duration commitIntervalWith(Handler handler) throws InterruptedException {
+  private List<String> commitRequestsOf(Handler handler) throws InterruptedException {
     ReliableConsumer consumer = fixture.builder.start(handler);
+    ScriptedSubscription member = fixture.broker.nextSubscription();
     try (consumer) {
-      return fixture.broker.nextSubscription().spec().commitInterval();
+      List.of("good", "bad", "later").forEach(text -> member.deliver("a", text));
+      fixture.broker.nextSend().confirm();
+      Await.until("all are acknowledged", () -> member.accepted().size() == 3);
     }
+    return member.commitRequests();
   }
 
   private static class VersionGuard implements Handler, DeduplicatingHandler, RequiredStore {
     @Override
-    public void handle(Received message) {}
+    public void handle(Received message) {
+      if (message.text().equals("bad")) {
+        throw new Unprocessable("refused by the test");
+      }
+    }
 
     @Override
     public Runnable registerConsumer(String topic, String group) {

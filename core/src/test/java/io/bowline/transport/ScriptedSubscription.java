@@ -3,6 +3,7 @@ package io.bowline.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.transport.engine.CommitPostponing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,13 +22,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A member whose deliveries and lanes come by the hand of the test. */
-public final class ScriptedSubscription implements Subscription, LanePausing, LossFacts {
+public final class ScriptedSubscription
+    implements Subscription, LanePausing, LossFacts, CommitPostponing {
   private final SubscriptionSpec spec;
   private final LaneListener listener;
   private final Sharing sharing;
   private final LinkedBlockingQueue<Delivery> ready = new LinkedBlockingQueue<>();
   private final LinkedBlockingQueue<Runnable> orders = new LinkedBlockingQueue<>();
   private final List<String> accepted = new CopyOnWriteArrayList<>();
+  private final List<String> commitRequests = new CopyOnWriteArrayList<>();
   private final AtomicInteger positions = new AtomicInteger();
   private final AtomicInteger polls = new AtomicInteger();
   private final AtomicInteger handedOut = new AtomicInteger();
@@ -303,6 +306,21 @@ public final class ScriptedSubscription implements Subscription, LanePausing, Lo
     }
     accepted.add(new String(delivery.body(), UTF_8));
     return true;
+  }
+
+  @Override
+  public void postponeCommitsUpTo(Duration maxInterval) {
+    commitRequests.add("within " + maxInterval.toMillis() + " ms");
+  }
+
+  @Override
+  public void commitLastAcceptedPromptly() {
+    commitRequests.add(accepted.get(accepted.size() - 1) + " promptly");
+  }
+
+  /** What the consumer has said about the time of commits. */
+  public List<String> commitRequests() {
+    return List.copyOf(commitRequests);
   }
 
   @Override

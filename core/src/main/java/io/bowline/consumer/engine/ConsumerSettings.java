@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a consumer, as its builder collected them.
  *
+ * @param postponesCommits whether handled messages may be committed late, since an inbox skips them
  * @param hasMessageFilter whether a predicate keeps messages from the handler
  * @param groupStart null if a new group starts with the oldest message
  * @param concurrency the most messages at work at once
@@ -53,6 +54,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConsumerSettings(
     SubscriptionSpec subscription,
+    boolean postponesCommits,
     boolean hasMessageFilter,
     @Nullable GroupStartPosition groupStart,
     int concurrency,

@@ -11,8 +11,11 @@ import io.bowline.consumer.engine.held.RedeliveryTracker;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.machine.Machine;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.engine.CommitPostponing;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +37,12 @@ final class MessageAcknowledger {
    */
   private static final int BACKGROUND_SAVE_MIN_MESSAGES = 1_000;
 
+  private static final Duration MAX_COMMIT_INTERVAL_WITH_INBOX = Duration.ofMillis(250);
+
+  /** The outcomes after which a redelivery repeats nothing, if the handler is an inbox. */
+  private static final Set<ProcessingOutcome> HARMLESS_TO_REDELIVER =
+      EnumSet.of(ProcessingOutcome.HANDLED, ProcessingOutcome.FILTERED);
+
   private final SubscriptionSpec spec;
   private final Machine machine;
   private final MemoryBudget.MemoryQuota memoryShare;
@@ -42,6 +51,7 @@ final class MessageAcknowledger {
   private final SubscriptionState subscriptionState;
   private final ConsumerMessageBuffer heldMessages;
   private final GapTracker gapTracker;
+  private final @Nullable CommitPostponing postponedCommits;
   private final FinishedMessageQueue finishedMessages = new FinishedMessageQueue();
 
   private long settledCount;
@@ -71,13 +81,13 @@ final class MessageAcknowledger {
   }
 
   MessageAcknowledger(
-      SubscriptionSpec spec,
+      ConsumerSettings settings,
       Machine machine,
       MemoryBudget.MemoryQuota memoryShare,
       ConsumerMeters meters,
       RedeliveryTracker earlierDeliveries,
       SubscriptionState subscriptionState) {
-    this.spec = spec;
+    this.spec = settings.subscription();
     this.machine = machine;
     this.memoryShare = memoryShare;
     this.meters = meters;
@@ -85,6 +95,13 @@ final class MessageAcknowledger {
     this.subscriptionState = subscriptionState;
     this.heldMessages = subscriptionState.heldMessages();
     this.gapTracker = subscriptionState.gapTracker();
+    this.postponedCommits =
+        settings.postponesCommits()
+            ? subscriptionState.subscription().capability(CommitPostponing.class).orElse(null)
+            : null;
+    if (postponedCommits != null) {
+      postponedCommits.postponeCommitsUpTo(MAX_COMMIT_INTERVAL_WITH_INBOX);
+    }
   }
 
   /** Queues a finished message for acknowledgement. Any thread may call this. */
@@ -200,8 +217,16 @@ final class MessageAcknowledger {
    * that is acknowledged unsaved becomes a false gap.
    */
   private boolean tryAcknowledge(InFlightMessage inFlight) {
-    return !(isSubscriptionAbandoned && gapTracker.savesBeforeAcknowledging())
-        && subscriptionState.subscription().accept(inFlight.delivery);
+    boolean accepted =
+        !(isSubscriptionAbandoned && gapTracker.savesBeforeAcknowledging())
+            && subscriptionState.subscription().accept(inFlight.delivery);
+    if (accepted
+        && postponedCommits != null
+        && !HARMLESS_TO_REDELIVER.contains(inFlight.processingOutcome())) {
+      // A redelivered dead letter, for example, could take effect after later messages of its key.
+      postponedCommits.commitLastAcceptedPromptly();
+    }
+    return accepted;
   }
 
   /**

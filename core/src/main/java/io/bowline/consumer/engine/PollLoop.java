@@ -104,7 +104,7 @@ final class PollLoop {
     gapTracker.startTracking(subscription);
     this.acknowledger =
         new MessageAcknowledger(
-            settings.subscription(),
+            settings,
             parts.machine(),
             parts.memoryShare(),
             parts.meters(),

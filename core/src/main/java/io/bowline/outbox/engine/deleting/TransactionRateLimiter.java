@@ -30,4 +30,9 @@ public final class TransactionRateLimiter {
     nextTransactionNanos =
         (nextTransactionNanos - earliest > 0 ? nextTransactionNanos : earliest) + intervalNanos;
   }
+
+  /** Adds to the interval after the last recorded transaction. */
+  public void delayNextTransaction(long nanos) {
+    nextTransactionNanos += nanos;
+  }
 }

@@ -33,9 +33,13 @@ public final class OutboxReadScheduler {
   private static final long IDLE_PAUSE_PER_RELAY_NANOS = 125 * NANOS_PER_MILLI;
 
   private static final long IDLE_AFTER_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-  /** The interval of reads under steady traffic: 25 ms, or twice that if they find several rows. */
   private static final Duration STEADY_TRAFFIC_READ_INTERVAL = Duration.ofMillis(25);
+
+  /**
+   * What each further row of a read adds to that interval, which at most doubles: 2 ms. Only heavy
+   * traffic gains from a longer pause, by larger batches.
+   */
+  private static final long PAUSE_PER_FURTHER_ROW_NANOS = 2 * NANOS_PER_MILLI;
 
   /** An expensive read is followed by a cooldown of 6 times its cost, and of at most 5 s. */
   private static final int COOLDOWN_TO_READ_COST_RATIO = 6;
@@ -195,9 +199,10 @@ public final class OutboxReadScheduler {
     failurePauseEndNanos = outcome == ReadOutcome.FAILED ? nextPollNanos : nowNanos;
     if (outcome != ReadOutcome.NOT_ASKED && outcome != ReadOutcome.MORE) {
       steadyTrafficLimiter.recordTransaction(startNanos);
-      if (rows > 1) { // only then does a longer pause make larger batches
-        steadyTrafficLimiter.recordTransaction(startNanos);
-      }
+      steadyTrafficLimiter.delayNextTransaction(
+          Math.min(
+              STEADY_TRAFFIC_READ_INTERVAL.toNanos(),
+              Math.max(0, rows - 1) * PAUSE_PER_FURTHER_ROW_NANOS));
     }
     if (outcome == ReadOutcome.FOUND || outcome == ReadOutcome.EMPTY) {
       addSample(

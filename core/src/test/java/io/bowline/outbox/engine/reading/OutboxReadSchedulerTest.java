@@ -17,6 +17,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** When a relay reads. */
 final class OutboxReadSchedulerTest {
@@ -84,15 +86,16 @@ final class OutboxReadSchedulerTest {
     assertEquals(0, read(ReadOutcome.FOUND, 1));
   }
 
-  @Test
-  void readsThatFindSeveralRowsComeTwentyTimesASecond() {
-    rows = 2;
+  @ParameterizedTest
+  @CsvSource({"2, 379", "14, 205", "500, 205"})
+  void readsThatFindMoreRowsComeLessOftenDownToTwentyASecond(int found, int inTenSeconds) {
+    rows = found;
     int reads = 0;
     for (; now < 10 * SECOND; reads++) {
       pace.recordAppend();
       read(ReadOutcome.FOUND, 1);
     }
-    assertEquals(205, reads);
+    assertEquals(inTenSeconds, reads);
   }
 
   private long pauseAfterReadsOf(long... millis) {

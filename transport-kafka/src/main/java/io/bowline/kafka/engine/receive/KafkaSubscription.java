@@ -18,6 +18,7 @@ import io.bowline.transport.LossFacts;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.CommitPostponing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -54,7 +55,8 @@ import org.slf4j.LoggerFactory;
  * offset of the oldest message that was not accepted, once in {@link
  * SubscriptionSpec#commitInterval}. Confined to the polling thread.
  */
-public final class KafkaSubscription implements Subscription, LanePausing, LossFacts, DryRunning {
+public final class KafkaSubscription
+    implements Subscription, LanePausing, LossFacts, DryRunning, CommitPostponing {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSubscription.class);
 
   /** Shared by all subscriptions, since a consumer makes a new one after each failure. */
@@ -101,6 +103,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private final FetchedRecordBuffer fetchedRecords;
   private final NewLaneFences fences;
   private OffsetCommitter offsetCommitter;
+  private Duration maxCommitInterval = Duration.ZERO;
   private final StartPositionResolver startPositions;
   private final LaneRebalanceListener rebalanceListener;
   private LanePauser lanePauser;
@@ -166,6 +169,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private void attachClient(Consumer<byte[], byte[]> client) {
     consumer = client;
     offsetCommitter = new OffsetCommitter(client, lanes, topicAndGroup, spec.commitInterval());
+    offsetCommitter.postponeCommitsUpTo(maxCommitInterval);
     lanePauser = new LanePauser(client, lanes, fetchedRecords, readAhead);
   }
 
@@ -559,8 +563,19 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   @Override
   public boolean accept(Delivery delivery) {
     KafkaDelivery ours = toKafkaDelivery(delivery);
-    offsetCommitter.onMessageAccepted();
+    offsetCommitter.onMessageAccepted(ours.lane(), ours.offset());
     return lanes.canSettle(ours) && ours.tryMarkSettled() && lanes.markAccepted(ours);
+  }
+
+  @Override
+  public void postponeCommitsUpTo(Duration maxInterval) {
+    maxCommitInterval = maxInterval;
+    offsetCommitter.postponeCommitsUpTo(maxInterval);
+  }
+
+  @Override
+  public void commitLastAcceptedPromptly() {
+    offsetCommitter.commitLastAcceptedPromptly();
   }
 
   /** Whether this member could still accept a delivery. */

@@ -5,6 +5,7 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -53,6 +54,19 @@ final class OffsetCommitter {
   private final ThrottledLog throttledLog = new ThrottledLog(LOG);
   private final long intervalNanos;
   private long nextCommitNanos = System.nanoTime();
+
+  /** How long a commit may be postponed beyond the previous one; 0 if it never is. */
+  private long maxIntervalNanos;
+
+  private long postponedAtMostUntilNanos = nextCommitNanos;
+  private long lastAcceptSeenNanos = nextCommitNanos;
+  private boolean acceptedSinceLastCheck;
+  private int lastAcceptedLane;
+  private long lastAcceptedOffset;
+
+  /** For each lane, the highest uncommitted offset whose commit must not be postponed. */
+  private final Map<Integer, Long> promptOffsetsByLane = new HashMap<>();
+
   private boolean commitFailed;
   private boolean commitInFlight;
   private boolean refusedByRebalance;
@@ -82,20 +96,40 @@ final class OffsetCommitter {
     this.intervalNanos = Math.min(TimeUnit.NANOSECONDS.convert(commitInterval), Long.MAX_VALUE / 2);
   }
 
-  void onMessageAccepted() {
+  void onMessageAccepted(int lane, long offset) {
     hasUncommittedProgress = true;
+    acceptedSinceLastCheck = true;
+    lastAcceptedLane = lane;
+    lastAcceptedOffset = offset;
+  }
+
+  void postponeCommitsUpTo(Duration maxInterval) {
+    maxIntervalNanos = maxInterval.toNanos();
+  }
+
+  void commitLastAcceptedPromptly() {
+    promptOffsetsByLane.merge(lastAcceptedLane, lastAcceptedOffset, Math::max);
   }
 
   /** A lane has a new position, whose commit does not wait for the interval. */
   void onLaneRepositioned(long now) {
     hasUncommittedProgress = true;
     nextCommitNanos = now;
+    postponedAtMostUntilNanos = now;
+  }
+
+  /** The time until the next periodic commit, which is negative if that is overdue. */
+  private long nanosUntilNextCommit(long now) {
+    long untilIdle = intervalNanos - (now - lastAcceptSeenNanos);
+    return promptOffsetsByLane.isEmpty()
+        ? Math.max(nextCommitNanos - now, Math.min(untilIdle, postponedAtMostUntilNanos - now))
+        : nextCommitNanos - now;
   }
 
   /** How many nanoseconds a poll may wait before the next {@link #commitIfDue}. */
   long nanosUntilDue(long now) {
     return hasUncommittedProgress
-        ? Math.max(nextCommitNanos - now, commitInFlight ? ANSWER_CHECK_INTERVAL_NANOS : 0)
+        ? Math.max(nanosUntilNextCommit(now), commitInFlight ? ANSWER_CHECK_INTERVAL_NANOS : 0)
         : Long.MAX_VALUE;
   }
 
@@ -110,7 +144,11 @@ final class OffsetCommitter {
       warnOfFailedCommit(
           "no answer in time", "none has succeeded for " + COMMIT_TIMEOUT.toSeconds() + " s");
     }
-    if (commitInFlight || now - nextCommitNanos < 0) {
+    if (acceptedSinceLastCheck) {
+      acceptedSinceLastCheck = false;
+      lastAcceptSeenNanos = now;
+    }
+    if (commitInFlight || nanosUntilNextCommit(now) > 0) {
       return;
     }
     hasUncommittedProgress = false;
@@ -121,6 +159,10 @@ final class OffsetCommitter {
     }
     unsuccessfulSinceNanos = unsuccessfulSinceNanos == null ? now : unsuccessfulSinceNanos;
     nextCommitNanos = now + intervalNanos;
+    postponedAtMostUntilNanos = now + maxIntervalNanos;
+    promptOffsetsByLane
+        .entrySet()
+        .removeIf(prompt -> isCoveredOrRevoked(prompt.getKey(), prompt.getValue(), offsets));
     commitInFlight = true;
     Runnable committed = lanes.createCommitCallback(offsets);
     try {
@@ -129,6 +171,12 @@ final class OffsetCommitter {
     } catch (RuntimeException e) {
       onCommitCompleted(committed, e, now);
     }
+  }
+
+  private boolean isCoveredOrRevoked(
+      int lane, long offset, Map<TopicPartition, OffsetAndMetadata> commit) {
+    OffsetAndMetadata reached = commit.get(lanes.toPartition(lane));
+    return reached == null ? !lanes.lanes().contains(lane) : reached.offset() > offset;
   }
 
   private void onCommitCompleted(
@@ -141,6 +189,7 @@ final class OffsetCommitter {
     }
     hasUncommittedProgress = true;
     nextCommitNanos = sentAtNanos + RETRY_DELAY_NANOS;
+    postponedAtMostUntilNanos = nextCommitNanos;
     if (failure instanceof RuntimeException e && !(e instanceof RetriableException)) {
       unsuccessfulSinceNanos = null;
       onCommitFailed(e);
