@@ -259,12 +259,23 @@ final class RabbitQueueChecks {
    * 4.0 on. Before that it is the lowest of all, and the first return of a message exceeds it.
    */
   private boolean hasLowDeliveryLimit(RabbitQueueInfo queue) {
-    if (declaresNegativeLimit(queue) && version.filter(one -> one.major() < 4).isPresent()) {
+    if (declaresNegativeLimit(queue) && isBeforeVersion4()) {
       return true;
     }
     return deliveryLimitOf(queue) instanceof Number limit
         && limit.longValue() >= 0
         && limit.longValue() < GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT;
+  }
+
+  private boolean isBeforeVersion4() {
+    return version.filter(one -> one.major() < 4).isPresent();
+  }
+
+  /** Whether a queue's dead-letter exchange is not needed for a limit until an upgrade sets one. */
+  private boolean deadLettersOnlyAfterUpgrade(RabbitQueueInfo queue) {
+    return isBeforeVersion4()
+        && hasDeadLetterExchange(queue)
+        && queue.effectiveSetting("delivery-limit").isEmpty();
   }
 
   /** Whether a message at the delivery limit is dropped unless another queue takes it at once. */
@@ -281,6 +292,7 @@ final class RabbitQueueChecks {
                 queue ->
                     needsDeadLetterRoute(queue)
                         && !hasUnknownDeadLettering(queue)
+                        && !deadLettersOnlyAfterUpgrade(queue)
                         && deadLetterReach.apply(queue) == Reach.NONE,
                 "a delivery limit (20 by default from RabbitMQ 4.0 on, and before that a negative"
                     + " one too) and no dead-letter exchange that routes to another queue",

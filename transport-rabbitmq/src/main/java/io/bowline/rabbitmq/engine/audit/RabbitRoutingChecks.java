@@ -67,14 +67,15 @@ final class RabbitRoutingChecks {
    * @param namedQueue the existing queue that the group reads instead of queues of its own
    */
   Optional<Finding> findRoutingProblem(Check check, String group, Optional<String> namedQueue) {
-    boolean ownLanes = layout.createdByBowline() && namedQueue.isEmpty();
     List<String> unbound = queuesWith(Reach.NONE, group, namedQueue);
     if (!unbound.isEmpty()) {
       return Optional.of(
           check.fail(
               "not bound: " + RabbitQueueChecks.abbreviate(unbound),
               "Messages that another group's queue takes are confirmed, and lost to this group.",
-              ownLanes ? BIND_BY_ENSURE_ADVICE : "bind the queue to exchange " + topic));
+              layout.createdByBowline()
+                  ? BIND_BY_ENSURE_ADVICE
+                  : "bind the queue to exchange " + topic));
     }
     List<String> unread = queuesWith(Reach.UNREAD, group, namedQueue);
     if (unread.isEmpty()) {
@@ -86,7 +87,8 @@ final class RabbitRoutingChecks {
                 "no way from the topic to "
                     + RabbitQueueChecks.abbreviate(unread)
                     + " could be read",
-                "check the bindings: rabbitmqctl list_bindings"));
+                "see that a binding (rabbitmqctl list_bindings), a shovel or a direct sender feeds"
+                    + " it"));
   }
 
   private List<String> queuesWith(Reach reach, String group, Optional<String> namedQueue) {
@@ -95,12 +97,15 @@ final class RabbitRoutingChecks {
         .orElseGet(() -> laneQueuesWith(reach, group));
   }
 
-  /** A named queue may be meant to get only some of the messages, so any binding will do. */
+  /**
+   * A named queue may be meant to get only some of the messages, so any binding will do. Without
+   * one, a shovel or the default exchange may feed it, which bindings do not show.
+   */
   private Reach reachOfNamedQueue(String queue) {
     if (layout.queue() != null) {
       return queue.equals(layout.queue()) ? Reach.ALL : Reach.UNREAD;
     }
-    return router.reach(topic, Optional.empty(), queue::equals);
+    return router.reach(topic, Optional.empty(), queue::equals).or(Reach.UNREAD);
   }
 
   private List<String> laneQueuesWith(Reach reach, String group) {

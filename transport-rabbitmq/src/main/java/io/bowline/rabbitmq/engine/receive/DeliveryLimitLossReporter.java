@@ -132,6 +132,9 @@ final class DeliveryLimitLossReporter {
    * queue's declaration.
    */
   static long effectiveLimit(String queue, List<RabbitQueueInfo> queues, long declaredLimit) {
+    if (declaredLimit == 0) {
+      return 0; // no policy raises a limit, and the API reports a negative one as it was declared
+    }
     return queues.stream()
         .filter(one -> one.name().equals(queue) && one.isQuorum())
         .flatMap(one -> one.effectiveSetting("delivery-limit").stream())

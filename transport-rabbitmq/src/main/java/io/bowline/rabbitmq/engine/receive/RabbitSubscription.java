@@ -12,7 +12,6 @@ import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.connect.ReconnectingConnection;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
-import io.bowline.rabbitmq.engine.topology.QueueTraits;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.DryRunning;
 import io.bowline.transport.LaneListener;
@@ -166,7 +165,10 @@ public final class RabbitSubscription
   public boolean mayStayAway() {
     Connection connection = consumingConnection.awaitOpen(Duration.ZERO).orElse(null);
     return connection != null
-        && target.queues().stream().allMatch(QueueTraits::keepsMessagesWithoutConsumers)
+        && target.queues().stream()
+            .allMatch(
+                queue ->
+                    queue.keepsMessagesWithoutConsumers(ConsumeChannel.serverVersion(connection)))
         && GroupMemberCounter.hasSeveralConsumers(
             connection, oneConsumerPerLane ? target.membersQueue() : target.queue(0));
   }

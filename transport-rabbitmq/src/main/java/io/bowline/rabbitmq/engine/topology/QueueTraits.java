@@ -67,7 +67,7 @@ public record QueueTraits(
     NEVER
   }
 
-  static QueueTraits of(Map<String, Object> arguments) {
+  public static QueueTraits of(Map<String, Object> arguments) {
     QueueType type =
         switch (String.valueOf(arguments.getOrDefault("x-queue-type", "classic"))) {
           case "quorum" -> QueueType.QUORUM;
@@ -124,8 +124,8 @@ public record QueueTraits(
   }
 
   /** Whether the queue's declaration lets it keep messages that consumers return in an outage. */
-  public boolean keepsMessagesWithoutConsumers() {
-    long limit = declaredDeliveryLimit.orElse(-1);
+  public boolean keepsMessagesWithoutConsumers(RabbitVersion server) {
+    long limit = deliveryLimit(server);
     return type != QueueType.UNKNOWN
         && !temporary
         && (limit < 0 || limit >= MIN_SAFE_DELIVERY_LIMIT);
@@ -156,8 +156,14 @@ public record QueueTraits(
     return type == QueueType.QUORUM && server.compareTo(V4_3) < 0;
   }
 
-  /** How often a message may be returned unless a policy says otherwise; negative for no limit. */
+  /**
+   * How often a message may be returned unless a policy says otherwise; negative for no limit.
+   * Before RabbitMQ 4.0, the first return exceeds a declared limit that is negative.
+   */
   public long deliveryLimit(RabbitVersion server) {
+    if (declaredDeliveryLimit.orElse(0) < 0 && server.major() == 3) {
+      return 0;
+    }
     boolean byDefault = type == QueueType.QUORUM && server.compareTo(V4) >= 0;
     return declaredDeliveryLimit.orElse(byDefault ? DEFAULT_DELIVERY_LIMIT : -1);
   }

@@ -282,7 +282,9 @@ final class RabbitAuditIT {
     Audited billing = Audited.topic(outer).groups("billing");
     try (Channel channel = plain.createChannel()) {
       channel.exchangeDeclare(outer, BuiltinExchangeType.TOPIC, true);
-      assertEquals(Status.FAIL, status(audit(billing), "group"));
+      Finding unbound = audit(billing).finding("group"); // a shovel may feed the queue
+      assertEquals(Status.UNVERIFIABLE, unbound.status());
+      assertEquals(Finding.Severity.WARNING, unbound.check().severity());
       channel.exchangeBind(inner, outer, "order.*");
       assertEquals(Status.PASS, status(audit(billing), "group"));
     }

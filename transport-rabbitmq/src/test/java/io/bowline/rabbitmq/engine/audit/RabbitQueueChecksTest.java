@@ -112,6 +112,13 @@ final class RabbitQueueChecksTest {
     assertEquals(expected, verdict(finding("delivery-limit", version, Reach.NONE, queue)));
   }
 
+  @ParameterizedTest
+  @CsvSource({"3.13.7, UNVERIFIABLE WARNING", "4.0.0, FAIL CRITICAL"})
+  void deadLettersWithoutARouteStopNoServiceWhileThereIsNoLimit(String version, String expected) {
+    RabbitQueueInfo queue = queueWith("x-dead-letter-exchange=nowhere");
+    assertEquals(expected, verdict(finding("delivery-limit", version, Reach.NONE, queue)));
+  }
+
   @Test
   void aClassicQueueKeepsItsArgumentAndSupportsRejectPublishDlx() {
     RabbitQueueInfo classic =
