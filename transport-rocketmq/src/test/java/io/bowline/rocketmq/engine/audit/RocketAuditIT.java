@@ -14,6 +14,7 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.rocketmq.Operator;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
+import io.bowline.testkit.servers.LocalRocketSetup;
 import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
@@ -35,7 +36,10 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RocketAuditIT {
-  private final LocalRocket server = LocalRocket.startNew();
+  /** Without early deletion, no finding depends on how full the disk of this machine is. */
+  private final LocalRocket server =
+      LocalRocket.startNew(LocalRocketSetup.plain().broker("cleanFileForciblyEnable", "false"));
+
   private final Bowline bowline = Patience.connect(server.address());
   private final Operator operator = new Operator(server.address());
   private final String topic = name();
