@@ -164,6 +164,18 @@ final class RocketAuditExperimentsIT {
   }
 
   @Test
+  void aControllerElectsAReplicaThatWasNotWaitedFor() throws Exception {
+    String member =
+        "brokerId=-1 enableControllerMode=true haSendHeartbeatInterval=500"
+            + " checkSyncStateSetPeriod=500 slaveTimeout=1000"
+            + " controllerHeartBeatTimeoutMills=60000 controllerAddr="
+            + server.controller();
+    try (RocketBrokerGroup group = startGroup("three", member, member, member)) {
+      compareAndRemedy(group, "unclean-election", "inSyncReplicas=2", this::electsFrozenReplica);
+    }
+  }
+
+  @Test
   void dLedgerConfirmsNothingWithoutAMajority() {
     String peers =
         "n0-127.0.0.1:%d;n1-127.0.0.1:%d;n2-127.0.0.1:%d".formatted(FreePorts.take(3).toArray());
@@ -293,6 +305,27 @@ final class RocketAuditExperimentsIT {
     master.process().start();
     group.awaitAllMembers();
     awaitInSyncCount(group, 2);
+    return group.endOffset() < end;
+  }
+
+  /** All three members crash and keep their disks. The one that was frozen returns first. */
+  private boolean electsFrozenReplica(RocketBrokerGroup group, Duration limit) {
+    awaitInSyncCount(group, 3);
+    group.awaitConfirm();
+    Member master = group.master();
+    Member frozen = group.replicas().get(0);
+    Member acknowledging = group.replicas().get(1);
+    frozen.process().pause();
+    long end = sendConfirmed(group, 1);
+    group.kill(acknowledging);
+    group.kill(master);
+    group.kill(frozen);
+    frozen.process().start();
+    Patience.holdsWithin(limit, () -> group.findMaster().isPresent());
+    master.process().start();
+    acknowledging.process().start();
+    group.ensureTopic(); // a replica copies the definitions of topics only every few seconds
+    awaitInSyncCount(group, 3);
     return group.endOffset() < end;
   }
 

@@ -201,6 +201,16 @@ public final class RocketBrokerChecks {
           "mqadmin updateControllerConfig -k enableElectUncleanMaster -v false, on each controller,"
               + " and in its configuration file");
     }
+    List<RocketBrokerInfo> waitingForSome =
+        topicBrokers.stream().filter(RocketBrokerInfo::mayElectReplicaNotWaitedFor).toList();
+    if (!waitingForSome.isEmpty()) {
+      return check.fail(
+          "a controller, more members than inSyncReplicas, and no allAckInSyncStateSet: "
+              + formatNames(waitingForSome),
+          "A replica that was not waited for can become master: confirmed messages that it lacks"
+              + " are lost.",
+          "allAckInSyncStateSet=true and minInSyncReplicas=2" + IN_BROKER_CONF_ADVICE);
+    }
     for (RocketBrokerInfo one : topicBrokers) {
       if (one.uncleanElection().value().isEmpty()) {
         return check.unverifiable(one.uncleanElection().why(), one.uncleanElection().remedy());

@@ -111,6 +111,18 @@ public record RocketBrokerInfo(
     return waitsForThoseInSync ? intSetting("minInSyncReplicas", inSyncReplicas) : inSyncReplicas;
   }
 
+  /**
+   * Whether a controller can elect a replica for which the master did not wait. A replica counts as
+   * in sync while it lags for some seconds, and the controller compares only the offsets of the
+   * last heartbeats.
+   */
+  boolean mayElectReplicaNotWaitedFor() {
+    return hasController()
+        && !isTrue("allAckInSyncStateSet")
+        && replicatesSynchronously()
+        && fewestConfirmedCopies() < masterAndReplicaCount;
+  }
+
   /** Whether {@code enableAutoInSyncReplicas} is on, in the only mode in which it has an effect. */
   boolean lowersInSyncReplicas() {
     return isTrue("enableAutoInSyncReplicas")

@@ -131,6 +131,19 @@ final class RocketBrokerChecksTest {
         RocketBrokerChecks.durability(List.of(broker)));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "3, enableControllerMode=true, FAIL",
+    "2, enableControllerMode=true, PASS",
+    "3, enableControllerMode=true inSyncReplicas=3, PASS",
+    "3, enableControllerMode=true allAckInSyncStateSet=true minInSyncReplicas=2, PASS",
+    "3, enableControllerMode=false, PASS"
+  })
+  void aControllerMustNotElectAReplicaThatWasNotWaitedFor(
+      int members, String settings, Status expected) {
+    assertEquals(expected, status("unclean-election", broker(members, WAITING + settings)));
+  }
+
   @Test
   void dLedgerIgnoresTheSettingsOfTheCommitLog() {
     String group = "enableDLegerCommitLog=true dLegerPeers=n0-a:1;n1-b:1;n2-c:1";
