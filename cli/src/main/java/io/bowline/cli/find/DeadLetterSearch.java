@@ -155,15 +155,28 @@ final class DeadLetterSearch {
     }
   }
 
-  /** Reads the topic again, if the limit or the range of time may have hidden letters of these. */
+  /**
+   * Reads the topic again, if the limit, the range of time or a correction may have hidden letters
+   * of these.
+   */
   void readLeftOutLettersOf(Set<String> ids) {
-    if (!ids.isEmpty() && (matches.overflowed || leftOutByTime)) {
+    if (!ids.isEmpty() && (matches.overflowed || leftOutByTime || mayMissCorrection())) {
       read(lookedUp, letter -> ids.contains(letter.id()) ? Fit.FOUND_ELSEWHERE : Fit.NONE);
     }
     if (lookedUp.overflowed) {
       findings.recordIncomplete(Evidence.DEAD_LETTERS);
       findings.recordLimitExceeded(partName(), "newest");
     }
+  }
+
+  /** A replay that has failed again may have a corrected body, which lacks the searched text. */
+  private boolean mayMissCorrection() {
+    return findings.request.criteria().text() != null
+        && findings
+            .sightings()
+            .anyMatch(
+                one ->
+                    one.place() instanceof Place.Group at && at.acknowledged() && at.replays() > 0);
   }
 
   private String partName() {

@@ -115,6 +115,18 @@ final class ConsoleSearchTest {
   }
 
   @Test
+  void aCorrectionThatFailsAgainIsFollowedFromItsOldText() throws Exception {
+    orders.send("anna", "a");
+    failInBilling();
+    Answer letter = console.open(console.search("anna").target("/dead-letters/letter"));
+    console.confirm(console.submit(letter.target("/dead-letters/correct"), "body=corrected"));
+    failInBilling();
+    assertEquals(
+        List.of("at the broker", "failed, then replayed", "at the broker", "dead letter"),
+        way(console.search("Größe")));
+  }
+
+  @Test
   void notFoundIsSaidOnlyIfEverythingWasChecked() throws Exception {
     orders.travel();
     console.search("none").says("Not found No message", "keeps after sending are not searched");
@@ -196,17 +208,23 @@ final class ConsoleSearchTest {
   @SuppressWarnings("try") // the consumers only have to run
   private void failInTwoGroups() {
     orders.bowline.admin().ensure(TopicSpec.of(orders.topic).lanes(2).groups("delivery"));
-    try (ReliableConsumer delivery = orders.startFailingConsumer("delivery");
-        ReliableConsumer billing =
-            orders
-                .bowline
-                .consumer(orders.topic, orders.billing)
-                .deadLetters(orders.dead)
-                .start(
-                    order -> {
-                      throw new Unprocessable("no such user");
-                    })) {
+    try (ReliableConsumer delivery = orders.startFailingConsumer("delivery")) {
+      failInBilling();
       awaitAcknowledged("delivery");
+    }
+  }
+
+  @SuppressWarnings("try") // the consumer only has to run
+  private void failInBilling() {
+    try (ReliableConsumer billing =
+        orders
+            .bowline
+            .consumer(orders.topic, orders.billing)
+            .deadLetters(orders.dead)
+            .start(
+                order -> {
+                  throw new Unprocessable("no such user");
+                })) {
       awaitAcknowledged(orders.billing);
     }
   }
