@@ -45,7 +45,7 @@ final class SameDayIT {
           String.join(
               "|",
               "Lost the connection to",
-              "Cannot (connect to|receive for)",
+              "Cannot (connect to|receive for|commit the offsets of)",
               "Lost lanes of",
               "lanes \\S.* lost;",
               "is paused, since its sends fail",
