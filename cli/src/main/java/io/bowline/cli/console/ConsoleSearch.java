@@ -122,13 +122,14 @@ final class ConsoleSearch implements SearchControl {
         skip(
             "topics " + String.join(", ", topics.subList(results.size(), topics.size())),
             reasonToEnd);
-        return;
+        break;
       }
       showProgress(topic, 0, 0);
       SearchResult result = searchTopic(topic);
       results.add(new TopicResult(topic, result));
       found += result.byId().size();
     }
+    storeSearches.forEach(store -> store.reportLargeTables(this::skip));
   }
 
   private void prepareStoreSearches() {

@@ -11,8 +11,10 @@ import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisDedupeStore;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -66,6 +68,9 @@ public abstract sealed class StoreSearch {
     return Set.of();
   }
 
+  /** Reports, as a part and a reason, what the size of a table has left out for all topics. */
+  public void reportLargeTables(BiConsumer<String, String> unchecked) {}
+
   /** Searches for messages that the broker does not have yet. */
   void searchUnsent(SearchFindings findings) {}
 
@@ -91,6 +96,19 @@ public abstract sealed class StoreSearch {
     @Override
     public Set<String> findTopicsWithMatches() {
       return tables.findTopics();
+    }
+
+    @Override
+    public void reportLargeTables(BiConsumer<String, String> unchecked) {
+      String why =
+          String.format(
+              Locale.ROOT,
+              "the table has more than %,d rows, so only the first exact matches were read. The"
+                  + " command find with --ignore-case reads it all",
+              TableMatches.MAX_ROWS_TO_COMPARE_LOOSELY);
+      tables
+          .comparedExactly()
+          .forEach(table -> unchecked.accept("other spellings in " + nameOfPart(table.label), why));
     }
 
     @Override

@@ -18,9 +18,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class TableMatches {
   /** The most topics whose matches are kept from one scan. */
   private static final int MAX_TOPICS = 200;
+
+  /** The most rows of a table that are read for a typed term, which takes a few seconds. */
+  static final int MAX_ROWS_TO_COMPARE_LOOSELY = 50_000;
 
   /** A table that has whole messages. */
   enum Table {
@@ -62,6 +67,7 @@ final class TableMatches {
     final Map<String, BestMatches<Row>> rowsByTopic = new HashMap<>();
     long matchCount;
     boolean tableExists;
+    boolean comparedExactly;
     @Nullable RuntimeException failure;
   }
 
@@ -167,21 +173,38 @@ final class TableMatches {
             .orElse(null);
     scans.put(table, scan);
     try {
-      scan.tableExists =
-          scan.failure == null
-              && JdbcMessageSearch.scan(
-                  database,
-                  table.inDatabase,
-                  topics,
-                  match -> recordIfMatching(table, match, scan),
-                  time::failIfCancelledOrLate);
+      scan.tableExists = scan.failure == null && readTable(table, scan);
     } catch (RuntimeException failed) {
       scan.failure = failed;
     }
     return scan;
   }
 
+  /** Returns false if the table does not exist. */
+  private boolean readTable(Table table, Scan scan) {
+    Consumer<Match> visitor = match -> recordIfMatching(table, match, scan);
+    String typedTerm = matcher.criteria.anyOf() ? matcher.criteria.text() : null;
+    time.failIfCancelledOrLate();
+    scan.comparedExactly =
+        typedTerm != null
+            && JdbcMessageSearch.findExactlyIfLarge(
+                database, table.inDatabase, MAX_ROWS_TO_COMPARE_LOOSELY, typedTerm, visitor);
+    return scan.comparedExactly
+        || JdbcMessageSearch.scan(
+            database, table.inDatabase, topics, visitor, time::failIfCancelledOrLate);
+  }
+
+  /** The tables so far that were too large to look for other spellings of a typed term. */
+  Stream<Table> comparedExactly() {
+    return scans.entrySet().stream()
+        .filter(one -> one.getValue().comparedExactly)
+        .map(Map.Entry::getKey);
+  }
+
   private void recordIfMatching(Table table, Match match, Scan scan) {
+    if (!topics.test(match.topic())) {
+      return;
+    }
     MessageMatcher.Fit fit =
         match.versions().stream()
             .map(version -> matcher.fit(version, Set.of()))

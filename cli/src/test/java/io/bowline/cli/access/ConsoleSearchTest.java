@@ -139,6 +139,27 @@ final class ConsoleSearchTest {
   }
 
   @Test
+  void aLargeTableIsSearchedForTheExactSpellingAndTheResultSaysSo() throws Exception {
+    outbox.inTransaction(one -> outbox.append(one, Message.to("filler").key("k")));
+    try (Connection connection = orders.database.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name,"
+              + " message_id, message, appended_at) select outbox, lane, line_key, key_number,"
+              + " topic, key_name, message_id, message, appended_at"
+              + " from bowline_outbox, system_range(1, 50000)");
+    }
+    Message order = Message.to(orders.topic).key("ille").id("m-1").text("for Müller");
+    outbox.inTransaction(one -> outbox.append(one, order));
+    for (String term : List.of("m-1", "ille", "Müller")) { // "ille" is in each filler too
+      assertEquals(List.of("in the outbox"), way(console.search(term)), term);
+    }
+    console
+        .search("müller")
+        .says("Not checked other spellings in outboxes", "Not found in what was checked");
+  }
+
+  @Test
   void aMessageForATopicThatTheBrokerLacksIsFound() throws Exception {
     outbox.inTransaction(one -> outbox.append(one, Message.to("misspelled").text("order 4711")));
     assertEquals(List.of("in the outbox"), way(console.search("4711")));

@@ -241,6 +241,39 @@ public final class JdbcMessageSearch {
     return ended.isPresent();
   }
 
+  /**
+   * Finds up to 1,000 messages of all topics whose id or key is a term, or that contain exactly
+   * that term, if their table is too large for a quick {@link #scan}. The database reads the table
+   * once.
+   *
+   * @param maxRowsToScan the size up to which nothing is searched
+   * @return false if the table is small, or does not exist
+   * @hidden for the command line
+   */
+  @Internal
+  public static boolean findExactlyIfLarge(
+      DataSource database, Place table, int maxRowsToScan, String term, Consumer<Match> visitor) {
+    RequiredTable required = requiredTable(table);
+    JdbcTransactionRunner.TransactionWork<Boolean> search =
+        transaction -> {
+          String allRows = "select 1 as one from " + required.name();
+          if (transaction.countWithLimit(allRows, maxRowsToScan + 1) <= maxRowsToScan) {
+            return false;
+          }
+          List<SearchedRow> rows =
+              table == Place.RETRYING
+                  ? new RetryMessageSearch(transaction).findInAllTopics(term, SCAN_PAGE_ROWS)
+                  : new OutboxSearch(transaction, table == Place.SCHEDULED)
+                      .findInAllTopics(term, SCAN_PAGE_ROWS);
+          for (SearchedRow row : rows) {
+            visitor.accept(readMatch(row));
+          }
+          return true;
+        };
+    return runIfTableExists(database, required, "Searching " + required.name(), search)
+        .orElse(false);
+  }
+
   private static final class TableScan {
     private final Place table;
     private final Predicate<String> topics;

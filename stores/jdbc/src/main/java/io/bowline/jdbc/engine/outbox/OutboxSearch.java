@@ -123,6 +123,19 @@ public final class OutboxSearch {
         .toList();
   }
 
+  /**
+   * Finds the first rows of all topics that have this term, and before them those that it names.
+   */
+  public List<SearchedRow> findInAllTopics(String term, int maxRows) throws SQLException {
+    String name = RowKey.truncateName(term);
+    String isNamed = "o.message_id = ? or o.key_name = ?";
+    return select(
+        SMALL_MESSAGE,
+        isNamed + " or position(? in o.message) > 0",
+        "case when %s then 0 else 1 end, o.id".formatted(isNamed),
+        List.of(name, name, term.getBytes(UTF_8), name, name, maxRows));
+  }
+
   /** Reads the rows of all topics that follow a row, or the first ones after null. */
   public List<SearchedRow> readPage(@Nullable SearchedRow after, int maxRows) throws SQLException {
     String order = scheduled ? "o.message_key" : "o.id";

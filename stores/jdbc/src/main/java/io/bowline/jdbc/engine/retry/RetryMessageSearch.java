@@ -92,6 +92,22 @@ public final class RetryMessageSearch {
         SELECT_MESSAGES.formatted("null", condition, order), this::readRow, values.toArray());
   }
 
+  /**
+   * Finds the newest rows of all topics that have this term, and before them those that it names.
+   */
+  public List<SearchedRow> findInAllTopics(String term, int maxRows) throws SQLException {
+    Object name = LosslessTextCodec.encode(term);
+    byte[] text = term.getBytes(UTF_8);
+    String isNamed = "m.whole_id = ? or k.whole_key = ?";
+    String query =
+        SELECT_MESSAGES.formatted(
+            SMALL_MESSAGE,
+            isNamed + " or position(? in m.body) > 0 or position(? in m.edited_body) > 0",
+            "case when %s then 0 else 1 end, m.stored_at desc, m.row_id desc".formatted(isNamed));
+    return transaction.queryWithLimit(
+        query, this::readRow, name, name, text, text, name, name, maxRows);
+  }
+
   /** Reads the rows of all topics that follow a row, or the first ones after null. */
   public List<SearchedRow> readPage(@Nullable SearchedRow after, int maxRows) throws SQLException {
     List<Object> values = new ArrayList<>();
