@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -157,18 +158,23 @@ final class BenchmarksIT {
   @Test
   void springServicesAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("spring", "none");
-    assertEquals(
+    List<String> orders =
         List.of(
             "hand-written",
+            "hand-written, in order",
+            "Bowline in plain Java",
             "Bowline's starter",
             "Bowline's starter, as recommended",
             "Bowline's starter, immediate appends",
             "Bowline's starter, JPA",
             "gruelbox",
-            "Spring Modulith",
-            "hand-written",
-            "Bowline's starter",
-            "Bowline's starter, 16 messages in a transaction"),
+            "Spring Modulith");
+    List<String> backlogs =
+        List.of(
+            "hand-written", "Bowline's starter", "Bowline's starter, 16 messages in a transaction");
+    // Each table of rates is followed by one of requests.
+    assertEquals(
+        Stream.of(orders, orders, backlogs, backlogs).flatMap(List::stream).toList(),
         ways(printed),
         printed);
   }

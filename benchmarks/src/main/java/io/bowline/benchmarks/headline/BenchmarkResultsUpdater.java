@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +31,7 @@ public final class BenchmarkResultsUpdater {
       Map.of("kafka", Servers::kafka, "rabbitmq", Servers::rabbitmq, "rocketmq", Servers::rocketmq);
 
   private final Path repositoryRoot;
+  private final String version;
   private final Runner runner;
 
   /** Runs a benchmark, and returns what it printed; nothing if it failed. */
@@ -37,16 +39,26 @@ public final class BenchmarkResultsUpdater {
     String runAndCaptureOutput(List<String> arguments) throws IOException, InterruptedException;
   }
 
-  BenchmarkResultsUpdater(Path repositoryRoot, Runner runner) {
+  BenchmarkResultsUpdater(Path repositoryRoot, String version, Runner runner) {
+    this.version = version;
     this.repositoryRoot = repositoryRoot;
     this.runner = runner;
   }
 
   /** Creates an updater that runs each benchmark in a new JVM with this main class. */
-  public static BenchmarkResultsUpdater of(Class<?> program) {
+  public static BenchmarkResultsUpdater of(Class<?> program) throws IOException {
+    Path root = Path.of(System.getProperty("bowline.root", "."));
     return new BenchmarkResultsUpdater(
-        Path.of(System.getProperty("bowline.root", ".")),
-        arguments -> runInNewJvm(program, arguments));
+        root, readVersion(root.resolve("pom.xml")), arguments -> runInNewJvm(program, arguments));
+  }
+
+  private static String readVersion(Path pom) throws IOException {
+    return Pattern.compile("<version>(.*)</version>")
+        .matcher(Files.readString(pom))
+        .results()
+        .findFirst()
+        .orElseThrow()
+        .group(1);
   }
 
   /**
@@ -130,7 +142,7 @@ public final class BenchmarkResultsUpdater {
     String command =
         arguments.stream()
             .map(one -> one.matches("[\\w,.-]+") ? one : "'" + one + "'")
-            .collect(joining(" ", "`benchmarks/run ", "`\n\n"));
+            .collect(joining(" ", "Bowline " + version + ": `benchmarks/run ", "`\n\n"));
     String tables =
         printed.substring(printed.indexOf("### ")).replaceAll("(?m)^\\[bowline\\].*\n", "");
     Matcher part = run.findResultsSection(results);

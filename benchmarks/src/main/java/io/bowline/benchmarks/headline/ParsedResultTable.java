@@ -45,10 +45,6 @@ record ParsedResultTable(String title, List<String> lines) {
     return requireNumber(rowLabel, 0);
   }
 
-  double ratio(String rowLabel, String baseline) {
-    return rate(rowLabel) / rate(baseline);
-  }
-
   double cpuMicros(String rowLabel) {
     return requireNumber(rowLabel, 2);
   }

@@ -26,7 +26,7 @@ record PublishedBenchmark(
       List.of(
           new PublishedBenchmark(
               "spring",
-              "spring none --seconds 3 --rounds 4 --warm-ups 20",
+              "spring none --seconds 2 --rounds 7 --warm-ups 14",
               "^An order",
               List.of(
                   new ChartBarSpec(
@@ -50,7 +50,7 @@ record PublishedBenchmark(
                       "draining an outbox",
                       "a poller with equal batches, unordered",
                       "Draining",
-                      "Bowline as recommended, 10,000 keys",
+                      "Bowline, 10,000 keys",
                       "poller, 10,000 keys"))),
           new PublishedBenchmark(
               "inbox",
@@ -100,7 +100,13 @@ record PublishedBenchmark(
               "consume-kafka",
               "consume kafka --sizes 1024 --seconds 1 --rounds 7 --warm-ups 7",
               "^nothing",
-              List.of()),
+              List.of(
+                  new ChartBarSpec(
+                      "consuming from Kafka, empty handler",
+                      "the bare client, automatic commits",
+                      "nothing to do",
+                      BOWLINE_1_KIB_LABEL,
+                      "1,024 | bare, automatic commits"))),
           new PublishedBenchmark(
               "handlers",
               "consume kafka --sizes 1024 --seconds 2 --rounds 3 --warm-ups 2",
@@ -116,17 +122,6 @@ record PublishedBenchmark(
               "consume-far-kafka",
               "consume kafka --sizes 1024 --seconds 1 --rounds 5 --warm-ups 2",
               "ms away",
-              List.of(
-                  new ChartBarSpec(
-                      "consuming from Kafka 2 ms away, empty handler",
-                      "the bare client, automatic commits",
-                      "2 ms away",
-                      BOWLINE_1_KIB_LABEL,
-                      "1,024 | bare, automatic commits"))),
-          new PublishedBenchmark(
-              "gap-store",
-              "consume kafka --sizes 1024 --seconds 1 --rounds 5 --warm-ups 3",
-              "^a gap store",
               List.of()),
           new PublishedBenchmark(
               "consume-rabbitmq",
@@ -139,14 +134,7 @@ record PublishedBenchmark(
               "^runs|^Zipf",
               List.of()),
           new PublishedBenchmark(
-              "order", "outbox none --seconds 4 --rounds 5 --warm-ups 5", "^An order", List.of()),
-          new PublishedBenchmark(
               "trickle", "outbox none --seconds 13 --rounds 5", "^A trickle", List.of()),
-          new PublishedBenchmark(
-              "append",
-              "outbox none --seconds 1 --rounds 5 --warm-ups 2",
-              "^Appending.* 2 statements",
-              List.of()),
           new PublishedBenchmark(
               "durable",
               "outbox none --seconds 2 --rounds 5 --warm-ups 7",

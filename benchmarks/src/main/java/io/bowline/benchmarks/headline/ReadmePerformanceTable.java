@@ -3,103 +3,87 @@ package io.bowline.benchmarks.headline;
 
 import java.util.Locale;
 
-/** Builds the README's table of performance questions and answers from the text of RESULTS.md. */
+/** Builds the README's table from the text of RESULTS.md, with one figure in a cell. */
 record ReadmePerformanceTable(String resultsMarkdown) {
   static final String TABLE_HEADER =
       """
-      | question | Bowline | for comparison |
-      |---|---|---|
+      | what is measured | Bowline | compared with | its figure | ratio |
+      |---|--:|---|--:|--:|
       """;
 
-  private static final String ONE_INSTANCE_LABEL = "Bowline, 1 instance";
-  private static final String THREE_INSTANCES_LABEL = "Bowline, 3 instances";
-  private static final int MEDIAN_COLUMN = 0;
-  private static final int PERCENTILE_95_COLUMN = 1;
+  private static final int MEDIAN_DELAY_COLUMN = 0;
   private static final int IDLE_ROUND_TRIPS_COLUMN = 5;
 
   String toMarkdown() {
-    return TABLE_HEADER + orderRow() + drainRow() + delayRow() + idleRow() + bareClientRow();
+    return TABLE_HEADER + orderRows() + drainRows() + bareClientRows() + quietServiceRows();
   }
 
-  private String orderRow() {
+  private String orderRows() {
     ParsedResultTable orders = findResultTable("spring", "An order");
     String starter = "Bowline's starter";
-    String byHand = "hand-written";
-    return formatRow(
-        "What does an order cost, with outbox and inbox?",
-        format(
-            "%.2f times the hand-written rate (%.2f times with JPA, %.2f times with"
-                + " `immediate-appends`), and %.1f ms of processor time",
-            orders.ratio(starter, byHand),
-            orders.ratio(starter + ", JPA", byHand),
-            orders.ratio(starter + ", immediate appends", byHand),
-            orders.cpuMicros(starter) / 1_000),
-        format(
-            "by hand: %,.0f orders a second, and %.1f ms of processor time; gruelbox: %.2f times"
-                + " that rate; Spring Modulith: %.2f times",
-            orders.rate(byHand),
-            orders.cpuMicros(byHand) / 1_000,
-            orders.ratio("gruelbox", byHand),
-            orders.ratio("Spring Modulith", byHand)));
+    double rate = orders.rate(starter);
+    String perSecond = "Orders a second, through outbox and inbox";
+    return compare(perSecond, rate, "hand-written code", orders.rate("hand-written"))
+        + compare("", rate, "the same, with order per key", orders.rate("hand-written, in order"))
+        + compare("", rate, "gruelbox", orders.rate("gruelbox"))
+        + compare("", rate, "Spring Modulith", orders.rate("Spring Modulith"))
+        + alone("The same with JPA instead of JDBC", orders.rate(starter + ", JPA"))
+        + alone("The same in plain Java", orders.rate("Bowline in plain Java"))
+        + compare(
+            "Microseconds of processor time for an order",
+            orders.cpuMicros(starter),
+            "hand-written code",
+            orders.cpuMicros("hand-written"));
   }
 
-  private String drainRow() {
+  private String drainRows() {
     ParsedResultTable drains = findResultTable("outbox", "Draining");
-    return formatRow(
-        "How fast does a backlog leave the outbox?",
-        format(
-            "%,.0f messages a second, or %,.0f if all have one key",
-            drains.rate("Bowline as recommended, 10,000 keys"), drains.rate("Bowline, 1 key")),
-        format(
-            "a poller with equal batches: %,.0f and %,.0f messages a second",
-            drains.rate("poller, 10,000 keys"), drains.rate("poller, 1 key")));
+    String poller = "a poller without order";
+    return compare(
+            "Messages a second that leave a full outbox",
+            drains.rate("Bowline, 10,000 keys"),
+            poller,
+            drains.rate("poller, 10,000 keys"))
+        + compare(
+            "The same if all have one key",
+            drains.rate("Bowline, 1 key"),
+            poller,
+            drains.rate("poller, 1 key"));
   }
 
-  private String delayRow() {
-    ParsedResultTable trickle = findResultTable("trickle", "A trickle");
-    String delays = "%.0f ms, and 95 %% within %.0f ms";
-    return formatRow(
-        "How long from a commit to the consumer, in a quiet service?",
-        format(
-            delays,
-            trickle.requireNumber(ONE_INSTANCE_LABEL, MEDIAN_COLUMN),
-            trickle.requireNumber(ONE_INSTANCE_LABEL, PERCENTILE_95_COLUMN)),
-        format(
-            "three instances: " + delays,
-            trickle.requireNumber(THREE_INSTANCES_LABEL, MEDIAN_COLUMN),
-            trickle.requireNumber(THREE_INSTANCES_LABEL, PERCENTILE_95_COLUMN)));
-  }
-
-  private String idleRow() {
-    ParsedResultTable trickle = findResultTable("trickle", "A trickle");
-    return formatRow(
-        "What does an idle outbox cost?",
-        format(
-            "%.0f round trips to the database a second",
-            trickle.requireNumber(ONE_INSTANCE_LABEL, IDLE_ROUND_TRIPS_COLUMN)),
-        format(
-            "three instances: %.0f round trips a second in all",
-            trickle.requireNumber(THREE_INSTANCES_LABEL, IDLE_ROUND_TRIPS_COLUMN)));
-  }
-
-  private String bareClientRow() {
+  private String bareClientRows() {
     ParsedResultTable sends = findResultTable("send-kafka", "pipelined");
-    ParsedResultTable reads = findResultTable("consume-far-kafka", "2 ms away");
-    String bowline = "1,024 | Bowline";
-    String bareProducer = "1,024 | bare, tuned";
-    String bareConsumer = "1,024 | bare, automatic commits";
-    return formatRow(
-        "What does it add to Kafka's bare client?",
-        format(
-            "%.1f µs of processor time to send a message, and %.1f µs to receive it",
-            sends.cpuMicros(bowline) - sends.cpuMicros(bareProducer),
-            reads.cpuMicros(bowline) - reads.cpuMicros(bareConsumer)),
-        format(
-            "at full speed it sends at %.2f times the bare client's rate (%.2f times with messages"
-                + " of 100 bytes), and receives at %.2f times its rate",
-            sends.ratio(bowline, bareProducer),
-            sends.ratio("100 | Bowline", "100 | bare, tuned"),
-            reads.ratio(bowline, bareConsumer)));
+    ParsedResultTable reads = findResultTable("consume-kafka", "nothing to do");
+    String bare = "the bare client";
+    return compare(
+            "Messages a second sent to Kafka",
+            sends.rate("1,024 | Bowline"),
+            bare,
+            sends.rate("1,024 | bare, tuned"))
+        + compare(
+            "The same with messages of 100 bytes",
+            sends.rate("100 | Bowline"),
+            bare,
+            sends.rate("100 | bare, tuned"))
+        + compare(
+            "Messages a second received from Kafka by an empty handler",
+            reads.rate("1,024 | Bowline"),
+            bare,
+            reads.rate("1,024 | bare, automatic commits"));
+  }
+
+  private String quietServiceRows() {
+    ParsedResultTable trickle = findResultTable("trickle", "A trickle");
+    String oneInstance = "Bowline, 1 instance";
+    return alone(
+            "Milliseconds from a commit to the consumer, in a quiet service",
+            trickle.requireNumber(oneInstance, MEDIAN_DELAY_COLUMN))
+        + alone(
+            "The same with three instances",
+            trickle.requireNumber("Bowline, 3 instances", MEDIAN_DELAY_COLUMN))
+        + alone(
+            "Round trips a second of an idle outbox",
+            trickle.requireNumber(oneInstance, IDLE_ROUND_TRIPS_COLUMN));
   }
 
   private ParsedResultTable findResultTable(String run, String title) {
@@ -108,11 +92,18 @@ record ReadmePerformanceTable(String resultsMarkdown) {
         title);
   }
 
-  private static String format(String text, Object... figures) {
-    return String.format(Locale.ROOT, text, figures);
+  private static String compare(String what, double own, String baseline, double ofBaseline) {
+    return String.format(
+        Locale.ROOT,
+        "| %s | %,.0f | %s | %,.0f | %.2f |\n",
+        what,
+        own,
+        baseline,
+        ofBaseline,
+        own / ofBaseline);
   }
 
-  private static String formatRow(String... cells) {
-    return "| " + String.join(" | ", cells) + " |\n";
+  private static String alone(String what, double own) {
+    return String.format(Locale.ROOT, "| %s | %,.0f | | | |\n", what, own);
   }
 }

@@ -16,8 +16,8 @@ public final class MedianCalculator {
   }
 
   /**
-   * Divides the contestant's rate by the baseline's in each round, and formats the median, lowest
-   * and highest ratio.
+   * Divides the contestant's median rate by the baseline's, and formats that with the lowest and
+   * highest ratio of a single round.
    */
   public static String formatRateRatios(
       List<MeasurementResult> contestantResults, List<MeasurementResult> baselineResults) {
@@ -27,8 +27,11 @@ public final class MedianCalculator {
           contestantResults.get(i).messagesPerSecond() / baselineResults.get(i).messagesPerSecond();
     }
     Arrays.sort(ratios);
+    double ofMedians =
+        of(contestantResults, MeasurementResult::messagesPerSecond)
+            / of(baselineResults, MeasurementResult::messagesPerSecond);
     return String.format(
-        Locale.ROOT, "%.2f (%.2f to %.2f)", median(ratios), ratios[0], ratios[ratios.length - 1]);
+        Locale.ROOT, "%.2f (%.2f to %.2f)", ofMedians, ratios[0], ratios[ratios.length - 1]);
   }
 
   private static double median(double[] sorted) {

@@ -46,7 +46,9 @@ public final class LatencyProxy implements AutoCloseable {
   private final ServerSocket listener;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final AtomicLong roundTrips = new AtomicLong();
+  private final AtomicLong statements = new AtomicLong();
   private final String proxyAddress;
+  private final boolean isPostgres;
   private final boolean isKafka;
   private final int serverPort;
   private final long oneWayNanos;
@@ -65,6 +67,7 @@ public final class LatencyProxy implements AutoCloseable {
     serverPort = Integer.parseInt(host.group(2));
     proxyAddress = host.replaceFirst("$1:" + listener.getLocalPort());
     isKafka = server.startsWith("kafka");
+    isPostgres = server.startsWith("jdbc:postgresql");
     oneWayNanos = roundTrip.toNanos() / 2;
     startDaemonThread(this::acceptAll);
   }
@@ -84,13 +87,26 @@ public final class LatencyProxy implements AutoCloseable {
     return roundTrips.get();
   }
 
+  /** How many SQL statements clients have sent to PostgreSQL, with each begin and commit. */
+  public long statements() {
+    return statements.get();
+  }
+
   private void acceptAll() throws IOException {
     while (!listener.isClosed()) {
       Socket client = listener.accept();
       Socket server = new Socket(InetAddress.getLoopbackAddress(), serverPort);
       AtomicBoolean answered = new AtomicBoolean(true);
+      PostgresStatementCounter statementCounter = new PostgresStatementCounter(statements);
       startForwarding(
-          client, server, request -> roundTrips.addAndGet(answered.getAndSet(false) ? 1 : 0));
+          client,
+          server,
+          request -> {
+            roundTrips.addAndGet(answered.getAndSet(false) ? 1 : 0);
+            if (isPostgres) {
+              statementCounter.countIn(request);
+            }
+          });
       startForwarding(
           server,
           client,

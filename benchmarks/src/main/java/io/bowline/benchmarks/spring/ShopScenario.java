@@ -10,6 +10,7 @@ import io.bowline.benchmarks.measure.NamedContestant;
 import io.bowline.benchmarks.measure.ResourceUsageMeter;
 import io.bowline.benchmarks.servers.BenchmarkDatabase;
 import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
+import io.bowline.benchmarks.spring.ShopServiceInstance.Requests;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -32,6 +33,12 @@ public final class ShopScenario implements BenchmarkScenario {
   private static final String HAND_WRITTEN_KIND = "hand-written";
   private static final String STARTER_KIND = "starter";
   private static final int CALLER_THREADS = 5;
+  private static final String REQUESTS_HEADER =
+      """
+
+      | who | round trips to the database | SQL statements | requests to Kafka |
+      |---|--:|--:|--:|
+      """;
 
   /** The size of a backlog, for each second of a measurement. */
   private static final int BACKLOG_PER_SECOND = 1_000;
@@ -48,6 +55,8 @@ public final class ShopScenario implements BenchmarkScenario {
   private static final List<ServiceVariant> END_TO_END_SERVICES =
       List.of(
           HAND_WRITTEN,
+          new ServiceVariant("hand-written, in order", "hand-written-in-order", List.of()),
+          new ServiceVariant("Bowline in plain Java", "plain-java", List.of()),
           STARTER_WITH_DEFAULTS,
           new ServiceVariant(
               "Bowline's starter, as recommended",
@@ -69,10 +78,8 @@ public final class ShopScenario implements BenchmarkScenario {
   private final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
   private final Map<ServiceVariant, ShopServiceInstance> runningShops = new LinkedHashMap<>();
 
-  /** The round trips to the database for each order, in the last measurement of each service. */
-  private final Map<ServiceVariant, Double> databaseRoundTripsPerOrder = new LinkedHashMap<>();
-
-  private final Map<ServiceVariant, Double> produceRequestsPerOrder = new LinkedHashMap<>();
+  /** The requests for each order, in the last measurement of each service. */
+  private final Map<ServiceVariant, Requests> requestsPerOrder = new LinkedHashMap<>();
 
   private record ServiceVariant(String name, String kind, List<String> properties) {}
 
@@ -158,30 +165,27 @@ public final class ShopScenario implements BenchmarkScenario {
       runningShops.put(service, shop);
     }
     long billed = shop.billedCount();
-    long asked = shop.databaseRoundTrips();
-    double requested = ProducerRequestCounter.count();
+    Requests before = shop.countRequests();
     ResourceUsageMeter meter = new ResourceUsageMeter();
     long orders = orderSubmitter.submitOrders(shop, time);
     shop.awaitBilled(billed + orders);
     MeasurementResult turn = new MeasurementResult(orders, meter.read());
-    databaseRoundTripsPerOrder.put(service, (shop.databaseRoundTrips() - asked) / (double) orders);
-    produceRequestsPerOrder.put(service, (ProducerRequestCounter.count() - requested) / orders);
+    requestsPerOrder.put(service, shop.countRequests().perOrderSince(before, orders));
     shop.requireInvoices(billed + orders);
     return turn;
   }
 
   @Override
   public String tableFootnote() {
-    return listByService(
-            "Round trips to the database for each order", "%.1f", databaseRoundTripsPerOrder)
-        + listByService("Produce requests for each order", "%.2f", produceRequestsPerOrder);
+    return requestsPerOrder.entrySet().stream()
+        .map(one -> formatRequests(one.getKey(), one.getValue()))
+        .collect(Collectors.joining("", REQUESTS_HEADER, ""));
   }
 
-  private static String listByService(
-      String label, String format, Map<ServiceVariant, Double> figures) {
-    return figures.entrySet().stream()
-        .map(one -> format.formatted(one.getValue()) + " (" + one.getKey().name + ")")
-        .collect(Collectors.joining(", ", "\n" + label + ": ", ".\n"));
+  private static String formatRequests(ServiceVariant service, Requests each) {
+    return "| %s | %.1f | %.1f | %.2f |%n"
+        .formatted(
+            service.name, each.databaseRoundTrips(), each.sqlStatements(), each.kafkaRequests());
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import javax.management.JMException;
 
 /** A service with a schema and a topic of its own, 2 ms from its database. */
 final class ShopServiceInstance implements AutoCloseable {
@@ -30,6 +31,7 @@ final class ShopServiceInstance implements AutoCloseable {
       create table %1$s.orders (id uuid primary key, customer text, cents bigint);
       create table %1$s.invoices (order_id uuid, cents bigint);
       create table %1$s.unsent (id bigserial primary key, key_name text not null, body bytea not null);
+      create table %1$s.key_locks (key_name text primary key, messages bigint not null);
       create table %1$s.seen (id uuid primary key, at timestamptz default now());
       create index on %1$s.seen (at)
       """;
@@ -74,18 +76,21 @@ final class ShopServiceInstance implements AutoCloseable {
             + "&currentSchema="
             + schemaAndTopicName);
     properties.add("shop.topic=" + schemaAndTopicName);
+    properties.add("shop.handlers=" + HANDLERS);
     boolean starter = kind.startsWith("starter");
-    properties.addAll(
-        starter
-            ? List.of(
-                "bowline.address=" + kafka.address,
-                "bowline.outbox.name=shop",
-                "bowline.create-tables=always")
-            : List.of(
-                "spring.kafka.bootstrap-servers=" + kafka.bootstrapServers,
-                "spring.kafka.producer.client-id="
-                    + schemaAndTopicName, // equal ids would collide in JMX
-                "shop.handlers=" + HANDLERS));
+    boolean plainJava = kind.equals("plain-java");
+    // The client id says whose requests are counted.
+    String address = kafka.address + "?client.id=" + schemaAndTopicName;
+    if (starter) {
+      properties.add("bowline.address=" + address);
+      properties.add("bowline.outbox.name=shop");
+      properties.add("bowline.create-tables=always");
+    } else if (plainJava) {
+      properties.add("shop.address=" + address);
+    } else {
+      properties.add("spring.kafka.bootstrap-servers=" + kafka.bootstrapServers);
+      properties.add("spring.kafka.client-id=" + schemaAndTopicName);
+    }
     Class<?> type = module.load("io.bowline.benchmarks.shop.Shop");
     shop =
         module.callWithContextClassLoader(
@@ -95,7 +100,7 @@ final class ShopServiceInstance implements AutoCloseable {
     billedMethod = type.getMethod("billed");
     Patience.until(
         "all consumers have partitions",
-        () -> countAssignedMembers(kafka) == (starter ? 1 : HANDLERS));
+        () -> countAssignedMembers(kafka) == (starter || plainJava ? 1 : HANDLERS));
   }
 
   private long countAssignedMembers(KafkaBenchmarkBroker kafka) {
@@ -154,8 +159,22 @@ final class ShopServiceInstance implements AutoCloseable {
     }
   }
 
-  long databaseRoundTrips() {
-    return databaseProxy.roundTrips();
+  /** What a service has asked of its servers. */
+  record Requests(double databaseRoundTrips, double sqlStatements, double kafkaRequests) {
+    /** What each of these orders has added to an earlier count. */
+    Requests perOrderSince(Requests earlier, long orders) {
+      return new Requests(
+          (databaseRoundTrips - earlier.databaseRoundTrips) / orders,
+          (sqlStatements - earlier.sqlStatements) / orders,
+          (kafkaRequests - earlier.kafkaRequests) / orders);
+    }
+  }
+
+  Requests countRequests() throws JMException {
+    return new Requests(
+        (double) databaseProxy.roundTrips(),
+        (double) databaseProxy.statements(),
+        KafkaRequestCounter.count(schemaAndTopicName));
   }
 
   @Override

@@ -168,7 +168,7 @@ record UnevenLoadConsumerScenario(
                 name,
                 format.formatted(MedianCalculator.of(own, Pair::without)),
                 format.formatted(MedianCalculator.of(own, Pair::with)),
-                MedianCalculator.of(own, pair -> pair.with / pair.without)));
+                MedianCalculator.of(own, Pair::with) / MedianCalculator.of(own, Pair::without)));
   }
 
   private void printTableHeader(Map<String, ?> results, String scenario, String columns) {

@@ -51,7 +51,7 @@ final class BenchmarkResultsUpdaterTest {
           assertFalse(options.isSelected("one by one", "Bowline"));
           return PRINTED;
         };
-    new BenchmarkResultsUpdater(copy, runner)
+    new BenchmarkResultsUpdater(copy, "9.8.7", runner)
         .measureAndUpdateResults(List.of("send-rabbitmq", "--rounds", "9"));
     assertEquals(
         Files.readString(REPOSITORY.resolve("README.md")),
@@ -69,12 +69,16 @@ final class BenchmarkResultsUpdaterTest {
         | Bowline, 3 instances | 801.0 | 802.0 | 803.0 | 804.0 | 805 | 806 |
         """;
 
-    new BenchmarkResultsUpdater(copy, arguments -> printed)
+    new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> printed)
         .measureAndUpdateResults(List.of("trickle"));
 
     String readme = Files.readString(copy.resolve("README.md"));
-    assertTrue(readme.contains("| 701 ms, and 95 % within 702 ms | three instances: 801 ms"));
-    assertTrue(readme.contains("| 706 round trips"));
+    assertTrue(readme.contains("in a quiet service | 701 |"));
+    assertTrue(readme.contains("with three instances | 801 |"));
+    assertTrue(readme.contains("of an idle outbox | 706 |"));
+    assertTrue(
+        Files.readString(copy.resolve(FILES.get(1)))
+            .contains("<!-- measured: trickle -->\nBowline 9.8.7: `benchmarks/run outbox"));
   }
 
   @Test
@@ -88,7 +92,7 @@ final class BenchmarkResultsUpdaterTest {
   /** Fails too if the README or the chart is not in step with the results. */
   @Test
   void aFailedBenchmarkIsReportedAndChangesNothing() throws IOException {
-    BenchmarkResultsUpdater headline = new BenchmarkResultsUpdater(copy, arguments -> "");
+    BenchmarkResultsUpdater headline = new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> "");
     assertThrows(
         IllegalStateException.class,
         () -> headline.measureAndUpdateResults(List.of("consume-kafka")));

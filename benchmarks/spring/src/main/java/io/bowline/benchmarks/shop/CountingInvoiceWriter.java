@@ -6,6 +6,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Writes and counts invoices, which are the effect of the orders' messages. */
 final class CountingInvoiceWriter {
+  static final String INSERT = "insert into invoices values (?, ?)";
+
   private final JdbcTemplate jdbc;
   private final LongAdder createdCount = new LongAdder();
 
@@ -14,7 +16,7 @@ final class CountingInvoiceWriter {
   }
 
   void create(PlacedOrder order) {
-    jdbc.update("insert into invoices values (?, ?)", order.id(), order.cents());
+    jdbc.update(INSERT, order.id(), order.cents());
     recordCreation();
   }
 

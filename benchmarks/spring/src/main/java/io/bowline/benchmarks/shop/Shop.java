@@ -40,22 +40,27 @@ public final class Shop implements AutoCloseable {
   /**
    * Starts a service.
    *
-   * @param kind {@code starter}, {@code starter-jpa}, {@code hand-written}, {@code gruelbox} or
-   *     {@code modulith}
+   * @param kind {@code starter}, {@code starter-jpa}, {@code plain-java}, {@code hand-written},
+   *     {@code hand-written-in-order}, {@code gruelbox} or {@code modulith}
    * @param givenProperties properties, each as {@code name=value}
    */
   public Shop(String kind, List<String> givenProperties) {
     List<String> properties = new ArrayList<>(givenProperties);
     SpringApplicationBuilder application =
         new SpringApplicationBuilder(Application.class, CountingInvoiceWriter.class);
-    if (!kind.startsWith("starter")) {
+    if (usesSpringKafka(kind)) {
       application.sources(SpringKafkaOrderSender.class, HandWrittenBillingListener.class);
       properties.addAll(SPRING_KAFKA_PROPERTIES);
     }
     switch (kind) {
       case "starter" -> application.sources(StarterOrderService.class);
       case "starter-jpa" -> application.sources(JpaOrderService.class);
+      case "plain-java" -> application.sources(PlainJavaOrderService.class);
       case "hand-written" -> application.sources(HandWrittenOrderService.class);
+      case "hand-written-in-order" -> {
+        application.sources(HandWrittenOrderService.class);
+        properties.add("shop.in-order=true");
+      }
       case "gruelbox" -> {
         application.sources(GruelboxOrders.class);
         properties.add(NO_LINGER);
@@ -91,6 +96,10 @@ public final class Shop implements AutoCloseable {
     invoices = context.getBean(CountingInvoiceWriter.class);
   }
 
+  private static boolean usesSpringKafka(String kind) {
+    return !kind.startsWith("starter") && !kind.equals("plain-java");
+  }
+
   /** The auto-configurations that a service of this kind would not have on its class path. */
   private static String excludedAutoConfigurations(String kind) {
     boolean starter = kind.startsWith("starter");
@@ -100,7 +109,7 @@ public final class Shop implements AutoCloseable {
         .filter(
             name ->
                 (name.startsWith("io.bowline.") && !starter)
-                    || (name.contains(".boot.kafka.") && starter)
+                    || (name.contains(".boot.kafka.") && !usesSpringKafka(kind))
                     || (name.matches(".*[.]boot[.](hibernate|jpa|data)[.].*")
                         && !kind.equals("starter-jpa"))
                     || (name.contains(".modulith.") && !kind.equals("modulith")))
