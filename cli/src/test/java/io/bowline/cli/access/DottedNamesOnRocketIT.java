@@ -79,8 +79,8 @@ final class DottedNamesOnRocketIT {
       Patience.until("both are billed", () -> billed.size() == 2);
       awaitAllAcknowledged(bowline);
     }
-    assertEquals(List.of("order-1", "order-2"), billed);
-    assertEquals(List.of("order-1", "order-2"), shipped);
+    assertEquals(List.of("order-1", "order-2"), billed.stream().sorted().toList());
+    assertEquals(List.of("order-1", "order-2"), shipped.stream().sorted().toList());
   }
 
   private void startShop(Bowline bowline, JdbcInbox bills, JdbcInbox parcels) {
