@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.bowline.engine.Internal;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
+import javassist.bytecode.AnnotationsAttribute;
 import javassist.bytecode.ClassFile;
 import javassist.bytecode.FieldInfo;
 import org.junit.jupiter.api.BeforeAll;
@@ -169,6 +171,7 @@ final class PublicApiTest {
                 .toList()) {
           Path today = Path.of(classes(module), old.toString());
           if (!components(old).isEmpty()
+              && !isInternal(old)
               && Files.exists(today)
               && !components(today).isEmpty()
               && !components(old).equals(components(today))) {
@@ -178,6 +181,15 @@ final class PublicApiTest {
       }
     }
     assertEquals(List.of(), changed);
+  }
+
+  /** Whether a class was released as no part of the API. */
+  private static boolean isInternal(Path file) throws IOException {
+    try (DataInputStream bytes = new DataInputStream(Files.newInputStream(file))) {
+      return new ClassFile(bytes).getAttribute(AnnotationsAttribute.invisibleTag)
+              instanceof AnnotationsAttribute annotations
+          && annotations.getAnnotation(Internal.class.getName()) != null;
+    }
   }
 
   /** Empty unless it is a public record. */
