@@ -138,10 +138,9 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
                     config.connectTimeout(),
                     settings.laneCountCheckInterval()),
             () -> openClient(config, settings, () -> new KafkaConsumer<>(settings.forCursor())));
-    KafkaProducerFactory producers =
-        new KafkaProducerFactory(settings, settings::forProducer, this::openProducer);
+    KafkaProducerFactory producers = new KafkaProducerFactory(settings, "", this::openProducer);
     KafkaProducerFactory ofRelays =
-        new KafkaProducerFactory(settings, () -> settings.forRelayProducer(0), this::openProducer);
+        new KafkaProducerFactory(settings, "-outbox-0", this::openProducer);
     LargeBatchCheck limits = new LargeBatchCheck(settings, admin::fetchMaxMessageBytes);
     this.senders =
         new KafkaSenderRouter(

@@ -232,23 +232,17 @@ public final class KafkaClientSettings {
         && maxRequestBytes() >= bytes;
   }
 
-  /** The settings for the producers through which outbox relays send what one read has found. */
-  public Map<String, Object> forRelayProducer(int producerNumber) {
-    Map<String, Object> settings = forProducer();
-    if (!userProperties.containsKey("linger.ms")) {
-      settings.put("linger.ms", 1); // else the first of the relay's messages is sent alone
-    }
-    settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + producerNumber);
-    return settings;
-  }
-
   /**
    * The settings for one of the numbered producers through which an outbox relay sends the messages
    * of one key back to back.
    */
   public Map<String, Object> forPipelinedRelayProducer(int producerNumber) {
-    Map<String, Object> settings = forRelayProducer(producerNumber);
+    Map<String, Object> settings = forProducer();
     settings.put("max.in.flight.requests.per.connection", 1);
+    if (!userProperties.containsKey("linger.ms")) {
+      settings.put("linger.ms", 1); // else the first of the relay's messages is sent alone
+    }
+    settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + producerNumber);
     return settings;
   }
 

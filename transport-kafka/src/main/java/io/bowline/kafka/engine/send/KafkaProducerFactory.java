@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaProducerFactory {
   private final KafkaClientSettings settings;
   private final Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory;
-  private final Supplier<Map<String, Object>> settingsOfPair;
+  private final String clientIdSuffix;
   private @Nullable Boolean firstProducerHasLargeBatches;
 
   /**
-   * @param settingsOfPair returns a new map of settings for the producers of a {@link
+   * @param clientIdSuffix is appended to the client id of the producers of a {@link
    *     SendersByBatchSize}
    */
   public KafkaProducerFactory(
       KafkaClientSettings settings,
-      Supplier<Map<String, Object>> settingsOfPair,
+      String clientIdSuffix,
       Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory) {
     this.settings = settings;
-    this.settingsOfPair = settingsOfPair;
+    this.clientIdSuffix = clientIdSuffix;
     this.producerFactory = producerFactory;
   }
 
@@ -58,7 +58,8 @@ public final class KafkaProducerFactory {
    * JMX.
    */
   private synchronized Map<String, Object> settingsWithUniqueClientId(boolean largeBatches) {
-    Map<String, Object> chosen = settingsOfPair.get();
+    Map<String, Object> chosen = settings.forProducer();
+    chosen.computeIfPresent("client.id", (name, id) -> id + clientIdSuffix);
     if (firstProducerHasLargeBatches == null) {
       firstProducerHasLargeBatches = largeBatches;
     } else if (firstProducerHasLargeBatches != largeBatches) {

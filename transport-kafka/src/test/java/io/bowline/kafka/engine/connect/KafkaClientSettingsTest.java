@@ -179,13 +179,6 @@ final class KafkaClientSettingsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"kafka://h,1", "kafka://h?linger.ms=0,0"})
-  void aRelaysProducerLingersUnlessTheUserHasSetALinger(String address, long millis) {
-    Map<String, Object> producer = KafkaClientSettings.of(config(address)).forRelayProducer(0);
-    assertEquals(millis, millis(producer, "linger.ms"));
-  }
-
-  @ParameterizedTest
   @CsvSource({"request.timeout.ms,30000", "request.timeout.ms,600000", "linger.ms,25000"})
   void timeoutsOfTheUserFitInThoseThatDependOnThem(String name, String value) {
     KafkaClientSettings settings =

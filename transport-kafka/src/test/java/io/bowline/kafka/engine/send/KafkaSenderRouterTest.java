@@ -43,7 +43,7 @@ final class KafkaSenderRouterTest {
   private final KafkaProducerFactory producers =
       new KafkaProducerFactory(
           KafkaClientSettings.of(config),
-          KafkaClientSettings.of(config)::forProducer,
+          "",
           settings -> {
             ScriptedProducer producer = new ScriptedProducer();
             opened.put(producer, settings);
