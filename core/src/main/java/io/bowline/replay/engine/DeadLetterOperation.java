@@ -142,7 +142,8 @@ public final class DeadLetterOperation {
         ending.endReason() == ReplayReport.End.LIMIT
             ? "at the requested number"
             : ending.endReason().name();
-    writeChangeLog(operator, "ended %s with %s, the first: %s".formatted(end, tally, ids));
+    String firstIds = ids.isEmpty() ? "" : ", the first: " + ids;
+    writeChangeLog(operator, "ended %s with %s%s".formatted(end, tally, firstIds));
     return ending;
   }
 

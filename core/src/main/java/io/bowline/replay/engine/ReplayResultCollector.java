@@ -126,9 +126,10 @@ final class ReplayResultCollector {
   /** Describes the counts, for the log of changes. */
   @Override
   public String toString() {
-    return request.action().discards()
-        ? count(Fate.REPLAYED) + " discarded"
-        : countsByFate.toString();
+    if (request.action().discards()) {
+      return count(Fate.REPLAYED) + " discarded";
+    }
+    return countsByFate.isEmpty() ? "0 replayed" : countsByFate.toString();
   }
 
   DiscardReport discardReport(

@@ -213,6 +213,15 @@ class DeadLetterActionsTest {
     assertEquals(List.of(), fixture.ids("orders"));
   }
 
+  @Test
+  void aReplayWithoutLettersLogsThatNoneWasReplayed() {
+    List<String> lines =
+        logged(() -> assertEquals(0, fixture.replay().all().by("idle").run(LONG).replayed()))
+            .filter(line -> line.startsWith("idle at 2"))
+            .toList();
+    assertTrue(lines.get(1).endsWith("ended DONE with 0 replayed"), lines::toString);
+  }
+
   /** Includes the changes of tests that run in parallel. */
   private static Stream<String> logged(Runnable action) {
     Logger changes = (Logger) LoggerFactory.getLogger("io.bowline.changes");
