@@ -188,7 +188,12 @@ final class TableMatches {
     scan.comparedExactly =
         typedTerm != null
             && JdbcMessageSearch.findExactlyIfLarge(
-                database, table.inDatabase, MAX_ROWS_TO_COMPARE_LOOSELY, typedTerm, visitor);
+                database,
+                table.inDatabase,
+                MAX_ROWS_TO_COMPARE_LOOSELY,
+                typedTerm,
+                topics,
+                visitor);
     return scan.comparedExactly
         || JdbcMessageSearch.scan(
             database, table.inDatabase, topics, visitor, time::failIfCancelledOrLate);
@@ -202,9 +207,6 @@ final class TableMatches {
   }
 
   private void recordIfMatching(Table table, Match match, Scan scan) {
-    if (!topics.test(match.topic())) {
-      return;
-    }
     MessageMatcher.Fit fit =
         match.versions().stream()
             .map(version -> matcher.fit(version, Set.of()))

@@ -247,12 +247,18 @@ public final class JdbcMessageSearch {
    * once.
    *
    * @param maxRowsToScan the size up to which nothing is searched
+   * @param topics selects those of the messages that the visitor receives
    * @return false if the table is small, or does not exist
    * @hidden for the command line
    */
   @Internal
   public static boolean findExactlyIfLarge(
-      DataSource database, Place table, int maxRowsToScan, String term, Consumer<Match> visitor) {
+      DataSource database,
+      Place table,
+      int maxRowsToScan,
+      String term,
+      Predicate<String> topics,
+      Consumer<Match> visitor) {
     RequiredTable required = requiredTable(table);
     JdbcTransactionRunner.TransactionWork<Boolean> search =
         transaction -> {
@@ -266,7 +272,9 @@ public final class JdbcMessageSearch {
                   : new OutboxSearch(transaction, table == Place.SCHEDULED)
                       .findInAllTopics(term, SCAN_PAGE_ROWS);
           for (SearchedRow row : rows) {
-            visitor.accept(readMatch(row));
+            if (topics.test(row.topic())) {
+              visitor.accept(readMatch(row));
+            }
           }
           return true;
         };

@@ -27,13 +27,15 @@ final class LargeTableSearchIT {
             Message.to("a").id("by-text").text("for anna"),
             Message.to("a").id("other").text("for Anna"),
             Message.to("b").id("by-key").key("anna"),
+            Message.to("unwanted").id("of-another-topic").key("anna"),
             Message.to("c").id("anna"))) {
       outbox.inTransaction(connection -> outbox.append(connection, message));
       outbox.inTransaction(connection -> outbox.schedule(connection, message, Instant.EPOCH));
     }
     for (Place table : List.of(Place.OUTBOX, Place.SCHEDULED)) {
       assertEquals(List.of("by-key", "anna", "by-text"), findIds(database, table), table::name);
-      assertFalse(JdbcMessageSearch.findExactlyIfLarge(database, table, 4, "anna", any -> {}));
+      assertFalse(
+          JdbcMessageSearch.findExactlyIfLarge(database, table, 5, "anna", any -> true, any -> {}));
     }
     new RetryFixture(database, "a")
         .append(
@@ -47,7 +49,12 @@ final class LargeTableSearchIT {
     List<String> ids = new ArrayList<>();
     assertTrue(
         JdbcMessageSearch.findExactlyIfLarge(
-            database, table, 1, "anna", match -> ids.add(match.found().id())));
+            database,
+            table,
+            1,
+            "anna",
+            topic -> !topic.equals("unwanted"),
+            match -> ids.add(match.found().id())));
     return ids;
   }
 }
