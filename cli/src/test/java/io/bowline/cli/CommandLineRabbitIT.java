@@ -4,13 +4,16 @@ package io.bowline.cli;
 import static io.bowline.cli.Shell.patient;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.access.TravellingOrders;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.testkit.servers.Servers;
@@ -22,6 +25,8 @@ import java.io.UncheckedIOException;
 import java.net.URLConnection;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,6 +80,66 @@ final class CommandLineRabbitIT {
     try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
       orders.aLetterInASecondTopicIsFound("--join");
     }
+  }
+
+  @Test
+  void theConsoleFindsNoFaultWithATopicWithoutAGroup() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      String unread = "unread-" + UUID.randomUUID();
+      orders.bowline.admin().ensure(TopicSpec.of(unread).lanes(1));
+      String[] words =
+          patient(
+              address,
+              orders.topic,
+              unread,
+              "--dead-letters",
+              orders.dead,
+              "--store",
+              orders.store);
+      try (ConsoleVisit console = new ConsoleVisit(Map.of(), words)) {
+        console.search("größe", "&topic=" + unread).says("Not found No message");
+        orders.send("anna", "a");
+        orders.rejectKey("anna", orders.dead);
+        orders.send("anna", "b");
+        String warnings =
+            console
+                .search("größe")
+                .says("Not checked", "group " + orders.billing, "dead letters of " + orders.billing)
+                .text()
+                .replaceFirst("What was checked.*", "");
+        assertFalse(warnings.contains(unread), warnings);
+      }
+    }
+  }
+
+  @Test
+  void aTopicWithoutAGroupIsCheckedOnlyIfNoMessageCanWait() throws Exception {
+    String unread = topic + "-unread";
+    String dead = "--dead-letters=" + unread + "-letters";
+    try (Bowline bowline = Patience.connect(address)) {
+      bowline.admin().ensure(TopicSpec.of(unread));
+      bowline.admin().ensure(TopicSpec.of(unread + "-letters").groups("removed.replay"));
+    }
+    RabbitTools.declareTopicExchange(address, topic + "-foreign");
+    assertTrue(isSearchComplete(address, unread, dead));
+    assertFalse(isSearchComplete(address, topic + "-misspelled", dead));
+    assertFalse(isSearchComplete(address, topic + "-foreign", dead));
+    assertFalse(isSearchComplete(address.replaceFirst("[?].*", ""), unread, dead));
+    Shell.run(patient("send", address, unread + "-letters", "a letter of a removed group"));
+    assertFalse(isSearchComplete(address, unread, dead));
+  }
+
+  private static boolean isSearchComplete(String broker, String topic, String deadLetters) {
+    String store = TravellingOrders.h2();
+    JdbcSchema.of(
+            new StoreConnector(store, Optional.empty(), Optional.empty(), Patience.connect())
+                .database())
+        .create();
+    return Shell.run(
+            patient("find", broker, topic, "--text=a", deadLetters, "--store", store, "--json"))
+        .json()
+        .get("complete")
+        .asBoolean();
   }
 
   @Test

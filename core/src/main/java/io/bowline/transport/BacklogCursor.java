@@ -47,9 +47,13 @@ public interface BacklogCursor extends AutoCloseable {
    *
    * @param since the first instant of the range; null for no bound
    * @param until the first instant after the range; null for no bound
+   * @return whether all messages of the range are certain to remain. Where producers set the times,
+   *     one of them may follow messages with later times, and be left out with these
    * @throws TransportException if the broker did not answer
    */
-  default void narrowToTime(@Nullable Instant since, @Nullable Instant until) {}
+  default boolean narrowToTime(@Nullable Instant since, @Nullable Instant until) {
+    return true;
+  }
 
   /**
    * The time that the broker stores with a message of the last {@link #next}; empty if it has none.

@@ -10,6 +10,7 @@ import io.bowline.cli.find.SearchRequest;
 import io.bowline.cli.find.SearchResult;
 import io.bowline.cli.find.StoreSearch;
 import io.bowline.cli.find.TimeRange;
+import io.bowline.cli.find.TopicFingerprint;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.topics.TailCommand;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
@@ -198,7 +200,7 @@ final class ConsoleSearch implements SearchControl {
       storeSearches.forEach(store -> topics.addAll(store.findTopicsWithMatches()));
     }
     topics.addAll(topology.topics());
-    deadLetters.originsByTopic().values().forEach(topics::addAll);
+    deadLetters.contentsByTopic().values().forEach(read -> topics.addAll(read.origins()));
     topics.stream()
         .filter(topic -> !isDeadLetterTopic(topic))
         .flatMap(topic -> deadLetterTopicsOf(topic).stream())
@@ -230,19 +232,23 @@ final class ConsoleSearch implements SearchControl {
 
   /**
    * Returns the topics that may have dead letters of a topic. Where a dead-letter topic could not
-   * be read, its groups decide. One that begins with a message of another client is known only by
-   * its name.
+   * be read, its groups decide, if those of the topic were listed. One that begins with a message
+   * of another client is known only by its name.
    */
   private List<String> deadLetterTopicsOf(String topic) {
     List<String> groups = groupsOf(topic);
+    boolean isListed =
+        topology.topics().stream().anyMatch(one -> topology.spellings().areSame(one, topic));
     Stream<String> byLetters =
         deadLetters.groups().stream()
             .filter(
                 dead -> {
-                  Set<String> origins = deadLetters.originsByTopic().get(dead.topic());
-                  return origins == null
-                      ? groups.isEmpty() || groups.contains(dead.groupName())
-                      : origins.contains(topic) || origins.size() > ConsoleTopology.MAX_ENTRIES;
+                  DeadLetterGroupFinder.Contents read =
+                      deadLetters.contentsByTopic().get(dead.topic());
+                  return read == null
+                      ? !isListed || groups.contains(dead.groupName())
+                      : read.origins().contains(topic)
+                          || read.origins().size() > ConsoleTopology.MAX_ENTRIES;
                 })
             .map(ConsoleTopicGroup::topic);
     Predicate<String> isNamedLikeItsLetters =
@@ -254,27 +260,39 @@ final class ConsoleSearch implements SearchControl {
   }
 
   /**
-   * Returns the further topics that are named like dead letters, except for those that were read to
-   * their end and had no letter of this topic.
+   * Chooses where the dead letters of a topic are searched. A topic that had none of them when it
+   * was read may get its first during the search, if it has the name for that or no group.
    */
-  private List<String> otherDeadLetterTopics(String topic, List<String> own) {
-    return namedLikeDeadLetters.stream()
-        .filter(dead -> !deadLetters.originsByTopic().containsKey(dead))
-        .filter(
-            dead ->
-                Stream.concat(Stream.of(topic), own.stream())
-                    .noneMatch(known -> topology.spellings().areSame(known, dead)))
-        .toList();
+  private SearchRequest.DeadLetterTopics chooseDeadLetterTopics(String topic) {
+    List<String> own = deadLetterTopicsOf(topic);
+    Predicate<String> isOther =
+        dead ->
+            Stream.concat(Stream.of(topic), own.stream())
+                .noneMatch(known -> topology.spellings().areSame(known, dead));
+    Map<String, TopicFingerprint> withoutLetters = new TreeMap<>();
+    deadLetters
+        .contentsByTopic()
+        .forEach(
+            (dead, read) -> {
+              if (isOther.test(dead)
+                  && (namedLikeDeadLetters.contains(dead) || groupsOf(dead).isEmpty())) {
+                withoutLetters.put(dead, read.fingerprint());
+              }
+            });
+    List<String> others =
+        namedLikeDeadLetters.stream()
+            .filter(dead -> isOther.test(dead) && !withoutLetters.containsKey(dead))
+            .toList();
+    return new SearchRequest.DeadLetterTopics(own, others, withoutLetters);
   }
 
   private SearchResult searchTopic(String topic) {
-    List<String> own = deadLetterTopicsOf(topic);
     SearchRequest request =
         new SearchRequest(
             topic,
             matcher,
             named.groups().isEmpty() && connection != null ? List.of() : groupsOf(topic),
-            new SearchRequest.DeadLetterTopics(own, otherDeadLetterTopics(topic, own)),
+            chooseDeadLetterTopics(topic),
             question.join,
             true,
             MAX_MATCHES_PER_PLACE,

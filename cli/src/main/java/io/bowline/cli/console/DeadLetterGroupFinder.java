@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.find.TopicFingerprint;
 import io.bowline.engine.BoundedMap;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -11,7 +12,6 @@ import io.bowline.replay.engine.BacklogCursorReader;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
-import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,8 +43,8 @@ final class DeadLetterGroupFinder {
   private final Map<String, Boolean> nonDeadLetterTopics =
       new BoundedMap<>(ConsoleTopology.MAX_ENTRIES);
 
-  /** The size and the oldest messages that each topic had when it was last searched to its end. */
-  private final Map<String, TopicFingerprint> lastFingerprintsByTopic =
+  /** What each topic had when it was last searched to its end. */
+  private final Map<String, Contents> lastContentsByTopic =
       new BoundedMap<>(ConsoleTopology.MAX_ENTRIES);
 
   private final Set<ConsoleTopicGroup> foundGroups = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
@@ -53,29 +53,19 @@ final class DeadLetterGroupFinder {
   /**
    * The groups with their dead-letter topics, and why some may be missing.
    *
-   * @param originsByTopic for each topic that was read to its end, the topics of its dead letters
+   * @param contentsByTopic of each topic that was read to its end
    */
   record Result(
       List<ConsoleTopicGroup> groups,
       List<String> omissions,
-      Map<String, Set<String>> originsByTopic) {}
+      Map<String, Contents> contentsByTopic) {}
 
-  /** The size of a topic, the oldest message of each lane, and the topics of its dead letters. */
-  private record TopicFingerprint(
-      long size, Map<Integer, Received.Origin> oldestByLane, Set<String> origins) {
-    /**
-     * Whether the topic still has the recorded size and oldest messages. An equal size shows that
-     * no message was added only if none was removed.
-     */
-    boolean isUnchanged(BacklogCursor cursor) {
-      try {
-        return size == cursor.size()
-            && oldestByLane.values().stream().allMatch(cursor.unacknowledged());
-      } catch (TransportException withoutPositions) {
-        return false;
-      }
-    }
-  }
+  /**
+   * What a topic had when it was read.
+   *
+   * @param origins the topics of its dead letters
+   */
+  record Contents(TopicFingerprint fingerprint, Set<String> origins) {}
 
   DeadLetterGroupFinder(LazyBrokerConnection broker, List<String> namedDeadLetterTopics) {
     this.broker = broker;
@@ -87,13 +77,13 @@ final class DeadLetterGroupFinder {
     List<String> omissions = new ArrayList<>();
     long end = System.nanoTime() + SEARCH_TIMEOUT.toNanos();
     foundGroups.removeIf(group -> !topology.topics().contains(group.topic()));
-    Map<String, Set<String>> origins = new HashMap<>();
+    Map<String, Contents> contents = new HashMap<>();
     for (String topic : topology.topics()) {
       if (!nonDeadLetterTopics.containsKey(topic) && !trySearchTopic(admin, topic, end)) {
         omissions.add(
             "Topic %s was not searched to its end: open a missing group by name.".formatted(topic));
-      } else if (lastFingerprintsByTopic.containsKey(topic)) {
-        origins.put(topic, lastFingerprintsByTopic.get(topic).origins);
+      } else if (lastContentsByTopic.containsKey(topic)) {
+        contents.put(topic, lastContentsByTopic.get(topic));
       }
     }
     Set<ConsoleTopicGroup> all = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
@@ -105,16 +95,16 @@ final class DeadLetterGroupFinder {
     groups.stream()
         .filter(group -> !canReadWithoutDelivery(group))
         .forEach(group -> probeBrowsability(admin, group));
-    return new Result(groups, omissions, origins);
+    return new Result(groups, omissions, contents);
   }
 
   private boolean trySearchTopic(BrokerAdmin admin, String topic, long deadlineNanos) {
     try (BacklogCursor cursor = admin.browse(topic).orElse(null)) {
-      TopicFingerprint before = lastFingerprintsByTopic.get(topic);
-      if (cursor == null || (before != null && before.isUnchanged(cursor))) {
+      Contents before = lastContentsByTopic.get(topic);
+      if (cursor == null || (before != null && before.fingerprint.matches(cursor))) {
         return true;
       }
-      TopicFingerprint now = new TopicFingerprint(cursor.size(), new HashMap<>(), new TreeSet<>());
+      Contents now = new Contents(new TopicFingerprint(cursor), new TreeSet<>());
       End read =
           BacklogCursorReader.read(
               cursor,
@@ -123,9 +113,9 @@ final class DeadLetterGroupFinder {
               done -> {});
       if (read == End.LIMIT) {
         nonDeadLetterTopics.put(topic, true);
-        lastFingerprintsByTopic.remove(topic);
+        lastContentsByTopic.remove(topic);
       } else if (read == End.DONE) {
-        lastFingerprintsByTopic.put(topic, now);
+        lastContentsByTopic.put(topic, now);
       }
       return read != End.TIMEOUT;
     } catch (RuntimeException failure) {
@@ -140,11 +130,11 @@ final class DeadLetterGroupFinder {
    * Returns a visitor that records the group of each dead letter, and stops the read if the topic
    * turns out to be an ordinary one.
    */
-  private Predicate<Delivery> groupCollector(String topic, TopicFingerprint fingerprint) {
+  private Predicate<Delivery> groupCollector(String topic, Contents contents) {
     AtomicBoolean letters = new AtomicBoolean(namedDeadLetterTopics.contains(topic));
     return record -> {
       Received message = record.asReceived();
-      fingerprint.oldestByLane.putIfAbsent(record.lane(), message.origin());
+      contents.fingerprint.add(message);
       if (Watermark.is(message)) {
         // Skips watermarks, and also the marker of a settled dead letter, which names a group
         // that does not exist.
@@ -152,8 +142,8 @@ final class DeadLetterGroupFinder {
       }
       String group = record.headers().get(DeadLetterHeaders.GROUP);
       String origin = record.headers().getOrDefault(DeadLetterHeaders.TOPIC, "");
-      if (!origin.isBlank() && fingerprint.origins.size() <= ConsoleTopology.MAX_ENTRIES) {
-        fingerprint.origins.add(origin);
+      if (!origin.isBlank() && contents.origins.size() <= ConsoleTopology.MAX_ENTRIES) {
+        contents.origins.add(origin);
       }
       if (group != null) {
         letters.set(true);

@@ -5,6 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.find.MessageMatcher.Fit;
 import io.bowline.cli.find.Place.Fate;
 import io.bowline.engine.LogSafeText;
+import io.bowline.engine.ReplayGroups;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeadLetterHeaderReader;
@@ -38,6 +39,7 @@ final class DeadLetterSearch {
   private final TimeLimitedTopicReader scan;
   private final String deadLetterTopic;
   private final boolean isOwn;
+  private final TopicSearch searchedTopic;
 
   /** The groups of the searched topic. */
   private final Set<String> knownGroups;
@@ -49,6 +51,10 @@ final class DeadLetterSearch {
   private final Pass lookedUp;
 
   private final BestMatches<Letter> messagesOfOtherClients;
+
+  /** What the topic had when it was last read to its end; null if it was not. */
+  private @Nullable TopicFingerprint fingerprint;
+
   private boolean canBrowseTopic = true;
   private boolean isForSearchedTopic;
   private boolean leftOutByTime;
@@ -123,13 +129,14 @@ final class DeadLetterSearch {
       TimeLimitedTopicReader scan,
       String deadLetterTopic,
       boolean isOwn,
-      Set<String> knownGroups) {
+      TopicSearch searchedTopic) {
     this.bowline = bowline;
     this.findings = findings;
     this.scan = scan;
     this.deadLetterTopic = deadLetterTopic;
     this.isOwn = isOwn;
-    this.knownGroups = knownGroups;
+    this.searchedTopic = searchedTopic;
+    this.knownGroups = searchedTopic.groups();
     int limit = findings.request.maxMatches();
     this.matches = new Pass(limit);
     this.lookedUp = new Pass(limit * SearchFindings.MAX_FAILURES_PER_MESSAGE);
@@ -155,12 +162,18 @@ final class DeadLetterSearch {
     }
   }
 
+  /** Replaces {@link #read} for a topic that had no letter of the searched one in this state. */
+  void markAsRead(TopicFingerprint withoutLetters) {
+    fingerprint = withoutLetters;
+  }
+
   /**
-   * Reads the topic again, if the limit, the range of time or a correction may have hidden letters
-   * of these.
+   * Reads the topic again, if letters of these may have arrived since it was read, or the limit,
+   * the range of time or a correction may have hidden them.
    */
   void readLeftOutLettersOf(Set<String> ids) {
-    if (!ids.isEmpty() && (matches.overflowed || leftOutByTime || mayMissCorrection())) {
+    if (!ids.isEmpty()
+        && (matches.overflowed || leftOutByTime || mayMissCorrection() || hasChanged())) {
       read(lookedUp, letter -> ids.contains(letter.id()) ? Fit.FOUND_ELSEWHERE : Fit.NONE);
     }
     if (lookedUp.overflowed) {
@@ -179,6 +192,24 @@ final class DeadLetterSearch {
                     one.place() instanceof Place.Group at && at.acknowledged() && at.replays() > 0);
   }
 
+  /** A topic that cannot be compared is reported as not checked, and counts as unchanged. */
+  private boolean hasChanged() {
+    TopicFingerprint before = fingerprint;
+    return before != null
+        && findings.trySearchPart(
+            partName(),
+            DEAD_LETTERS,
+            () -> {
+              try (BacklogCursor cursor = openCursor().orElse(null)) {
+                if (cursor == null) {
+                  throw new IllegalStateException("the topic could not be opened again");
+                }
+                cursor.rewind(null);
+                return !before.matches(cursor);
+              }
+            });
+  }
+
   private String partName() {
     return "dead letters in " + deadLetterTopic;
   }
@@ -191,6 +222,8 @@ final class DeadLetterSearch {
       pass.letters.keySet().forEach(letter -> groups.add(letter.group));
     } else if (!isOwn) {
       findings.trySearchPart(partName(), DEAD_LETTERS, () -> addGroupsThatReplayHere(groups));
+    } else if (searchedTopic.feedsNoQueue()) {
+      findings.trySearchPart(partName(), DEAD_LETTERS, () -> addFormerGroups(groups));
     } else if (knownGroups.isEmpty()) {
       findings.recordIncomplete(Evidence.DEAD_LETTERS);
       findings.recordUnchecked(partName(), "this broker needs a group to read them: give --group");
@@ -220,11 +253,16 @@ final class DeadLetterSearch {
     return false; // each group is a part of its own
   }
 
-  /**
-   * Reads the dead letters that the broker retains, in all lanes, since a letter may be in another
-   * lane than its key.
-   */
-  private boolean readRetained(Pass pass, Function<Received, Fit> fit) {
+  /** Adds all groups with letters here, since these may outlast their queues; always false. */
+  private boolean addFormerGroups(Set<String> groups) {
+    int suffixLength = ReplayBuilder.reader("").length();
+    bowline.admin().groups(deadLetterTopic).stream()
+        .filter(ReplayGroups::isReplayGroup)
+        .forEach(reader -> groups.add(reader.substring(0, reader.length() - suffixLength)));
+    return false; // each group is a part of its own
+  }
+
+  private Optional<BacklogCursor> openCursor() {
     Optional<BacklogCursor> opened = bowline.admin().browse(deadLetterTopic);
     for (String group : knownGroups) { // some brokers can be browsed only for a group
       opened =
@@ -234,24 +272,34 @@ final class DeadLetterSearch {
       opened =
           findings.control.anyGroup().flatMap(any -> bowline.admin().browse(deadLetterTopic, any));
     }
+    return opened;
+  }
+
+  /**
+   * Reads the dead letters that the broker retains, in all lanes, since a letter may be in another
+   * lane than its key.
+   */
+  private boolean readRetained(Pass pass, Function<Received, Fit> fit) {
+    Optional<BacklogCursor> opened = openCursor();
     canBrowseTopic = opened.isPresent();
     if (!canBrowseTopic) {
       return false;
     }
     try (BacklogCursor cursor = opened.get()) {
       cursor.rewind(null);
-      scan.read(
-          deadLetterTopic,
-          cursor,
-          message -> {
-            Map<String, String> headers = message.headers();
-            if (headers.containsKey(DeadLetterHeaders.GROUP)
-                && headers.containsKey(DeadLetterHeaders.TOPIC)) {
-              recordIfMatching(pass, fit, message, null);
-            } else if (isOwn && pass == matches && findings.request.criteria().text() != null) {
-              recordOfOtherClient(message, cursor.storedAt(message).orElse(null));
-            }
-          });
+      fingerprint =
+          scan.read(
+              deadLetterTopic,
+              cursor,
+              message -> {
+                Map<String, String> headers = message.headers();
+                if (headers.containsKey(DeadLetterHeaders.GROUP)
+                    && headers.containsKey(DeadLetterHeaders.TOPIC)) {
+                  recordIfMatching(pass, fit, message, null);
+                } else if (isOwn && pass == matches && findings.request.criteria().text() != null) {
+                  recordOfOtherClient(message, cursor.storedAt(message).orElse(null));
+                }
+              });
     }
     return true;
   }
@@ -355,13 +403,13 @@ final class DeadLetterSearch {
   }
 
   /** Adds the letters to the findings. The original topic must have been read first. */
-  void addLettersToFindings(TopicSearch topic) {
+  void addLettersToFindings() {
     for (Pass pass : List.of(lookedUp, matches)) {
       for (Letter letter : pass.worstFirst.stream().sorted(Letter.OLDEST_FIRST).toList()) {
         LetterIdentity of = letter.identity;
         Fate fate =
             pass.isRemoved(letter)
-                ? topic.fateOfRemovedLetter(of.id, of.group, of.replays)
+                ? searchedTopic.fateOfRemovedLetter(of.id, of.group, of.replays)
                 : Fate.KEPT;
         if (fate == Fate.DISCARDED && pass == lookedUp) {
           fate = Fate.REPLAYED_OR_DISCARDED; // it may have been replayed after the topic was read

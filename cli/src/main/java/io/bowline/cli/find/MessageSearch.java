@@ -90,23 +90,24 @@ public final class MessageSearch {
   /**
    * Reads the dead letters and then the topic, so that it has the copy of each letter that was seen
    * to be replayed. Then it looks up the failures of the topic's acknowledged messages by id, since
-   * a limit, the range of time or a correction may have hidden them.
+   * a limit, the range of time or a correction may have hidden them. A message may also have moved
+   * on meanwhile, so the dead letters come after the retry store.
    */
   private void readTopics(Bowline bowline, TopicSearch messages) {
     TimeLimitedTopicReader scan =
         new TimeLimitedTopicReader(findings.control, request.readTimeout());
-    List<DeadLetterSearch> letters = readDeadLetters(bowline, messages.groups(), scan);
+    List<DeadLetterSearch> letters = readDeadLetters(bowline, messages, scan);
     messages.readMessages(scan);
     Set<String> acknowledged = findings.acknowledgedIds();
     stores.forEach(store -> store.searchRetryStoreByIds(findings, acknowledged));
     for (DeadLetterSearch search : letters) {
       search.readLeftOutLettersOf(acknowledged);
-      search.addLettersToFindings(messages);
+      search.addLettersToFindings();
     }
   }
 
   private List<DeadLetterSearch> readDeadLetters(
-      Bowline bowline, Set<String> groups, TimeLimitedTopicReader scan) {
+      Bowline bowline, TopicSearch messages, TimeLimitedTopicReader scan) {
     SearchRequest.DeadLetterTopics topics = request.deadLetterTopics();
     String whyNone = "no topic is named like " + request.topic() + ".dead";
     if (topics == null) {
@@ -121,10 +122,19 @@ public final class MessageSearch {
     for (String topic : Stream.concat(topics.own().stream(), topics.others().stream()).toList()) {
       DeadLetterSearch search =
           new DeadLetterSearch(
-              bowline, findings, scan, topic, topics.own().contains(topic), groups);
+              bowline, findings, scan, topic, topics.own().contains(topic), messages);
       search.read();
       letters.add(search);
     }
+    topics
+        .withoutLetters()
+        .forEach(
+            (topic, fingerprint) -> {
+              DeadLetterSearch search =
+                  new DeadLetterSearch(bowline, findings, scan, topic, false, messages);
+              search.markAsRead(fingerprint);
+              letters.add(search);
+            });
     // The letters may go to a topic with an unusual name, whatever other topics are named like.
     if (request.deadLetterTopics() == null
         && letters.stream().noneMatch(DeadLetterSearch::isForSearchedTopic)) {

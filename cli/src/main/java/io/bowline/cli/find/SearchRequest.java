@@ -3,6 +3,7 @@ package io.bowline.cli.find;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +40,14 @@ public record SearchRequest(
    *
    * @param own those that are known to be for this topic
    * @param others those that are only named like dead letters, and may be for any topic
+   * @param withoutLetters those that had no letter of this topic when they had this fingerprint
    */
-  public record DeadLetterTopics(List<String> own, List<String> others) {}
+  public record DeadLetterTopics(
+      List<String> own, List<String> others, Map<String, TopicFingerprint> withoutLetters) {
+    DeadLetterTopics(List<String> own, List<String> others) {
+      this(own, others, Map.of());
+    }
+  }
 
   /** A way in which a text also matches. */
   public enum Leniency {

@@ -48,10 +48,12 @@ final class TimeLimitedTopicReader {
   }
 
   /** Passes each message to a visitor, and fails if the time ends first. */
-  void read(String topic, BacklogCursor cursor, Consumer<Received> visitor) {
+  TopicFingerprint read(String topic, BacklogCursor cursor, Consumer<Received> visitor) {
+    TopicFingerprint fingerprint = new TopicFingerprint(cursor);
     Predicate<Delivery> messages =
         delivery -> {
           Received message = delivery.asReceived();
+          fingerprint.add(message);
           if (!Watermark.is(message)) {
             visitor.accept(message);
           }
@@ -66,6 +68,7 @@ final class TimeLimitedTopicReader {
     if (end == End.TIMEOUT) {
       throw timeoutFailure();
     }
+    return fingerprint;
   }
 
   IllegalStateException timeoutFailure() {

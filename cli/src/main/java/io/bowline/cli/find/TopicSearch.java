@@ -14,6 +14,7 @@ import io.bowline.message.engine.DeadLetterHeaderReader;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -44,6 +45,7 @@ final class TopicSearch {
   private long matchCount;
   private long skippedCount;
   private boolean topicWasRead;
+  private boolean feedsNoQueue;
 
   /**
    * A message of the topic that matches the search.
@@ -98,6 +100,11 @@ final class TopicSearch {
     return groups;
   }
 
+  /** Whether the topic has no group, on a broker that stores messages only for groups. */
+  boolean feedsNoQueue() {
+    return feedsNoQueue;
+  }
+
   /** Reads the positions of these groups, or of all that the broker lists. */
   void readPositions(List<String> namedGroups) {
     groups.addAll(namedGroups);
@@ -109,6 +116,10 @@ final class TopicSearch {
             admin.groups(topic).stream()
                 .filter(group -> !TailCommand.isTailGroup(group))
                 .forEach(groups::add);
+            feedsNoQueue =
+                groups.isEmpty()
+                    && admin instanceof UnroutedMessageCheck broker
+                    && broker.feedsNoQueue(topic);
             return true;
           });
     }
@@ -175,6 +186,9 @@ final class TopicSearch {
                 + (time.isBounded() ? " " + time.describe() : ""),
             Set.of(),
             () -> {
+              if (feedsNoQueue) {
+                return true;
+              }
               Optional<BacklogCursor> opened = openCursor();
               if (opened.isEmpty() && groups.isEmpty()) {
                 throw new IllegalStateException(
@@ -185,9 +199,7 @@ final class TopicSearch {
               }
               try (BacklogCursor cursor = opened.get()) {
                 cursor.rewind(key);
-                if (time.isBounded()) {
-                  cursor.narrowToTime(time.since(), time.until());
-                }
+                narrowToTime(cursor, time);
                 skipToNewest(cursor);
                 scan.read(topic, cursor, message -> recordIfMatching(message, cursor));
               }
@@ -227,6 +239,15 @@ final class TopicSearch {
                     .anyGroup()
                     .filter(other -> groups.isEmpty())
                     .flatMap(other -> admin.browse(topic, other)));
+  }
+
+  private void narrowToTime(BacklogCursor cursor, TimeRange time) {
+    if (time.isBounded() && !cursor.narrowToTime(time.since(), time.until())) {
+      findings.recordUnchecked(
+          "messages that were stored after the range of time",
+          "their producers set the times, so a late one may belong to the range. To read them,"
+              + " give a later end or none");
+    }
   }
 
   private void skipToNewest(BacklogCursor cursor) {

@@ -20,6 +20,8 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
@@ -157,6 +159,30 @@ final class ConsoleSearchTest {
     console
         .search("müller")
         .says("Not checked other spellings in outboxes", "Not found in what was checked");
+  }
+
+  @Test
+  void theScansOfATableDoNotGrowWithTheTopics() throws SQLException {
+    int forOneTopic = countScansOfASearch();
+    IntStream.range(0, 5)
+        .forEach(i -> orders.bowline.admin().ensure(TopicSpec.of("topic" + i).groups("stats")));
+    assertEquals(List.of(1, 1), List.of(forOneTopic, countScansOfASearch()));
+  }
+
+  private int countScansOfASearch() throws SQLException {
+    try (Connection connection = orders.database.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("set query_statistics false");
+      statement.execute("set query_statistics true");
+      console.search("none").says("Not found No message");
+      try (ResultSet scans =
+          statement.executeQuery(
+              "select sum(execution_count) from information_schema.query_statistics"
+                  + " where sql_statement like '%o.message_key from bowline_outbox_scheduled%'")) {
+        assertTrue(scans.next());
+        return scans.getInt(1);
+      }
+    }
   }
 
   @Test
@@ -335,6 +361,7 @@ final class ConsoleSearchTest {
           Set.copyOf(way(console.search(term).says("3 messages found", "type order.placed"))),
           term);
     }
+    assertTrue(console.search("köln").body().contains("<mark>K\\u00f6ln</mark>"));
     console.search("no such user").says("Not found");
   }
 
@@ -343,7 +370,11 @@ final class ConsoleSearchTest {
     try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
       shop.send(Message.to(orders.topic).key("\u202e12").text("sum \u202e1000")).join();
     }
-    assertFalse(console.search("sum").says("\\u202e1000").text().contains("\u202e"));
+    failInBilling();
+    Answer result = console.search("sum");
+    for (Answer page : List.of(result, console.open(result.target("/dead-letters/letter")))) {
+      assertFalse(page.says("\\u202e1000").text().contains("\u202e"), page::text);
+    }
   }
 
   @Test

@@ -225,6 +225,23 @@ public final class TravellingOrders implements AutoCloseable {
             });
   }
 
+  /** Lets billing make dead letters of the orders of a key, and process all others. */
+  @SuppressWarnings("try") // the consumer only has to run
+  public void rejectKey(String key, String deadLetterTopic) {
+    try (ReliableConsumer consumer =
+        bowline
+            .consumer(topic, billing)
+            .deadLetters(deadLetterTopic)
+            .start(
+                order -> {
+                  if (order.key().equals(Optional.of(key))) {
+                    throw new Unprocessable("no such user");
+                  }
+                })) {
+      Patience.until("all are acknowledged", () -> backlog(topic, billing) == 0);
+    }
+  }
+
   /** For a broker that stores times. Its clock is that of this machine. */
   public void onlyARangeOfTimeIsFound() {
     send("dora", "before");

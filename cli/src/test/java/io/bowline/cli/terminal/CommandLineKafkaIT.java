@@ -173,7 +173,20 @@ final class CommandLineKafkaIT {
         List.of("at " + noon, "at " + (noon + 1)),
         found.json().findValuesAsText("body"),
         found::toString);
-    assertEquals(ExitStatus.OK, found.status(), found::toString);
+    assertFalse(found.err().contains("older messages"), found::toString);
+  }
+
+  @Test
+  void aRangeOfTimeIsIncompleteIfALateRecordMayFollowIt() throws Exception {
+    long noon = Instant.now().minusSeconds(7_200).toEpochMilli();
+    KafkaTools.sendAt(address, topic, 0, noon, noon + 600_000, noon + 1);
+    Result cut = Shell.run(find("--until=" + Instant.ofEpochMilli(noon + 10), "--json"));
+    assertEquals(1, cut.json().get("places").size(), cut::toString);
+    assertFalse(cut.json().get("complete").asBoolean(), cut::toString);
+    assertTrue(cut.err().contains("stored after the range of time"), cut::toString);
+    Result whole = Shell.run(find("--until=" + Instant.ofEpochMilli(noon + 600_000), "--json"));
+    assertEquals(2, whole.json().get("places").size(), whole::toString);
+    assertEquals(ExitStatus.OK, whole.status(), whole::toString);
   }
 
   /** Names the dead-letter topic, since the server has those of other tests too. */

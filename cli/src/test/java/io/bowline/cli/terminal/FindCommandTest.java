@@ -207,7 +207,9 @@ final class FindCommandTest {
   @Test
   void bodiesAreShownOnlyOnRequestAndStayText() {
     try (ReliableProducer shop = orders.bowline.producer("shop").open()) {
-      shop.send(Message.to(orders.topic).id("text").text("order 4711\n\u202eof anna")).join();
+      shop.send(
+              Message.to(orders.topic).id("text").key("\u202e1").text("order 4711\n\u202eof anna"))
+          .join();
       shop.send(Message.to(orders.topic).id("binary").text("\u001b[2J4711")).join();
     }
     assertFalse(orders.find("--text=4711").out().contains("order 4711"));
@@ -245,6 +247,14 @@ final class FindCommandTest {
   }
 
   @Test
+  void aRangeOfTimeSelectsTheRowsOfATable() throws Exception {
+    JdbcOutbox outbox = JdbcOutbox.in(orders.database, "shop");
+    outbox.inTransaction(one -> outbox.append(one, Message.to(orders.topic).id("a")));
+    assertEquals(List.of("a OUTBOX"), places(orders.find("--since=1h", "--json")));
+    assertEquals(List.of(), places(orders.find("--until=1h", "--json")));
+  }
+
+  @Test
   void aTableIsScannedToItsEnd() throws Exception {
     orders.eachPageOfATableIsScanned();
   }
@@ -265,6 +275,8 @@ final class FindCommandTest {
     String out = orders.find("--text=t-17", "--headers", "--bodies", "--pretty").out();
     Stream.of("order.placed", "header trace: t-17", "\n    \"sum\": 1.10\n")
         .forEach(part -> assertTrue(out.contains(part), out));
+    assertEquals(
+        "order.placed", orders.find("--id=a", "--json").json().at("/places/0/type").asText());
   }
 
   @Test

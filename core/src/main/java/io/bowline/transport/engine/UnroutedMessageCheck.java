@@ -2,8 +2,8 @@
 package io.bowline.transport.engine;
 
 /**
- * Implemented by the admin of a broker on which a further group can change where messages go. That
- * matters to a tool that reads as a group of its own.
+ * Implemented by the admin of a broker that routes each message to the queues of groups, and does
+ * not store one that no queue takes.
  */
 public interface UnroutedMessageCheck {
   /**
@@ -11,4 +11,13 @@ public interface UnroutedMessageCheck {
    * otherwise return to their senders or route elsewhere. Changes nothing.
    */
   boolean newGroupMayTakeUnrouted(String topic);
+
+  /**
+   * Whether a topic is known to feed no queue, so that the broker has none of its messages. Changes
+   * nothing.
+   *
+   * @throws io.bowline.transport.TransportException REFUSED if the topic does not exist, or its
+   *     queues cannot be listed
+   */
+  boolean feedsNoQueue(String topic);
 }

@@ -122,13 +122,18 @@ final class KafkaBacklogCursor implements BacklogCursor {
         OffsetRange::oldest);
   }
 
+  /**
+   * Kafka finds the first record with at least a timestamp, so the start is exact. It cannot find
+   * the last record below a timestamp, so any record behind the end may belong to the range.
+   */
   @Override
-  public void narrowToTime(@Nullable Instant since, @Nullable Instant until) {
+  public boolean narrowToTime(@Nullable Instant since, @Nullable Instant until) {
     Map<TopicPartition, OffsetAndTimestamp> firsts = findFirstRecordsFrom(since);
     Map<TopicPartition, OffsetAndTimestamp> beyond =
         findFirstRecordsFrom(until == null ? null : until.plus(MAX_TIMESTAMP_DISORDER));
     long now = System.currentTimeMillis();
     List<OffsetRange> narrowed = new ArrayList<>();
+    boolean keepsAllEnds = true;
     for (OffsetRange range : selectedRanges) {
       OffsetAndTimestamp first = firsts.get(range.partition);
       OffsetAndTimestamp later = beyond.get(range.partition);
@@ -139,8 +144,10 @@ final class KafkaBacklogCursor implements BacklogCursor {
               ? range.end
               : Math.min(range.end, later.offset());
       narrowed.add(new OffsetRange(range.partition, from, range.firstUnread, end));
+      keepsAllEnds &= end == range.end;
     }
     assignAndSeek(narrowed, OffsetRange::oldest);
+    return keepsAllEnds;
   }
 
   /** Finds each partition's first record with at least this timestamp; none for null. */

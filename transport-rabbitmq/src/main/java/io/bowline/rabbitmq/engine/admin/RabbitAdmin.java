@@ -168,6 +168,12 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
         && Set.of(ExchangeType.TOPIC, ExchangeType.UNREAD).contains(topics.loadExchangeType(topic));
   }
 
+  /** The exchange of another program may feed queues through further exchanges. */
+  @Override
+  public boolean feedsNoQueue(String topic) {
+    return topics.reloadTopic(topic).createdByBowline() && groups(topic).isEmpty();
+  }
+
   public EnsuredGroups ensuredGroups() {
     return ensuredGroups;
   }

@@ -155,7 +155,7 @@ final class RocketBacklogCursor implements BacklogCursor {
   }
 
   @Override
-  public void narrowToTime(@Nullable Instant since, @Nullable Instant until) {
+  public boolean narrowToTime(@Nullable Instant since, @Nullable Instant until) {
     retainedRanges.replaceAll(
         range ->
             new OffsetRange(
@@ -163,6 +163,7 @@ final class RocketBacklogCursor implements BacklogCursor {
                 since == null ? range.from : findFirstOffsetFrom(range, since),
                 until == null ? range.end : findFirstOffsetFrom(range, until)));
     rewind(null);
+    return true;
   }
 
   /**
