@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.testkit.engine.broker.BreakableBroker;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
@@ -17,13 +18,15 @@ import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Delivery;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +34,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests what tools read of a broker: the backlog of a group, and the list of topics. */
@@ -255,18 +259,78 @@ abstract class BacklogConformance extends SharingConformance {
       return;
     }
     try (BacklogCursor cursor = opened.get()) {
-      List<String> found = new ArrayList<>();
-      env()
-          .await(
-              "the end of the cursor",
-              () -> {
-                cursor
-                    .next(Duration.ofMillis(50))
-                    .forEach(one -> found.add(one.asReceived().text()));
-                return cursor.isAtEnd();
-              },
-              () -> found);
-      assertEquals(Set.of(texts), Set.copyOf(found));
+      assertEquals(Set.of(texts), readTimesByText(cursor).keySet());
+    }
+  }
+
+  /** Reads a cursor to its end, and returns when the broker stored each message. */
+  private Map<String, Optional<Instant>> readTimesByText(BacklogCursor cursor) {
+    Map<String, Optional<Instant>> found = new HashMap<>();
+    env()
+        .await(
+            "the end of the cursor",
+            () -> {
+              for (Delivery delivery : cursor.next(Duration.ofMillis(50))) {
+                Received message = delivery.asReceived();
+                found.put(message.text(), cursor.storedAt(message));
+              }
+              return cursor.isAtEnd();
+            },
+            () -> found);
+    return found;
+  }
+
+  /** A transport may keep the defaults: it need not know times, nor seek by them. */
+  @Test
+  final void aSearchSeesHealthyQueuesAndEachMessageOfARangeOfTime() {
+    TopicAndGroups place = env().createTopic(1);
+    BrokerAdmin admin = env().transport().admin();
+    Supplier<Optional<Boolean>> inService =
+        () -> admin.areQueuesInService(place.topic(), place.group()).value();
+    env().await("an empty queue to be in service", () -> inService.get().orElse(true), inService);
+    Stream.of("a", "b", "c").forEach(text -> env().sendTextsAndConfirm(place, 0, text));
+    awaitBacklog(place, 3);
+    Optional<Map<String, Optional<Instant>>> all = readRange(place, null, null);
+    if (all.isEmpty()) {
+      return;
+    }
+    assertEquals(Set.of("a", "b", "c"), all.get().keySet());
+    Optional<Instant> stored = all.get().getOrDefault("b", Optional.empty());
+    stored.ifPresent(
+        at -> assertEquals(0, Duration.between(at, Instant.now()).toDays(), "stored at " + at));
+
+    // A message without a time belongs to every range.
+    Instant since = stored.orElse(Instant.EPOCH);
+    Instant until = since.plusMillis(1);
+    Stream.of(
+            readRange(place, since, until),
+            readRange(place, since, null),
+            readRange(place, null, until))
+        .map(Optional::orElseThrow)
+        .forEach(
+            found -> assertEquals(stored, found.get("b"), "b, among " + found + " at " + since));
+  }
+
+  /** Reads a range of time; empty if the transport cannot read a topic from its start. */
+  private Optional<Map<String, Optional<Instant>>> readRange(
+      TopicAndGroups place, @Nullable Instant since, @Nullable Instant until) {
+    BrokerAdmin admin = env().transport().admin();
+    try (BacklogCursor cursor = admin.browse(place.topic(), place.group()).orElse(null)) {
+      if (cursor == null || !tryRewind(cursor)) {
+        return Optional.empty();
+      }
+      cursor.narrowToTime(since, until);
+      return Optional.of(readTimesByText(cursor));
+    }
+  }
+
+  private static boolean tryRewind(BacklogCursor cursor) {
+    try {
+      cursor.rewind(null);
+      return true;
+    } catch (TransportException failure) {
+      assertEquals(Verdict.REFUSED, failure.verdict(), failure::toString);
+      return false;
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
+import io.bowline.audit.Fact;
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.Forwarding.Reading;
 import io.bowline.testkit.engine.child.IgnoringListener;
@@ -10,6 +11,7 @@ import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.Loss;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
@@ -20,12 +22,14 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** Transports that report a wrong backlog, one defect each. */
 final class BrokenBacklogs {
@@ -274,6 +278,91 @@ final class BrokenBacklogs {
           };
         }
       };
+    }
+  }
+
+  /** Takes an empty queue for one without a leader. */
+  @CaughtBy("aSearchSeesHealthyQueuesAndEachMessageOfARangeOfTime")
+  static final class DistrustsEmptyQueues extends BrokenKit {
+    @Override
+    Transport broken(Transport healthy) {
+      return new Forwarding(healthy) {
+        @Override
+        public BrokerAdmin admin() {
+          return new ForwardingAdmin(healthy.admin()) {
+            @Override
+            public Fact<Boolean> areQueuesInService(String topic, String group) {
+              return Fact.of(backlog(topic, group).messages() > 0);
+            }
+          };
+        }
+      };
+    }
+  }
+
+  /** Its cursor begins after the first instant of a range of time. */
+  @CaughtBy("aSearchSeesHealthyQueuesAndEachMessageOfARangeOfTime")
+  static final class SeeksTooFar extends BrokenKit {
+    @Override
+    Transport broken(Transport healthy) {
+      return new Forwarding(healthy) {
+        @Override
+        public BrokerAdmin admin() {
+          return new ForwardingAdmin(healthy.admin()) {
+            @Override
+            public Optional<BacklogCursor> browse(String topic, String group) {
+              return healthy.admin().browse(topic, group).map(LateCursor::new);
+            }
+          };
+        }
+      };
+    }
+  }
+
+  private static final class LateCursor implements BacklogCursor {
+    private final BacklogCursor healthy;
+    private Instant start = Instant.MIN;
+
+    LateCursor(BacklogCursor healthy) {
+      this.healthy = healthy;
+    }
+
+    @Override
+    public void rewind(@Nullable String key) {
+      healthy.rewind(key);
+    }
+
+    @Override
+    public boolean narrowToTime(@Nullable Instant since, @Nullable Instant until) {
+      start = since == null ? Instant.MIN : since;
+      return true;
+    }
+
+    @Override
+    public List<Delivery> next(Duration maxWait) {
+      return healthy.next(maxWait).stream()
+          .filter(one -> storedAt(one.asReceived()).orElseThrow().isAfter(start))
+          .toList();
+    }
+
+    @Override
+    public long size() {
+      return healthy.size();
+    }
+
+    @Override
+    public boolean isAtEnd() {
+      return healthy.isAtEnd();
+    }
+
+    @Override
+    public List<Loss> losses() {
+      return healthy.losses();
+    }
+
+    @Override
+    public void close() {
+      healthy.close();
     }
   }
 }
