@@ -217,8 +217,8 @@ final class RabbitQueueChecks {
                 queue -> isBounded(queue) && overflowsByDropHead(queue),
                 "max-length with overflow drop-head, or reject-publish-dlx on a quorum queue",
                 "When it is full, the oldest messages are dropped, read or not.",
-                "remove max-length, or set overflow=reject-publish in the policy, and in an"
-                    + " operator policy that sets overflow: "
+                "remove max-length and max-length-bytes, or set overflow=reject-publish in the"
+                    + " policy, and in an operator policy that sets overflow: "
                     + REJECT_PUBLISH_COST_TEXT));
     Predicate<RabbitQueueInfo> unknown = queue -> isBounded(queue) && hasUnknownOverflow(queue);
     // An unknown variant of reject-publish is unlikely to drop messages, so it stops no service.
@@ -297,9 +297,11 @@ final class RabbitQueueChecks {
                 "a delivery limit (20 by default from RabbitMQ 4.0 on, and before that a negative"
                     + " one too) and no dead-letter exchange that routes to another queue",
                 "A message redelivered that often, as consumers crashed, is dropped.",
-                "delivery-limit=%d in each policy that applies (if it is an argument, declare a new queue); or a dead-letter-exchange and %s"
-                    .formatted(
-                        GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT, AT_LEAST_ONCE_ADVICE)));
+                "delivery-limit="
+                    + GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT
+                    + " in a policy for these queues, and in an operator policy that sets it (if"
+                    + " it is an argument, declare a new queue); or a dead-letter-exchange and "
+                    + AT_LEAST_ONCE_ADVICE));
     Check warning = Check.warning("delivery-limit", findingLocation);
     finding =
         unlessUndecided(

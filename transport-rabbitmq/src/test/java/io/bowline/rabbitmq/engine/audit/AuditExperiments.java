@@ -37,13 +37,17 @@ abstract class AuditExperiments {
 
   static final Remedy NEW_QUEUE = new Remedy("declare a new queue", ExperimentTopic::replaceQueue);
   static final Remedy HIGH_LIMIT =
-      new Remedy("delivery-limit=1000000000", topic -> topic.policy("delivery-limit=1000000000"));
+      new Remedy(
+          "delivery-limit=1000000000 in a policy",
+          topic -> topic.addToPolicy("delivery-limit=1000000000"));
   private static final Remedy REJECT_PUBLISH =
-      new Remedy("overflow=reject-publish in the policy", topic -> topic.policy(REJECTING));
+      new Remedy(
+          "overflow=reject-publish in the policy",
+          topic -> topic.addToPolicy("overflow=reject-publish"));
   private static final Remedy KEEP_DEAD_LETTERS =
       new Remedy(
           "dead-letter-strategy=at-least-once with overflow=reject-publish",
-          topic -> topic.policy(AT_LEAST_ONCE + " overflow=reject-publish"));
+          topic -> topic.addToPolicy("dead-letter-strategy=at-least-once overflow=reject-publish"));
 
   interface Step {
     void run(ExperimentTopic topic) throws Exception;
@@ -132,7 +136,7 @@ abstract class AuditExperiments {
             topic -> topic.policy("max-length-bytes=1000").ensure(),
             FILL,
             "overflow",
-            removePolicy("remove max-length")),
+            removePolicy("remove max-length and max-length-bytes")),
         losing(
             "max-length with reject-publish-dlx",
             topic -> topic.policy(REJECTING + "-dlx").ensure(),

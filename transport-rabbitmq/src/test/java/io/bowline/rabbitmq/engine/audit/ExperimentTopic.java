@@ -123,7 +123,18 @@ final class ExperimentTopic implements AutoCloseable {
 
   /** Sets the policy of billing's queue, such as {@code a=1 b=c}; an empty one deletes it. */
   ExperimentTopic policy(String settings) {
-    userPolicy = parse(settings);
+    return replacePolicy(parse(settings));
+  }
+
+  /** Sets these settings in the policy of billing's queue, and keeps its others. */
+  ExperimentTopic addToPolicy(String settings) {
+    Map<String, String> all = new HashMap<>(userPolicy);
+    all.putAll(parse(settings));
+    return replacePolicy(all);
+  }
+
+  private ExperimentTopic replacePolicy(Map<String, String> settings) {
+    userPolicy = settings;
     if (userPolicy.isEmpty()) {
       management.deletePolicy(name);
     } else {
