@@ -50,12 +50,15 @@ final class RocketAuditExperimentsIT {
   /** How long a harm that must not occur is awaited. */
   private static final Duration OBSERVATION = Duration.ofSeconds(8);
 
+  /** A broker deletes no file for this time after its start. No setting shortens it. */
+  private static final Duration FIRST_CLEANING_DELAY = Duration.ofMinutes(1);
+
   /** What each row starts with, so that it does not depend on earlier rows. */
   private static final String DEFAULTS =
       "inSyncReplicas=1 minInSyncReplicas=1 allAckInSyncStateSet=false duplicationEnable=false"
           + " enableAutoInSyncReplicas=false enableSlaveActingMaster=false fileReservedTime=72 ";
 
-  /** A broker applies all other settings of the rows while it runs, which saves their restarts. */
+  /** A broker applies all other settings while it runs, which saves restarts in a row's set-up. */
   private static final List<String> READ_AT_START =
       List.of("duplicationEnable", "enableSlaveActingMaster", "transientStorePoolEnable");
 
@@ -63,7 +66,10 @@ final class RocketAuditExperimentsIT {
   private static final String REPLICA = "brokerId=1 brokerRole=SLAVE";
   private static final String AUTOMATIC = WAITING + " enableAutoInSyncReplicas=true";
   private static final Pattern CONTROLLER_COMMAND =
-      Pattern.compile("updateControllerConfig -k (\\w+) -v (\\w+)");
+      Pattern.compile("updateControllerConfig -a <each controller> -k (\\w+) -v (\\w+)");
+  private static final String BY_FILE_AND_RESTART =
+      " in the broker.conf of the master, and of each replica that can be elected; then restart"
+          + " them one at a time";
 
   private final LocalRocket server =
       LocalRocket.startNew(LocalRocketSetup.plain().cluster().controller());
@@ -229,22 +235,36 @@ final class RocketAuditExperimentsIT {
     assertFalse(experiment.harms(group, OBSERVATION), "harm after " + finding.remedy());
   }
 
+  /** Does what a remedy says, and fails if it is worded in another way. */
   private void applyRemedy(RocketBrokerGroup group, String remedy) throws Exception {
     Matcher command = CONTROLLER_COMMAND.matcher(remedy);
     if (command.find()) {
+      // The controller's file does not have the setting, so it needs no change.
       configureController(command.group(1), command.group(2));
+      return;
     }
+    assertTrue(remedy.endsWith(BY_FILE_AND_RESTART), remedy);
     if (remedy.startsWith("start a replica")) {
       group.startMember(REPLICA);
+      group.awaitAllMembers();
     }
-    configure(group, remedy);
+    List<Member> members = group.possibleMasters();
+    for (Member member : members) {
+      group.restart(member, parseSettings(remedy));
+      if (group.hasController()) {
+        group.ensureTopic(); // a replica copies the definitions of topics only every few seconds
+        awaitInSyncCount(group, members.size());
+      }
+    }
   }
 
   private static void configure(RocketBrokerGroup group, String text) throws Exception {
     group.awaitAllMembers();
     Map<String, String> settings = parseSettings(text);
     Properties before = group.masterSettings();
-    group.configureMaster(settings);
+    for (Member member : group.possibleMasters()) {
+      group.configure(member, settings);
+    }
     if (READ_AT_START.stream()
         .anyMatch(
             name ->
@@ -261,7 +281,7 @@ final class RocketAuditExperimentsIT {
   }
 
   private boolean confirmsOneCopy(RocketBrokerGroup group, Duration limit) {
-    boolean controlled = group.name.equals("controlled");
+    boolean controlled = group.hasController();
     if (controlled) {
       awaitInSyncCount(group, 2);
     }
@@ -339,7 +359,8 @@ final class RocketAuditExperimentsIT {
 
   private boolean deletesUnread(RocketBrokerGroup group, Duration limit) {
     long first = sendConfirmed(group, LARGE) - MESSAGES;
-    return Patience.holdsWithin(limit, () -> group.firstOffset() > first);
+    return Patience.holdsWithin(
+        limit.plus(FIRST_CLEANING_DELAY), () -> group.firstOffset() > first);
   }
 
   /** Returns the end of the queue after these messages. */

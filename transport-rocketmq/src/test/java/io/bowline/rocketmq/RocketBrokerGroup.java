@@ -99,15 +99,26 @@ final class RocketBrokerGroup implements AutoCloseable {
     return members.stream().filter(one -> !one.equals(master)).toList();
   }
 
-  /** Changes settings of the running master, which also writes them to its broker.conf. */
-  void configureMaster(Map<String, String> settings) throws Exception {
-    Properties changed = new Properties();
-    changed.putAll(settings);
-    tools.updateBrokerConfig(master().address(), changed);
+  boolean hasController() {
+    return Boolean.parseBoolean(masterSettings().getProperty("enableControllerMode"));
   }
 
-  Properties masterSettings() throws Exception {
-    return tools.getBrokerConfig(master().address());
+  /** The replicas that a controller can elect, and then the master. */
+  List<Member> possibleMasters() {
+    List<Member> possible = new ArrayList<>(hasController() ? replicas() : List.of());
+    possible.add(master());
+    return possible;
+  }
+
+  /** Changes settings of a running broker, which also writes them to its broker.conf. */
+  void configure(Member member, Map<String, String> settings) throws Exception {
+    Properties changed = new Properties();
+    changed.putAll(settings);
+    tools.updateBrokerConfig(member.address(), changed);
+  }
+
+  Properties masterSettings() {
+    return unchecked(() -> tools.getBrokerConfig(master().address()));
   }
 
   String masterStatistic(String statistic) {
@@ -123,9 +134,13 @@ final class RocketBrokerGroup implements AutoCloseable {
   }
 
   void killAndRestartMaster() {
-    Member master = master();
-    kill(master);
-    master.process().start();
+    restart(master(), Map.of());
+  }
+
+  /** Kills a broker, adds these settings to its broker.conf, and starts it again. */
+  void restart(Member member, Map<String, String> settings) {
+    kill(member);
+    member.process().startWith(settings);
     awaitAllMembers();
   }
 

@@ -5,7 +5,11 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerClasspath;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.engine.servers.ServerWorkspace;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -56,9 +60,14 @@ public final class LocalRocketReplica implements AutoCloseable {
    */
   public static LocalRocketReplica another(
       LocalRocket cluster, String brokerName, Map<String, String> settings) {
-    StringBuilder lines = new StringBuilder("brokerName=" + brokerName + "\n");
+    String lines = "brokerName=" + brokerName + "\n" + formatSettings(settings);
+    return startWithConfig(home -> cluster.additionalBrokerConfig(home, lines));
+  }
+
+  private static String formatSettings(Map<String, String> settings) {
+    StringBuilder lines = new StringBuilder();
     settings.forEach((name, value) -> lines.append(name).append('=').append(value).append('\n'));
-    return startWithConfig(home -> cluster.additionalBrokerConfig(home, lines.toString()));
+    return lines.toString();
   }
 
   /** Starts a replica of {@link #another}. Throws as {@link #of}. */
@@ -77,6 +86,20 @@ public final class LocalRocketReplica implements AutoCloseable {
   public void start() {
     server.start();
     server.awaitReady(() -> server.hasLogged("boot success"), Patience.limit());
+  }
+
+  /**
+   * Restarts this broker after {@link #kill}, with the same data. These settings are appended to
+   * its broker.conf first, where they override earlier lines.
+   */
+  public void startWith(Map<String, String> settings) {
+    Path file = folder.path().resolve("broker.conf");
+    try {
+      Files.writeString(file, formatSettings(settings), StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot append to " + file, e);
+    }
+    start();
   }
 
   /** Kills this broker (SIGKILL). */

@@ -20,7 +20,12 @@ import java.util.stream.Collectors;
 /** Findings about the brokers of a topic. Pure. */
 public final class RocketBrokerChecks {
   private static final int MIN_SAFE_RETENTION_HOURS = 24;
-  private static final String IN_BROKER_CONF_ADVICE = " in broker.conf, then restart it";
+
+  /** Restarting only the master would elect a replica that still has the old setting. */
+  private static final String IN_BROKER_CONF_ADVICE =
+      " in the broker.conf of the master, and of each replica that can be elected; then restart"
+          + " them one at a time";
+
   private static final List<Status> WORST_FIRST =
       List.of(Status.FAIL, Status.UNVERIFIABLE, Status.PASS);
   private static final List<String> REPLICATION_SETTINGS =
@@ -198,8 +203,8 @@ public final class RocketBrokerChecks {
       return check.fail(
           "enableElectUncleanMaster on a controller of " + formatNames(unclean),
           "A lagging replica can become master: confirmed messages that it lacks are lost.",
-          "mqadmin updateControllerConfig -k enableElectUncleanMaster -v false, on each controller,"
-              + " and in its configuration file");
+          "mqadmin updateControllerConfig -a <each controller> -k enableElectUncleanMaster -v"
+              + " false, and make sure that no controller's configuration file turns it on again");
     }
     List<RocketBrokerInfo> waitingForSome =
         topicBrokers.stream().filter(RocketBrokerInfo::mayElectReplicaNotWaitedFor).toList();
@@ -313,8 +318,8 @@ public final class RocketBrokerChecks {
           "cleanFileForciblyEnable=false", "A group can stop for a day without losing messages.");
     }
     String keepMessages =
-        "set cleanFileForciblyEnable=false in broker.conf and restart the broker, which then"
-            + " refuses sends when it is full";
+        "let a full broker refuse sends instead: cleanFileForciblyEnable=false"
+            + IN_BROKER_CONF_ADVICE;
     int limit = broker.earlyDeletionPercent();
     OptionalInt use = broker.diskUsePercent();
     if (use.isPresent() && use.getAsInt() > limit) {
