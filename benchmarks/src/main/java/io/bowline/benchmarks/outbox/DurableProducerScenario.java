@@ -14,8 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** One thread gives single messages to a durable producer, which forwards them to Kafka. */
 final class DurableProducerScenario implements BenchmarkScenario {
@@ -69,7 +71,9 @@ final class DurableProducerScenario implements BenchmarkScenario {
 
   @Override
   public String tableFootnote() {
-    return "%nBytes of file for each message: %s%n".formatted(fileBytesPerMessage);
+    return fileBytesPerMessage.entrySet().stream()
+        .map(one -> String.format(Locale.ROOT, "%,d bytes (%s)", one.getValue(), one.getKey()))
+        .collect(Collectors.joining(" and ", "\nFor each message, the file grew by ", ".\n"));
   }
 
   @Override
