@@ -2,10 +2,11 @@
 package io.bowline.cli.command;
 
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.cli.text.Times;
+import io.bowline.cli.text.Spans;
 import io.bowline.replay.ReplayBuilder;
 import java.time.Instant;
-import java.time.ZoneId;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Optional;
@@ -50,14 +51,21 @@ public final class DeadLetterFilterOptions {
   @Option(names = "--topic", paramLabel = "TOPIC", description = "Selects this original topic.")
   private @Nullable String topic;
 
-  /** Parses a {@linkplain Times#parse time}, by default in the time zone of this machine. */
+  /**
+   * Parses a timestamp with a UTC offset, or a duration such as {@code 2h} that means so long ago.
+   */
   public static final class TimeConverter implements ITypeConverter<Instant> {
     @Override
     public Instant convert(String text) {
       try {
-        return Times.parse(text, ZoneId.systemDefault(), Instant.now());
-      } catch (IllegalArgumentException wrong) {
-        throw new TypeConversionException(wrong.getMessage());
+        // A duration needs its unit here, because a bare number could mean a year, or seconds
+        // since 1970.
+        return text.matches("[0-9]+[a-z]+")
+            ? Instant.now().minus(Spans.parse(text))
+            : OffsetDateTime.parse(text).toInstant();
+      } catch (DateTimeParseException wrong) {
+        throw new TypeConversionException(
+            "'" + text + "' is not a time: write it like 2026-03-01T12:00Z, or 2h for 2 hours ago");
       }
     }
   }
