@@ -19,6 +19,7 @@ import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import java.util.List;
@@ -192,16 +193,19 @@ final class ConsoleServersIT {
     }
   }
 
+  /**
+   * The overview counts the letters of all topics, so this test shares its broker with no other.
+   */
   @Test
   void lettersOnRocketMqAreCountedAndReplayed() {
-    String address = Servers.rocketmq().address();
-    try (Bowline bowline = Patience.connect(address);
+    try (LocalRocket broker = LocalRocket.startNew();
+        Bowline bowline = Patience.connect(broker.address());
         ReliableProducer producer = bowline.producer("shop").open()) {
       String group = name + "-billing";
       bowline.admin().ensure(TopicSpec.of(name).lanes(1).groups(group).deadLetters(name + "-dead"));
       producer.sendAll(List.of(letter(group, "a"), letter(group, "b"))).join();
       try (ConsoleVisit console =
-          new ConsoleVisit(Map.of(), Shell.patient(address, "--allow-changes"))) {
+          new ConsoleVisit(Map.of(), Shell.patient(broker.address(), "--allow-changes"))) {
         Answer overview = console.open("/", group + " " + name + " 0", "Dead letters 2 1 cause");
         assertFalse(overview.text().matches(".*(Cannot read|Incomplete).*"), overview::text);
         console.open("/audit").says(name);
