@@ -6,11 +6,15 @@ import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.durable.DurableRelayConnection;
 import io.bowline.jdbc.engine.durable.FileDamageDetector;
 import io.bowline.jdbc.engine.durable.H2FileDataSource;
+import io.bowline.jdbc.engine.outbox.OutboxSettings;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.outbox.engine.store.OutboxSizeLimit;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 
@@ -19,8 +23,13 @@ public final class DurableProducerBuilder {
   /** The name of the only outbox in the file. */
   private static final String OUTBOX_NAME = "durable";
 
+  /** By default, H2 writes an additional commit for every 32 rows, to reserve their ids. */
+  private static final String CACHE_ROW_IDS =
+      "alter table bowline_outbox alter column id set cache 10000";
+
   private final Path path;
   private final String source;
+  private final Map<String, Duration> keyIdleTimeByTopic = new HashMap<>();
   private long maxPending = JdbcOutbox.DEFAULT_MAX_PENDING;
   private Duration sentMessageRetention = Duration.ZERO;
   private boolean syncsToDisk = true;
@@ -78,6 +87,22 @@ public final class DurableProducerBuilder {
     return this;
   }
 
+  /**
+   * Deletes the counter of a key of this topic that had no message for this time. The default is
+   * never. Counters are deleted in the background, once the broker has been reached.
+   *
+   * <p>A forgotten key that is used again starts at number 1, and a {@link JdbcVersionGuard}
+   * dead-letters messages with numbers that it has seen. So if a guard reads the topic, choose a
+   * time after which its keys are never used again, as those of finished orders.
+   *
+   * @throws IllegalArgumentException unless the time is above 0
+   */
+  public DurableProducerBuilder forgetKeys(String topic, Duration minIdleTime) {
+    OutboxSettings.requireValidKeyIdleTime(Names.required("topic", topic), minIdleTime);
+    keyIdleTimeByTopic.put(topic, minIdleTime);
+    return this;
+  }
+
   /** Continues the caller's trace, see {@link JdbcOutbox#observations}. The default is none. */
   public DurableProducerBuilder observations(ObservationRegistry registry) {
     this.telemetry = Telemetry.NONE.observations(registry);
@@ -101,8 +126,12 @@ public final class DurableProducerBuilder {
     H2FileDataSource file = new H2FileDataSource(path, H2FileDataSource.DRIVER_CLASS_NAME);
     try {
       JdbcSchema.of(file).create();
+      new JdbcTransactionRunner(file).run("Preparing the file", t -> t.update(CACHE_ROW_IDS));
       JdbcOutbox outbox =
           JdbcOutbox.in(file, OUTBOX_NAME).keySequences(source).maxPending(maxPending);
+      for (Map.Entry<String, Duration> idle : keyIdleTimeByTopic.entrySet()) {
+        outbox = outbox.forgetKeys(idle.getKey(), idle.getValue());
+      }
       JdbcOutbox keeping =
           sentMessageRetention.isZero() ? outbox : outbox.keepSent(sentMessageRetention);
       // Any leases belong to an earlier process, which no longer has the file.

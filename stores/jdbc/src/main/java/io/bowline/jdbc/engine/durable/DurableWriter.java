@@ -4,29 +4,42 @@ package io.bowline.jdbc.engine.durable;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
-import io.bowline.jdbc.engine.outbox.OutboxTransactionRunner;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Message;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes messages into the file of a durable producer, on a thread that is never interrupted: H2
  * does not support file access in interrupted threads. Messages that are sent during a write are
- * written together by the next one. Thread-safe.
+ * committed together by the next one. Between writes, the thread compacts the file. Thread-safe.
  */
 public final class DurableWriter implements AutoCloseable {
+  /** The most messages of calls that share a commit. A larger call is committed alone. */
+  private static final int MAX_GROUP_MESSAGES = 1_000;
+
+  /** The most bytes in the bodies of calls that share a commit. */
+  private static final int MAX_GROUP_BYTES = 1 << 20;
+
+  /** The longest wait after a commit for its callers to send again: 1 ms. */
+  private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
   private final H2FileDataSource file;
-  private final JdbcTransactionRunner transactions;
+  private final FileCompactor compactor;
   private final JdbcOutbox outbox;
   private final boolean syncsToDisk;
-  private final LinkedBlockingQueue<WriteRequest> pendingWrites = new LinkedBlockingQueue<>();
+  private final LinkedBlockingDeque<WriteRequest> pendingWrites = new LinkedBlockingDeque<>();
   private final CompletableFuture<Void> writerTask;
   private boolean closed;
+
+  /** How many calls were in the last commit or waited for it. Only the writing thread uses it. */
+  private int concurrentCalls;
 
   /**
    * The messages of one call, and their ids once they are written.
@@ -34,11 +47,15 @@ public final class DurableWriter implements AutoCloseable {
    * @param stopsWriter whether the thread ends after it
    */
   private record WriteRequest(
-      List<Message> messages, CompletableFuture<List<String>> writtenIds, boolean stopsWriter) {}
+      List<Message> messages, CompletableFuture<List<String>> writtenIds, boolean stopsWriter) {
+    long bodyBytes() {
+      return messages.stream().mapToLong(message -> message.body().length).sum();
+    }
+  }
 
   public DurableWriter(H2FileDataSource file, JdbcOutbox outbox, boolean syncsToDisk) {
     this.file = file;
-    this.transactions = new JdbcTransactionRunner(file);
+    this.compactor = new FileCompactor(file);
     this.outbox = outbox;
     this.syncsToDisk = syncsToDisk;
     this.writerTask =
@@ -69,53 +86,111 @@ public final class DurableWriter implements AutoCloseable {
   }
 
   private void runWriteLoop() {
-    List<WriteRequest> together = new ArrayList<>();
-    while (together.stream().noneMatch(WriteRequest::stopsWriter)) {
-      together.clear();
-      try {
-        together.add(pendingWrites.take());
-      } catch (InterruptedException never) {
-        continue;
+    long lingerEndNanos = System.nanoTime();
+    while (true) {
+      WriteRequest first = pollCall(compactor.nanosUntilDue());
+      if (first != null) {
+        if (first.stopsWriter) {
+          return;
+        }
+        List<WriteRequest> group = takeGroup(first, lingerEndNanos);
+        long begun = System.nanoTime();
+        writeGroup(group);
+        long ended = System.nanoTime();
+        lingerEndNanos = ended + Math.min(MAX_LINGER_NANOS, (ended - begun) / 2);
       }
-      pendingWrites.drainTo(together);
-      writeBatch(together.stream().filter(one -> !one.stopsWriter).toList());
+      compactor.compactIfDue();
     }
   }
 
-  private void writeBatch(List<WriteRequest> batch) {
-    List<Runnable> committed = new ArrayList<>();
-    for (WriteRequest one : batch) {
-      try {
-        List<String> ids = appendAndCommit(one.messages);
-        committed.add(() -> one.writtenIds.complete(ids));
-      } catch (RuntimeException | Error failure) {
-        one.writtenIds.completeExceptionally(failure);
+  private @Nullable WriteRequest pollCall(long timeoutNanos) {
+    try {
+      return pendingWrites.poll(timeoutNanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException never) {
+      return null;
+    }
+  }
+
+  /**
+   * Takes the calls that fit into one commit with the first. It waits briefly for the callers of
+   * the last commit, since busy threads would otherwise form two groups that alternate.
+   */
+  private List<WriteRequest> takeGroup(WriteRequest first, long lingerEndNanos) {
+    List<WriteRequest> group = new ArrayList<>(List.of(first));
+    long messages = first.messages.size();
+    long bytes = first.bodyBytes();
+    while (true) {
+      WriteRequest next =
+          pollCall(group.size() < concurrentCalls ? lingerEndNanos - System.nanoTime() : 0);
+      if (next == null) {
+        return group;
+      }
+      messages += next.messages.size();
+      bytes += next.bodyBytes();
+      if (next.stopsWriter || messages > MAX_GROUP_MESSAGES || bytes > MAX_GROUP_BYTES) {
+        pendingWrites.addFirst(next);
+        return group;
+      }
+      group.add(next);
+    }
+  }
+
+  /** Commits calls together. If their append fails, each call gets a transaction of its own. */
+  private void writeGroup(List<WriteRequest> group) {
+    boolean connected = false;
+    try (Connection connection = file.getConnection()) {
+      connected = true;
+      commitAndComplete(connection, group, appendOrRollBack(connection, group));
+    } catch (SQLException | RuntimeException | Error failure) {
+      for (WriteRequest call : group) {
+        if (connected && group.size() > 1 && !call.writtenIds.isDone()) {
+          writeGroup(List.of(call));
+        } else {
+          call.writtenIds.completeExceptionally(
+              failure instanceof SQLException
+                  ? storeFailure(call.messages, failure, false)
+                  : failure);
+        }
       }
     }
-    if (committed.isEmpty()) {
-      return;
-    }
+  }
+
+  private List<String> appendOrRollBack(Connection connection, List<WriteRequest> group)
+      throws SQLException {
+    connection.setAutoCommit(false);
     try {
-      file.checkpoint(syncsToDisk);
-      committed.forEach(Runnable::run);
+      return outbox.append(
+          connection, group.stream().flatMap(call -> call.messages.stream()).toList());
     } catch (SQLException | RuntimeException | Error failure) {
-      batch.forEach(
-          one -> one.writtenIds.completeExceptionally(storeFailure(one.messages, failure, true)));
+      try {
+        connection.rollback();
+        connection.setAutoCommit(true);
+      } catch (SQLException alsoFailed) {
+        failure.addSuppressed(alsoFailed); // the data source discards such a connection
+      }
+      throw failure;
+    }
+  }
+
+  /** Gives each call its result. A failed commit is not repeated, since it may be in the file. */
+  private void commitAndComplete(
+      Connection connection, List<WriteRequest> group, List<String> ids) {
+    try {
+      connection.commit();
+      connection.setAutoCommit(true);
+      H2FileDataSource.checkpoint(connection, syncsToDisk);
+      concurrentCalls = group.size() + pendingWrites.size();
+      int from = 0;
+      for (WriteRequest call : group) {
+        call.writtenIds.complete(List.copyOf(ids.subList(from, from + call.messages.size())));
+        from += call.messages.size();
+      }
+    } catch (SQLException | RuntimeException | Error failure) {
+      group.forEach(
+          call ->
+              call.writtenIds.completeExceptionally(storeFailure(call.messages, failure, true)));
     }
     outbox.wake();
-  }
-
-  private List<String> appendAndCommit(List<Message> messages) {
-    try {
-      return OutboxTransactionRunner.runWithRetries(
-          transactions, connection -> outbox.append(connection, messages));
-    } catch (SQLException failure) {
-      throw storeFailure(messages, failure, false);
-    } catch (RuntimeException failure) {
-      throw failure;
-    } catch (Exception other) {
-      throw new IllegalStateException("An append threw an undeclared exception", other);
-    }
   }
 
   private JdbcStoreException storeFailure(
@@ -126,7 +201,7 @@ public final class DurableWriter implements AutoCloseable {
                 messages.size(),
                 file.path(),
                 isOutcomeUnknown ? "may have failed" : "failed, and none was stored",
-                cause.getMessage()),
+                H2FileDataSource.describeFailure(cause)),
         cause,
         isOutcomeUnknown);
   }

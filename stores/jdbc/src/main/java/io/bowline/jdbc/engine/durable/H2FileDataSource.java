@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.durable;
 
+import io.bowline.engine.CauseChain;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -14,6 +16,7 @@ import java.sql.Driver;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -22,9 +25,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An H2 database in a file that only this process has open. One connection keeps it open. H2 is
@@ -38,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class H2FileDataSource implements DataSource, AutoCloseable {
   public static final String DRIVER_CLASS_NAME = "org.h2.Driver";
+
+  private static final Logger log = LoggerFactory.getLogger(H2FileDataSource.class);
 
   private static final String RECOMMENDED_H2_ARTIFACT = "com.h2database:h2 2.4.240";
 
@@ -63,6 +69,8 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
   private final ReentrantLock exclusiveConnectionLock = new ReentrantLock(true);
   private Connection keepOpenConnection;
   private boolean closed;
+  private boolean lacksStoreAccess;
+  private volatile @Nullable H2Store store;
 
   /** The last connection, kept for its parsed statements; null while it is in use. */
   private @Nullable Connection idleConnection;
@@ -164,7 +172,7 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
               + (failure.getErrorCode() == FILE_IN_USE_CODE
                   ? "another process has it open. Each instance of a service needs its own file"
                   : "see that its folder can be written and the disk has room; H2 says: "
-                      + failure.getMessage()),
+                      + describeFailure(failure)),
           failure,
           false);
     }
@@ -179,14 +187,35 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
 
   private Connection open() throws SQLException {
     Connection connection =
-        connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0" + TUNING_OPTIONS);
+        connectTo(
+            url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;WRITE_DELAY=0" + TUNING_OPTIONS);
     try (Statement statement = connection.createStatement()) {
-      statement.execute("set write_delay 0");
+      findAndConfigureStore(connection);
       statement.execute("set db_close_delay 0"); // a tool may have stored another in the file
       return connection;
     } catch (SQLException failure) {
       connection.close();
       throw failure;
+    }
+  }
+
+  private void findAndConfigureStore(Connection connection) throws SQLException {
+    if (lacksStoreAccess) {
+      return;
+    }
+    try {
+      H2Store found = new H2Store(connection);
+      found.protectRecentCommits();
+      store = found;
+    } catch (ReflectiveOperationException failure) {
+      lacksStoreAccess = true;
+      store = null;
+      log.warn(
+          "The file {}.mv.db is not compacted while it is open, and may grow with each message,"
+              + " because this version of H2 lacks a method: {}. Use {}",
+          path,
+          failure.toString(),
+          RECOMMENDED_H2_ARTIFACT);
     }
   }
 
@@ -222,9 +251,10 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
       if (closed) {
         throw new SQLException("The file " + path + ".mv.db was closed", "08003");
       }
-      if (keepOpenConnection.isClosed()) {
+      if (!isDatabaseOpen()) {
+        discard(idleConnection);
+        discard(keepOpenConnection);
         idleConnection = null;
-        // H2 closes a file that it could not write.
         keepOpenConnection = openOrExplainFailure(this::open);
       }
       Connection kept = idleConnection;
@@ -232,6 +262,29 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
       return kept == null || kept.isClosed()
           ? connectTo(url + ";LOCK_TIMEOUT=" + LockWaitTimeout.DEFAULT.toMillis())
           : kept;
+    }
+  }
+
+  /**
+   * H2 closes a file that it could not write, which only a statement reveals. A new connection
+   * would then open the file without its settings.
+   */
+  private boolean isDatabaseOpen() {
+    try (Statement statement = keepOpenConnection.createStatement()) {
+      return statement.execute("select 1");
+    } catch (SQLException failure) {
+      log.debug("The file {}.mv.db is opened again", path, failure);
+      return false;
+    }
+  }
+
+  private void discard(@Nullable Connection connection) {
+    try {
+      if (connection != null) {
+        connection.close();
+      }
+    } catch (SQLException failure) {
+      log.debug("A connection to {}.mv.db was discarded", path, failure);
     }
   }
 
@@ -282,11 +335,30 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
    *
    * @param syncsToDisk whether to write to the disk itself, and not only to the operating system
    */
-  void checkpoint(boolean syncsToDisk) throws SQLException {
-    try (Connection connection = getConnection();
-        Statement statement = connection.createStatement()) {
+  static void checkpoint(Connection connection, boolean syncsToDisk) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
       statement.execute(syncsToDisk ? "checkpoint sync" : "checkpoint");
     }
+  }
+
+  /** Describes a failure of H2, with the operating system's reason, which H2's text leaves out. */
+  static String describeFailure(Throwable failure) {
+    String reason = "";
+    for (Throwable cause : CauseChain.of(failure)) {
+      if (cause instanceof IOException || cause instanceof OutOfMemoryError) {
+        reason = " (" + cause + ")";
+      }
+    }
+    return failure.getMessage() + reason;
+  }
+
+  /** The store of the caller's connection; empty if this version of H2 gives no access to it. */
+  Optional<H2Store> store() {
+    return Optional.ofNullable(store);
+  }
+
+  long sizeBytes() {
+    return Path.of(path + ".mv.db").toFile().length();
   }
 
   Path path() {
@@ -302,6 +374,9 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
         runUninterruptibly(
             () -> {
               try {
+                if (store != null) {
+                  store.releaseRecentCommits();
+                }
                 if (idleConnection != null) {
                   idleConnection.close();
                 }
@@ -343,7 +418,7 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
   }
 
   @Override
-  public Logger getParentLogger() throws SQLFeatureNotSupportedException {
+  public java.util.logging.Logger getParentLogger() throws SQLFeatureNotSupportedException {
     throw new SQLFeatureNotSupportedException();
   }
 

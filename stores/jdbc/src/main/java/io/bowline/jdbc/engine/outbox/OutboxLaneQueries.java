@@ -155,7 +155,14 @@ final class OutboxLaneQueries {
     }
     List<PageRequest> filled =
         pages.size() > MAX_LANES_WITHOUT_EMPTY_CHECK ? skipEmptyLanes(pages) : pages;
-    return filled.isEmpty() ? Map.of() : readByUnion(filled);
+    if (filled.size() > 1 && transaction.prefersUnion()) {
+      return readByUnion(filled);
+    }
+    Map<Integer, List<FetchedRow>> found = new HashMap<>();
+    for (PageRequest page : filled) {
+      found.putAll(readByUnion(List.of(page)));
+    }
+    return found;
   }
 
   /** The first rows of a lane, without the rows of the keys that the page excludes. */

@@ -131,11 +131,7 @@ public record OutboxSettings(
       throw new IllegalStateException(
           "forgetKeys needs an outbox with key sequences: call keySequences before it");
     }
-    if (idleTime.isNegative() || idleTime.isZero()) {
-      throw new IllegalArgumentException(
-          "The time after which keys of topic %s are forgotten is above 0, but it was %s"
-              .formatted(topic, idleTime));
-    }
+    requireValidKeyIdleTime(topic, idleTime);
     Map<String, Duration> all = new HashMap<>(keyIdleTimeByTopic);
     all.put(topic, idleTime);
     return new OutboxSettings(
@@ -148,6 +144,14 @@ public record OutboxSettings(
         Map.copyOf(all),
         schedulingEnabled,
         interceptors);
+  }
+
+  public static void requireValidKeyIdleTime(String topic, Duration idleTime) {
+    if (idleTime.isNegative() || idleTime.isZero()) {
+      throw new IllegalArgumentException(
+          "The time after which keys of topic %s are forgotten is above 0, but it was %s"
+              .formatted(topic, idleTime));
+    }
   }
 
   public OutboxSettings withInterceptor(MessageInterceptor addedInterceptor) {

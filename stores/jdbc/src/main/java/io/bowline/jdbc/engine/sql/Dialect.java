@@ -239,6 +239,11 @@ public abstract class Dialect {
     return false;
   }
 
+  /** Whether one union of several queries costs less than running them one by one. */
+  boolean prefersUnion(Connection connection) throws SQLException {
+    return true;
+  }
+
   /** Limits a query to as many rows as its last parameter says. */
   public final String withLimit(String query) {
     return withLimit(query, "?");

@@ -140,6 +140,12 @@ final class H2Dialect extends Dialect {
         : TransactionSettings.NONE;
   }
 
+  /** H2 parses a union each time, which pays only if it saves round trips to a server. */
+  @Override
+  boolean prefersUnion(Connection connection) throws SQLException {
+    return isRemote(connection);
+  }
+
   private static boolean isRemote(Connection connection) throws SQLException {
     String url = String.valueOf(connection.getMetaData().getURL());
     return url.contains("h2:tcp:") || url.contains("h2:ssl:");

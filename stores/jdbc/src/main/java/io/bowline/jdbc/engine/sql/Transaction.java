@@ -320,6 +320,11 @@ public final class Transaction {
     return true;
   }
 
+  /** Whether one union of several queries costs less than running them one by one. */
+  public boolean prefersUnion() throws SQLException {
+    return dialect.prefersUnion(connection);
+  }
+
   /** The first rows of a query, at most as many as the query's last parameter says. */
   public <T> List<T> queryWithLimit(String query, RowReader<T> reader, Object... values)
       throws SQLException {

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.durable;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * The operations of H2's storage engine, {@code MVStore}, that SQL does not offer. They are called
+ * by reflection, and only by the thread that has the file's connection.
+ */
+final class H2Store {
+  /**
+   * For how many commits H2 leaves an obsolete one in the file. After a crash, H2 follows a chain
+   * of up to 22 commits from the file's header to the last one. By default it overwrites a link of
+   * that chain before it updates the header, and a crash in between loses all later commits.
+   */
+  private static final int COMMITS_KEPT_FOR_RECOVERY = 24;
+
+  private final Object store;
+  private final Method compact;
+  private final Method setVersionsToKeep;
+  private final Method getStoreVersion;
+  private final Method setStoreVersion;
+
+  /**
+   * Finds the store of a connection.
+   *
+   * @throws ReflectiveOperationException if this version of H2 lacks one of the methods
+   */
+  H2Store(Connection connection) throws ReflectiveOperationException, SQLException {
+    Object found = connection.unwrap(Connection.class);
+    for (String getter : List.of("getSession", "getDatabase", "getStore", "getMvStore")) {
+      found = found.getClass().getMethod(getter).invoke(found);
+    }
+    this.store = found;
+    this.compact = found.getClass().getMethod("compact", int.class, int.class);
+    this.setVersionsToKeep = found.getClass().getMethod("setVersionsToKeep", int.class);
+    this.getStoreVersion = found.getClass().getMethod("getStoreVersion");
+    this.setStoreVersion = found.getClass().getMethod("setStoreVersion", int.class);
+  }
+
+  /** Keeps H2 from overwriting the commits that it needs after a crash. */
+  void protectRecentCommits() throws SQLException {
+    invoke(setVersionsToKeep, COMMITS_KEPT_FOR_RECOVERY);
+  }
+
+  /** Lets H2 free all obsolete commits, so that it can shrink the file when it closes it. */
+  void releaseRecentCommits() throws SQLException {
+    invoke(setVersionsToKeep, 0);
+  }
+
+  /**
+   * Adds the live pages of old commits to the next one, beginning with the emptiest and oldest.
+   *
+   * @return whether there were any
+   */
+  boolean copyLivePages(int maxBytes) throws SQLException {
+    return (Boolean) invoke(compact, 100, maxBytes);
+  }
+
+  /** Makes the next checkpoint write a commit, even if no data has changed. */
+  void markChanged() throws SQLException {
+    invoke(setStoreVersion, invoke(getStoreVersion));
+  }
+
+  private Object invoke(Method method, Object... arguments) throws SQLException {
+    try {
+      return method.invoke(store, arguments);
+    } catch (InvocationTargetException | IllegalAccessException failure) {
+      throw new SQLException("H2's MVStore." + method.getName() + " failed", failure);
+    }
+  }
+}

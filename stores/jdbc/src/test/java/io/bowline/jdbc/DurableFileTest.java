@@ -1,0 +1,347 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.Bowline;
+import io.bowline.jdbc.engine.durable.DurableWriter;
+import io.bowline.jdbc.engine.durable.H2FileDataSource;
+import io.bowline.message.Message;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TopicSpec;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How a durable producer writes its file: shared commits, compaction, crashes and a full disk. */
+final class DurableFileTest {
+  private static final String TOPIC = ReleasedTablesWriter.TOPIC;
+  private static final String NO_SPACE = "No space left on device";
+  private static final int MIB = 1 << 20;
+
+  private final InMemoryBroker broker = InMemoryBroker.named("file-" + UUID.randomUUID());
+  private final List<String> accepted = new CopyOnWriteArrayList<>();
+  private final Path database;
+  private final ObservedFile file;
+
+  DurableFileTest(@TempDir Path folder) {
+    database = folder.resolve("shop-" + UUID.randomUUID());
+    file = new ObservedFile(database);
+    try (Bowline bowline = connect()) {
+      bowline.admin().ensure(TopicSpec.of(TOPIC));
+    }
+  }
+
+  @AfterEach
+  void close() {
+    file.close();
+  }
+
+  private Bowline connect() {
+    return Bowline.connect(broker.address());
+  }
+
+  private DurableProducer openInOutage() {
+    return DurableProducer.at(database, "shop")
+        .open(
+            () -> {
+              throw new IllegalStateException("The broker is away");
+            });
+  }
+
+  private static Message message(String key) {
+    return Message.to(TOPIC).key(key).text("%-200s".formatted(UUID.randomUUID()));
+  }
+
+  private void sendWithNewKey(DurableProducer producer) {
+    accepted.add(producer.send(message("order-" + accepted.size())));
+  }
+
+  private void growFile(DurableProducer producer, int bytes) throws SQLException {
+    ObservedFile.setRetention(database, Duration.ofHours(1));
+    while (file.size() < bytes) {
+      sendWithNewKey(producer);
+    }
+  }
+
+  private void sendUntilFileHasShrunk(DurableProducer producer) {
+    Patience.until(
+        "the file has shrunk",
+        () -> {
+          sendWithNewKey(producer);
+          return file.size() < 2 * MIB;
+        },
+        file::size);
+  }
+
+  private void checkThatExactlyTheAcceptedArrive() {
+    try (DurableProducer producer = DurableProducer.at(database, "shop").open(this::connect)) {
+      Patience.until("nothing waits", () -> producer.pending().rows() == 0);
+    }
+    assertEquals(
+        accepted.stream().sorted().toList(),
+        broker.stored(TOPIC).stream().map(Outgoing::messageId).sorted().toList());
+  }
+
+  @Test
+  void theOpenFileShrinksAndKeepsWhatWaits() throws Exception {
+    try (DurableProducer producer = openInOutage()) {
+      growFile(producer, 4 * MIB);
+      ObservedFile.setRetention(database, Duration.ZERO);
+      sendUntilFileHasShrunk(producer);
+    }
+    checkThatExactlyTheAcceptedArrive();
+  }
+
+  @Test
+  @Tag("long")
+  void theFileOfAnIdleProducerShrinks() throws Exception {
+    try (DurableProducer producer = openInOutage()) {
+      growFile(producer, 4 * MIB);
+      ObservedFile.setRetention(database, Duration.ZERO);
+      Patience.until("the file has shrunk", () -> file.size() < 2 * MIB, file::size);
+    }
+    checkThatExactlyTheAcceptedArrive();
+  }
+
+  @Test
+  void aDiskThatFillsUpDuringACompactionLosesNothing() throws Exception {
+    AtomicBoolean full = new AtomicBoolean();
+    try (DurableProducer producer = openInOutage()) {
+      growFile(producer, 3 * MIB);
+      file.beforeWrite =
+          (position, bytes) -> {
+            if (full.get() || (ObservedFile.isCompacting() && bytes.remaining() > 24_000)) {
+              full.set(true);
+              throw new IOException(NO_SPACE);
+            }
+          };
+      ObservedFile.setRetention(database, Duration.ofSeconds(1));
+      Patience.until("a compaction has filled the disk", full::get);
+      for (int i = 0; i < 3; i++) {
+        String reported =
+            assertThrows(JdbcStoreException.class, () -> sendWithNewKey(producer)).toString();
+        assertTrue(reported.contains(NO_SPACE), reported);
+      }
+      file.beforeWrite = (position, bytes) -> {};
+      sendWithNewKey(producer);
+    }
+    checkThatExactlyTheAcceptedArrive();
+  }
+
+  @Test
+  void aCrashAtAnyWriteIntoReusedSpaceLosesNothing() throws Exception {
+    ObservedFile.setRetention(database, Duration.ZERO);
+    List<String> losses;
+    try (DurableProducer producer = openInOutage()) {
+      losses = recordLossesOfCrashes();
+      for (int i = 0; i < 40; i++) {
+        sendWithNewKey(producer);
+      }
+    }
+    assertEquals(List.of(), losses);
+  }
+
+  @Test
+  @Tag("long")
+  void aCrashAtAnyWriteOfACompactionLosesNothing() throws Exception {
+    List<String> losses;
+    try (DurableProducer producer = openInOutage()) {
+      growFile(producer, 3 * MIB);
+      losses = recordLossesOfCrashes();
+      ObservedFile.setRetention(database, Duration.ZERO);
+      sendUntilFileHasShrunk(producer);
+    }
+    assertEquals(List.of(), losses);
+  }
+
+  /** From now on, opens a copy of the file as a crash in each write would leave it. */
+  private List<String> recordLossesOfCrashes() {
+    List<String> losses = new CopyOnWriteArrayList<>();
+    Path copy = database.resolveSibling("crashed");
+    Path copyFile = Path.of(copy + ".mv.db");
+    file.beforeWrite =
+        (position, bytes) -> {
+          int expected = accepted.size();
+          Files.copy(file.path, copyFile, StandardCopyOption.REPLACE_EXISTING);
+          if (position > 0) { // half of the header is a whole copy of it
+            try (FileChannel torn = FileChannel.open(copyFile, StandardOpenOption.WRITE)) {
+              torn.write(bytes.limit(bytes.limit() / 2), position);
+            }
+          }
+          try {
+            long found = countRows(copy, "bowline_outbox where octet_length(message) > 200");
+            if (found < expected) {
+              losses.add(found + " of " + expected + " at position " + position);
+            }
+          } catch (SQLException unreadable) {
+            losses.add(unreadable.toString());
+          }
+        };
+    return losses;
+  }
+
+  private static long countRows(Path database, String from) throws SQLException {
+    try (Connection connection =
+            DriverManager.getConnection(
+                "jdbc:h2:async:" + database + ";MAX_COMPACT_TIME=0", "sa", "");
+        Statement statement = connection.createStatement();
+        ResultSet count = statement.executeQuery("select count(*) from " + from)) {
+      count.next();
+      return count.getLong(1);
+    }
+  }
+
+  /** Makes calls wait, in their order, while the commit of an earlier one is being written. */
+  private List<Future<List<String>>> sendTogether(
+      DurableProducer producer, List<List<Message>> calls, Runnable beforeEachWrite) {
+    producer.send(message("first")); // loads the classes, for which a sender would wait too
+    CompletableFuture<Boolean> writing = new CompletableFuture<>();
+    CompletableFuture<Boolean> allWait = new CompletableFuture<>();
+    file.beforeWrite =
+        (position, bytes) -> {
+          writing.complete(true);
+          allWait.join();
+          beforeEachWrite.run();
+        };
+    try {
+      new Thread(() -> producer.send(message("first"))).start();
+      Patience.until("the first call is being written", writing::isDone);
+      List<Future<List<String>>> results = new ArrayList<>();
+      for (List<Message> call : calls) {
+        FutureTask<List<String>> result = new FutureTask<>(() -> producer.send(call));
+        Thread sender = new Thread(result);
+        sender.start();
+        Patience.until("the call waits", () -> sender.getState() == Thread.State.WAITING);
+        results.add(result);
+      }
+      return results;
+    } finally {
+      allWait.complete(true);
+    }
+  }
+
+  private static List<Message> call(String... ids) {
+    return Stream.of(ids).map(id -> message("k").id(id)).toList();
+  }
+
+  @Test
+  void callsThatWaitTogetherShareACommit() throws Exception {
+    AtomicInteger writes = new AtomicInteger();
+    List<List<Message>> calls =
+        IntStream.range(0, 10).mapToObj(i -> call("a" + i, "b" + i)).toList();
+    try (DurableProducer producer = openInOutage()) {
+      List<Future<List<String>>> results = sendTogether(producer, calls, writes::incrementAndGet);
+      for (int i = 0; i < calls.size(); i++) {
+        assertEquals(List.of("a" + i, "b" + i), results.get(i).get());
+      }
+      assertTrue(writes.get() <= 4, writes + " writes for two commits and their headers");
+    }
+  }
+
+  @Test
+  void aRefusedMessageFailsItsWholeCallAndNoOther() throws Exception {
+    try (DurableProducer producer = openInOutage()) {
+      List<Future<List<String>>> results =
+          sendTogether(
+              producer,
+              List.of(call("a", "b"), call("c", "half \ud83d"), call(), call("d")),
+              () -> {});
+      assertEquals(List.of("a", "b"), results.get(0).get());
+      assertInstanceOf(
+          IllegalArgumentException.class,
+          assertThrows(ExecutionException.class, results.get(1)::get).getCause());
+      assertEquals(List.of(), results.get(2).get());
+      assertEquals(List.of("d"), results.get(3).get());
+    }
+    try (DurableProducer producer = DurableProducer.at(database, "shop").open(this::connect)) {
+      Patience.until("nothing waits", () -> producer.pending().rows() == 0);
+    }
+    assertEquals(List.of("a:1", "b:2", "d:3"), ReleasedFileTest.sent(broker, "k"));
+  }
+
+  @Test
+  void aForgottenKeyStartsAtOneAgain() {
+    DurableProducerBuilder builder = DurableProducer.at(database, "shop");
+    assertThrows(IllegalArgumentException.class, () -> builder.forgetKeys(TOPIC, Duration.ZERO));
+    try (DurableProducer producer =
+        builder.forgetKeys(TOPIC, Duration.ofMillis(100)).open(this::connect)) {
+      producer.send(call("a", "b"));
+      Patience.until("the key is forgotten", () -> countKeys() == 0);
+      producer.send(call("c"));
+      Patience.until("nothing waits", () -> producer.pending().rows() == 0);
+    }
+    assertEquals(List.of("a:1", "b:2", "c:1"), ReleasedFileTest.sent(broker, "k"));
+  }
+
+  private long countKeys() {
+    try {
+      return countRows(database, "bowline_key_sequence");
+    } catch (SQLException failure) {
+      throw new IllegalStateException(failure);
+    }
+  }
+
+  /** An H2 whose connections have only the methods of JDBC. */
+  public static final class OpaqueDriver extends org.h2.Driver {
+    @Override
+    public Connection connect(String url, Properties user) throws SQLException {
+      Connection real = super.connect(url, user);
+      return (Connection)
+          Proxy.newProxyInstance(
+              getClass().getClassLoader(),
+              new Class<?>[] {Connection.class},
+              (proxy, method, arguments) ->
+                  method.getName().equals("unwrap") ? proxy : method.invoke(real, arguments));
+    }
+  }
+
+  @Test
+  void anH2ThatCannotBeCompactedStoresMessagesAfterOneWarning() {
+    try (Warnings warnings = new Warnings(H2FileDataSource.class);
+        H2FileDataSource opaque = new H2FileDataSource(database, OpaqueDriver.class.getName())) {
+      JdbcSchema.of(opaque).create();
+      JdbcOutbox outbox = JdbcOutbox.in(opaque, "durable").keySequences("shop");
+      while (file.size() < 3 * MIB) {
+        // Each new writer tries to compact at once.
+        try (DurableWriter writer = new DurableWriter(opaque, outbox, false)) {
+          accepted.addAll(writer.storeAndAwaitWrite(List.of(message("k"))));
+        }
+      }
+      assertEquals(1, warnings.count(database + ".mv.db is not compacted"));
+    }
+    checkThatExactlyTheAcceptedArrive();
+  }
+}
