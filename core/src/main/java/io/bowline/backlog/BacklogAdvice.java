@@ -8,8 +8,8 @@ import java.util.OptionalInt;
 /**
  * What would drain a backlog in time, computed from the rates of the last minutes as one member
  * sees them. More workers are sufficient by themselves, and so are more members unless {@code
- * lanes} is given; an option that is not given would not help or cannot be computed. It assumes
- * that the rates stay the same. Immutable.
+ * lanes} is given or the text names a ceiling; an option that is not given would not help or cannot
+ * be computed. It assumes that the rates stay the same. Immutable.
  *
  * @param arrivals messages per second that arrive for the group; not a number if unknown. If
  *     members share lanes, it is a lower limit, since what others processed is not included

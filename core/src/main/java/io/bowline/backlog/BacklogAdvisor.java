@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.backlog.engine.ScalingConstraints;
 import io.bowline.engine.Internal;
 import java.time.Duration;
-import java.util.Optional;
 
 /**
  * Computes what would drain a backlog in time.
@@ -19,6 +19,6 @@ public final class BacklogAdvisor {
   public static BacklogAdvice advise(
       BacklogView view, BacklogRates.Rates rates, Team team, Duration drainWithin) {
     return io.bowline.backlog.engine.BacklogAdvisor.advise(
-        view, rates, team, drainWithin, Optional.empty());
+        view, rates, team, drainWithin, ScalingConstraints.NONE);
   }
 }

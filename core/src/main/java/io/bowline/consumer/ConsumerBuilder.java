@@ -15,12 +15,14 @@ import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.handling.HandlerAdapter;
 import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
 import io.bowline.consumer.engine.handling.InterceptorChain;
 import io.bowline.consumer.engine.handling.SharedTransactionCall;
 import io.bowline.consumer.engine.handling.VirtualThreads;
 import io.bowline.consumer.engine.stored.RetryStoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
@@ -78,7 +80,7 @@ public final class ConsumerBuilder {
   public static final int DEFAULT_MAX_STORED_MESSAGES = 1_000_000;
 
   /** The most threads that call handlers of {@link #startAsync}: 16. */
-  public static final int MAX_CALLING_THREADS = ConsumerAssembler.MAX_CALLING_THREADS;
+  public static final int MAX_CALLING_THREADS = HandlerThreadPool.MAX_CALLING_THREADS;
 
   /** The default {@link #redeliveredFor}: 7 days, for which Kafka keeps a message by default. */
   public static final Duration DEFAULT_REDELIVERED_FOR = Duration.ofDays(7);
@@ -210,7 +212,7 @@ public final class ConsumerBuilder {
    * that other lanes leave idle.
    */
   public ConsumerBuilder concurrency(int handlers) {
-    this.concurrency = ConsumerSettingChecks.requirePositive("concurrency", handlers);
+    this.concurrency = CallLimits.requireValidConcurrency(handlers);
     return this;
   }
 
@@ -596,7 +598,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException unless it is above 0 and at most a million
    */
   public ConsumerBuilder rateLimit(double perSecond) {
-    this.maxCallsPerSecond = ConsumerSettingChecks.requireValidRate(perSecond);
+    this.maxCallsPerSecond = CallLimits.requireValidRate(perSecond);
     return this;
   }
 
@@ -657,9 +659,9 @@ public final class ConsumerBuilder {
    * While the backlog is high, diverts messages that can wait to a parking topic: a copy with the
    * reason in headers is confirmed, then the original is acknowledged. If the copy is not
    * confirmed, the original is handled, with a WARN. The default is off. Replaying the parking
-   * topic brings the messages back. Choose by the key alone: later messages of a key do not wait
-   * for one that was diverted. With a version guard, which would wait for it, a message with a
-   * number of its key is never diverted.
+   * topic brings the messages back to this group alone, which does not divert them again. Choose by
+   * the key alone: later messages of a key do not wait for one that was diverted. With a version
+   * guard, which would wait for it, a message with a number of its key is never diverted.
    *
    * @param canWait whether a message can wait; called by handler threads. If it throws, the message
    *     is handled, with a WARN
@@ -820,8 +822,7 @@ public final class ConsumerBuilder {
           "Consumer %s of %s is not started: its circuit breaker would stop the messages of all databases when one fails. Remove it, and throw Postponed while a dependency is down"
               .formatted(group, topic));
     }
-    bulkheads = new Bulkheads.BulkheadSettings(resourceOf, concurrency);
-    concurrency = Math.multiplyExact(concurrency, maxResources);
+    bulkheads = new Bulkheads.BulkheadSettings(resourceOf, maxResources);
     return start(handler);
   }
 

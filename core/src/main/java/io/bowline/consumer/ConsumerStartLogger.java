@@ -33,7 +33,7 @@ final class ConsumerStartLogger {
     Bulkheads.BulkheadSettings bulkheads = settings.bulkheads();
     return bulkheads == null
         ? String.valueOf(settings.concurrency())
-        : bulkheads.callsPerResource() + " for each database";
+        : settings.concurrency() + " for each database";
   }
 
   private static String describeDeadLetters(ConsumerSettings settings) {

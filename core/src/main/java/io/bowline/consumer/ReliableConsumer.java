@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import io.bowline.backlog.BacklogAdvice;
 import io.bowline.backlog.BacklogView;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapListener;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -43,6 +46,57 @@ public interface ReliableConsumer extends AutoCloseable {
   boolean isPaused();
 
   /**
+   * The current {@linkplain ConsumerBuilder#concurrency concurrency}; 0 in another implementation
+   * that does not report it.
+   */
+  default int concurrency() {
+    return 0;
+  }
+
+  /**
+   * Changes the most calls of the handler that run at the same time in this member, until it is
+   * closed. Returns at once, and logs the change. The member keeps its lanes, running calls finish,
+   * and keys stay in order. With an inbox, each call needs a database connection.
+   *
+   * @throws IllegalArgumentException if it is less than 1
+   * @throws IllegalStateException if it exceeds the limit that the topics of a Spring listener
+   *     share
+   * @throws UnsupportedOperationException in another implementation that cannot change it
+   */
+  default void setConcurrency(int handlers) {
+    throw new UnsupportedOperationException(
+        getClass().getName() + " cannot change its concurrency");
+  }
+
+  /**
+   * The current {@linkplain ConsumerBuilder#rateLimit rate limit} in calls per second; empty if
+   * there is none.
+   */
+  default OptionalDouble rateLimit() {
+    return OptionalDouble.empty();
+  }
+
+  /**
+   * Sets or changes the most calls of the handler per second in this member, until it is closed.
+   * Returns at once, and logs the change. The new rate also applies to messages that wait already.
+   *
+   * @throws IllegalArgumentException unless it is above 0 and at most a million
+   * @throws UnsupportedOperationException in another implementation that cannot change it
+   */
+  default void setRateLimit(double perSecond) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot change its rate limit");
+  }
+
+  /**
+   * Removes the rate limit, also one that the builder has set; without one it does nothing.
+   *
+   * @throws UnsupportedOperationException in another implementation that cannot change it
+   */
+  default void removeRateLimit() {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot change its rate limit");
+  }
+
+  /**
    * The current status with its reasons. It is STUCK where a restart may help: a call of the
    * handler or a poll has lasted for {@link ConsumerBuilder#stuckAfter}, or the polling thread
    * died. It is DEGRADED while messages wait for another reason: a pause, an open circuit, a lost
@@ -62,6 +116,17 @@ public interface ReliableConsumer extends AutoCloseable {
    * {@code bowline.admin().backlog(topic, group)}.
    */
   BacklogView backlog();
+
+  /**
+   * What would drain the backlog, as of the last check. Does not wait. After a burst, or a change
+   * of this member's limits or lanes, its limit is {@link BacklogAdvice.Limit#UNKNOWN} until the
+   * next check has measured the new rates.
+   *
+   * @return empty unless the backlog is high by the policy of {@link ConsumerBuilder#onBacklog}
+   */
+  default Optional<BacklogAdvice> backlogAdvice() {
+    return Optional.empty();
+  }
 
   /**
    * The gaps that are open in the lanes of this member: reported gaps first, then suspected ones,

@@ -30,13 +30,16 @@ public final class SharedConcurrency {
   /** The permits that are reserved for woken consumers, the oldest offer first. */
   private final Deque<PermitOffer> permitOffers = new ArrayDeque<>();
 
-  /** Permits that are neither held nor offered. */
+  /** Permits that are neither held nor offered; negative while calls exceed a lowered limit. */
   private int freePermits;
+
+  private int limit;
 
   private record PermitOffer(ConsumerPermits recipient, long deadlineNanos) {}
 
   public SharedConcurrency(int maxConcurrentCalls, LongSupplier nanoClock) {
     this.freePermits = maxConcurrentCalls;
+    this.limit = maxConcurrentCalls;
     this.nanoClock = nanoClock;
   }
 
@@ -49,9 +52,27 @@ public final class SharedConcurrency {
     return new ConsumerPermits(wake);
   }
 
+  public synchronized int limit() {
+    return limit;
+  }
+
+  /** Changes the limit. Calls that run keep their permits. */
+  public synchronized void setLimit(int maxConcurrentCalls) {
+    freePermits += maxConcurrentCalls - limit;
+    limit = maxConcurrentCalls;
+    while (freePermits < 0 && !permitOffers.isEmpty()) {
+      permitOffers.removeLast().recipient.offeredPermits--;
+      freePermits++;
+    }
+    while (freePermits > 0 && !waitingConsumers.isEmpty()) {
+      freePermits--;
+      offerPermitToNextWaiter(nanoClock.getAsLong());
+    }
+  }
+
   private void offerPermitToNextWaiter(long nowNanos) {
     Iterator<ConsumerPermits> first = waitingConsumers.iterator();
-    if (!first.hasNext()) {
+    if (freePermits < 0 || !first.hasNext()) {
       freePermits++;
       return;
     }
@@ -83,7 +104,7 @@ public final class SharedConcurrency {
     public int availablePermits() {
       synchronized (SharedConcurrency.this) {
         expireOffers(nanoClock.getAsLong());
-        return offeredPermits + freePermits;
+        return offeredPermits + Math.max(0, freePermits);
       }
     }
 

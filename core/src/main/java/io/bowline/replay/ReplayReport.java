@@ -104,8 +104,8 @@ public record ReplayReport(
     REPLAYED_TOO_OFTEN,
     /**
      * The dead letter does not name its original topic, or names the dead-letter topic. With {@link
-     * ReplayBuilder#onlyToGroup} also if the group received it as a dead letter, and not from
-     * there.
+     * ReplayBuilder#onlyToGroup}, and for a shed message, also if the group received it as a dead
+     * letter, and not from there.
      */
     NO_ORIGIN,
     /**

@@ -3,6 +3,7 @@ package io.bowline.transport;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * A {@linkplain Subscription#capability capability} of a subscription whose {@link
@@ -41,5 +42,24 @@ public interface LanePausing {
    */
   default boolean deliversAfterSettling() {
     return false;
+  }
+
+  /**
+   * Says how many more messages the handlers can start soon. It is called before each poll of a
+   * member that {@linkplain Subscription#holdsLanesAlone shares its lanes}. A transport whose
+   * fetches keep messages from other members should fetch no more than these, rounded up to whole
+   * batches. Does nothing by default.
+   *
+   * @param messages at least 0; {@link Integer#MAX_VALUE} for no limit
+   */
+  default void limitReadAhead(int messages) {}
+
+  /**
+   * The most members to which the broker delivers at the same time, where members share lanes. The
+   * advice on a backlog names it. It is asked about once a second, and must not wait. Empty if
+   * there is no such limit, and by default.
+   */
+  default OptionalInt maxBusyMembers() {
+    return OptionalInt.empty();
   }
 }

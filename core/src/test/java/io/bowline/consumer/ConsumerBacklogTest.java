@@ -202,7 +202,10 @@ class ConsumerBacklogTest {
     awaitMoreLooks();
     left.set(101);
     Await.until("it is reported", () -> alerts.size() == 1);
-    assertEquals(Limit.STANDSTILL, alerts.get(0).advice().limit(), alerts::toString);
+    assertEquals(Limit.UNKNOWN, alerts.get(0).advice().limit(), alerts::toString);
+    Await.until(
+        "the rates since the burst are known",
+        () -> fixture.consumer().backlogAdvice().orElseThrow().limit() == Limit.STANDSTILL);
     assertEquals(110, alerts.get(0).backlog().messages().orElseThrow());
   }
 }

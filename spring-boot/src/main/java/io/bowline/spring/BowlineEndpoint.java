@@ -21,9 +21,9 @@ public final class BowlineEndpoint {
   }
 
   /**
-   * Each consumer with its health, backlog, missing messages and parked keys; and how many messages
-   * wait in the outbox. Of a retry store it shows the last count, and no keys. Asks neither broker
-   * nor database.
+   * Each consumer with its limits, health, backlog, missing messages and parked keys; and how many
+   * messages wait in the outbox. Of a retry store it shows the last count, and no keys. Asks
+   * neither broker nor database.
    */
   @ReadOperation
   public Map<String, Object> read() {
@@ -39,15 +39,24 @@ public final class BowlineEndpoint {
     return all;
   }
 
-  private static Map<String, Object> describeConsumer(ReliableConsumer consumer) {
-    BacklogView backlog = consumer.backlog();
+  static Map<String, Object> describeLimits(ReliableConsumer consumer) {
     Map<String, Object> shown = new LinkedHashMap<>();
     shown.put("topic", consumer.topic());
     shown.put("group", consumer.group());
+    shown.put("concurrency", consumer.concurrency());
+    consumer.rateLimit().ifPresent(perSecond -> shown.put("rateLimit", perSecond));
+    shown.put("paused", consumer.isPaused());
+    return shown;
+  }
+
+  private static Map<String, Object> describeConsumer(ReliableConsumer consumer) {
+    BacklogView backlog = consumer.backlog();
+    Map<String, Object> shown = describeLimits(consumer);
     shown.put("status", consumer.health().status());
     shown.put("reasons", consumer.health().reasons());
     backlog.messages().ifPresent(messages -> shown.put("backlog", messages));
     shown.put("backlogQuality", backlog.quality());
+    consumer.backlogAdvice().ifPresent(advice -> shown.put("backlogAdvice", advice.text()));
     shown.put("gaps", consumer.gaps().stream().map(Object::toString).toList());
     if (consumer instanceof RetryStoreAwareConsumer storing) {
       shown.put("parkedKeys", storing.keysParkedInMemory());

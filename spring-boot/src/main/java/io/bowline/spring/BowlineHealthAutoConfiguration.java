@@ -17,7 +17,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** What Actuator shows: an endpoint, and health, whose classes differ between Boot 3 and 4. */
+/** What Actuator shows: endpoints, and health, whose classes differ between Boot 3 and 4. */
 @AutoConfiguration(
     after = {BowlineJdbcAutoConfiguration.class, BowlineListenerAutoConfiguration.class})
 public final class BowlineHealthAutoConfiguration {
@@ -39,13 +39,20 @@ public final class BowlineHealthAutoConfiguration {
         others.orderedStream().toList());
   }
 
-  /** The Actuator endpoint, which is the same in Spring Boot 3 and 4. */
+  /** The Actuator endpoints, which are the same in Spring Boot 3 and 4. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(Endpoint.class)
   static class EndpointConfiguration {
     @Bean
     BowlineEndpoint bowlineEndpoint(MessagingComponents parts) {
       return new BowlineEndpoint(parts);
+    }
+
+    /** A Boot without {@code Access} would ignore that this endpoint is off by default. */
+    @Bean
+    @ConditionalOnClass(name = "org.springframework.boot.actuate.endpoint.Access")
+    BowlineListenersEndpoint bowlineListenersEndpoint(ListenerRegistry listeners) {
+      return new BowlineListenersEndpoint(listeners);
     }
   }
 

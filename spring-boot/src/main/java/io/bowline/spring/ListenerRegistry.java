@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.spring.engine.codec.EventClassRegistry;
@@ -21,11 +22,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * The bean that runs the {@link BowlineListener} methods, and pauses, resumes, stops and starts
- * them by {@linkplain BowlineListener#id id}. Listeners start last and stop first, so that whatever
- * they use is there. An id that several listeners have means all of them. Every method that takes
- * an id throws {@link IllegalArgumentException} if no listener has it. Thread-safe. Not final only
- * so that it can be injected with {@code @Lazy}.
+ * The bean that runs the {@link BowlineListener} methods, and pauses, resumes, limits, stops and
+ * starts them by {@linkplain BowlineListener#id id}. Listeners start last and stop first, so that
+ * whatever they use is there. An id that several listeners have means all of them. Every method
+ * that takes an id throws {@link IllegalArgumentException} if no listener has it. Thread-safe. Not
+ * final only so that it can be injected with {@code @Lazy}.
  */
 public class ListenerRegistry implements SmartLifecycle {
   private final ListenerMethodScanner scan;
@@ -81,6 +82,42 @@ public class ListenerRegistry implements SmartLifecycle {
   /** Ends a pause; does nothing if there is none. */
   public void resume(String id) {
     requireListenersWithId(id).forEach(ListenerLifecycle::resume);
+  }
+
+  /**
+   * Changes the most calls of a listener that run at the same time, without a rebalance; running
+   * calls finish. The value replaces the configured one in this instance until the application
+   * ends, also over a stop and start of the listener. It counts for all topics of the listener
+   * together if that has an inbox or a configured concurrency, and otherwise for each. A warning is
+   * logged if listeners with an inbox can then take the whole connection pool.
+   *
+   * @throws IllegalArgumentException if it is less than 1
+   * @throws IllegalStateException if the listener was ported from Spring AMQP with one thread,
+   *     whose order it keeps
+   */
+  public void setConcurrency(String id, int calls) {
+    consumers.setConcurrency(requireListenersWithId(id), calls);
+  }
+
+  /**
+   * Sets the most calls of a listener per second, for each of its topics. The value replaces the
+   * configured one in this instance until the application ends, also over a stop and start of the
+   * listener.
+   *
+   * @throws IllegalArgumentException unless it is above 0 and at most a million
+   */
+  public void setRateLimit(String id, double perSecond) {
+    CallLimits.requireValidRate(perSecond);
+    requireListenersWithId(id).forEach(run -> run.limits.setCallsPerSecond(perSecond));
+  }
+
+  /**
+   * Removes the rate limit of a listener in this instance, also a configured one, until the
+   * application ends.
+   */
+  public void removeRateLimit(String id) {
+    requireListenersWithId(id)
+        .forEach(run -> run.limits.setCallsPerSecond(CallLimits.NO_RATE_LIMIT));
   }
 
   /**
@@ -154,7 +191,7 @@ public class ListenerRegistry implements SmartLifecycle {
     consumers.validateAndRegister(listeners);
     List<ListenerLifecycle> fresh =
         listeners.stream()
-            .map(one -> new ListenerLifecycle(one, () -> consumers.start(one)))
+            .map(one -> new ListenerLifecycle(one, limits -> consumers.start(one, limits)))
             .toList();
     enableAutoStartupListeners(fresh);
     listenerLifecycles.addAll(fresh);

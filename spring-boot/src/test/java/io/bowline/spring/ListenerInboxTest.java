@@ -330,8 +330,13 @@ final class ListenerInboxTest {
     log.addAppender(warnings);
     warnings.start();
     try {
-      shop.run(context -> assertRunAtOnce(shop, context, List.of(beans, audit, 16)));
-      assertEquals(warned, warnings.list.size(), warnings.list::toString);
+      shop.run(
+          context -> {
+            assertRunAtOnce(shop, context, List.of(beans, audit, 16));
+            assertEquals(warned, warnings.list.size(), warnings.list::toString);
+            context.getBean(ListenerRegistry.class).setConcurrency("audit", Integer.parseInt(pool));
+            assertEquals(warned + 1, warnings.list.size(), "a change repeats the warning");
+          });
     } finally {
       log.detachAppender(warnings);
     }

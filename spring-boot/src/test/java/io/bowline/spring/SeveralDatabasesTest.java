@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -559,6 +560,36 @@ final class SeveralDatabasesTest {
           appendOrder(context, "north", 2);
           tenants.north.awaitInvoices(2);
           awaitHealth(context, "level=UP");
+        });
+  }
+
+  static class HeldInvoices {
+    final Semaphore mayReturn = new Semaphore(0);
+
+    @BowlineListener(
+        topics = {Shop.TOPIC, DEAD_LETTERS},
+        group = "held",
+        inbox = true,
+        concurrency = 1)
+    void bill(String order) throws InterruptedException {
+      mayReturn.acquire();
+    }
+  }
+
+  @Test
+  void aRaisedConcurrencyAppliesToEachDatabaseOfAListenerWithSeveralTopics() {
+    shop.with(HeldInvoices.class);
+    run(
+        (context, tenants) -> {
+          Semaphore calls = context.getBean(HeldInvoices.class).mayReturn;
+          for (int number = 0; number < 5; number++) {
+            appendOrder(context, "north", number);
+            appendOrder(context, "south", number);
+          }
+          Patience.until("each database has one call", () -> calls.getQueueLength() == 2);
+          context.getBean(ListenerRegistry.class).setConcurrency("held", 3);
+          Patience.until("each database has three calls", () -> calls.getQueueLength() == 6);
+          calls.release(10);
         });
   }
 }

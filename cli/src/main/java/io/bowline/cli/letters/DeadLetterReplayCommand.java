@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
     description = "Sends dead letters back to their topics, in order.",
     footer = {
       "",
-      "Every group of the topic receives them, unless you pass --only-group.",
+      "Every group of the topic receives them, unless they were shed or you pass --only-group.",
       "Exit status 1 if a selected message was not replayed. It can be run again.",
       "",
       "  bowline dead-letters replay kafka://localhost:9092 beans.dead bean-service --all"

@@ -15,6 +15,7 @@ import io.bowline.engine.Plural;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Growable;
 import io.bowline.transport.Growth;
+import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -38,6 +39,9 @@ import picocli.CommandLine.Parameters;
       "  bowline grow kafka://localhost:9092 beans.deduct --lanes 16 --dry-run"
     })
 public final class GrowCommand extends Subcommand.BrokerCommand {
+  /** The plan warns of a group with at least this many unhandled messages. */
+  private static final long LARGE_BACKLOG_MESSAGES = 1_000;
+
   private final Terminal terminal;
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
@@ -78,10 +82,30 @@ public final class GrowCommand extends Subcommand.BrokerCommand {
             "A producer that does not move within %s can be overtaken by its successor."
                 .formatted(Durations.format(wait)));
       }
+      if (planned.state() == Growth.State.PLANNED) {
+        warnOfLargeBacklogs(admin, planned);
+      }
       Growth result =
           needed && !changeOptions.isDryRun() ? growTopic(admin, planned, wait) : planned;
       output.printResult(toJson(result, needed), () -> output.print(describeResult(planned, wait)));
       return ExitStatus.OK;
+    }
+  }
+
+  private void warnOfLargeBacklogs(BrokerAdmin admin, Growth planned) {
+    try {
+      for (String group : admin.groups(topic)) {
+        long messages = admin.backlog(topic, group).messages();
+        if (messages >= LARGE_BACKLOG_MESSAGES) {
+          output.printToStderr(
+              "Group %s has a backlog of %s messages. Members that get the new lanes idle until it is handled. Add members now, up to %s in all, and grow after the backlog."
+                  .formatted(group, messages, planned.from()));
+        }
+      }
+    } catch (TransportException unknown) {
+      output.printToStderr(
+          "New lanes wait for a group's backlog, which could not be checked: "
+              + unknown.getMessage());
     }
   }
 

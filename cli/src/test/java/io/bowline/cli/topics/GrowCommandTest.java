@@ -10,10 +10,14 @@ import io.bowline.cli.LoggedChanges;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,5 +72,20 @@ final class GrowCommandTest {
     assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused.err());
     assertTrue(refused.err().contains("The nearest number that works is 12"), refused.err());
     assertEquals(4, lanes());
+  }
+
+  @Test
+  void aLargeBacklogIsWarnedOfAndTheTopicStillGrows() {
+    bowline.admin().ensure(TopicSpec.of("beans").lanes(4).groups("billing"));
+    assertEquals("", Shell.run("grow", address, "beans", "--lanes=8", "--dry-run").err());
+    try (ReliableProducer producer = bowline.producer("shop").open()) {
+      IntStream.range(0, 1_000)
+          .mapToObj(i -> producer.send(Message.to("beans").key("k" + i)))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+    Result grown = Shell.run("grow", address, "beans", "--lanes=8");
+    assertTrue(grown.err().contains("Group billing has a backlog of"), grown.err());
+    assertEquals(8, lanes());
   }
 }

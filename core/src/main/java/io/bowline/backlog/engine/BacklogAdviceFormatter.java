@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Puts into words the advice on how to drain a backlog. Pure. */
@@ -19,15 +18,15 @@ final class BacklogAdviceFormatter {
   private final Duration drainWithin;
   private final BacklogRates.Rates rates;
   private final String brokerWithholdingReason;
-  private final Optional<String> growableTopic;
+  private final ScalingConstraints constraints;
 
   BacklogAdviceFormatter(
       Team groupCapacity,
       Duration drainWithin,
       BacklogRates.Rates rates,
       String brokerWithholdingReason,
-      Optional<String> growableTopic) {
-    this.growableTopic = growableTopic;
+      ScalingConstraints constraints) {
+    this.constraints = constraints;
     this.brokerWithholdingReason = brokerWithholdingReason;
     this.groupCapacity = groupCapacity;
     this.drainWithin = drainWithin;
@@ -37,6 +36,9 @@ final class BacklogAdviceFormatter {
   String describe(Limit limit, OptionalInt workers, OptionalInt members, OptionalInt lanes) {
     if (limit == Limit.UNKNOWN) {
       return "It was not measured for long enough to say what would help: the log says so later.";
+    }
+    if (Double.isNaN(rates.growth())) {
+      return describeWhyMessagesAreHeldBack();
     }
     return String.format(
             Locale.ROOT,
@@ -64,7 +66,9 @@ final class BacklogAdviceFormatter {
     workers.ifPresent(more -> ways.add(describeMoreWorkers(more)));
     members.ifPresent(
         more -> {
-          if (more > 0 && lanes.isEmpty()) {
+          if (more > 0
+              && lanes.isEmpty()
+              && more + 1 < constraints.maxBusyMembers().orElse(Integer.MAX_VALUE)) {
             ways.add(more + " more members");
           }
         });
@@ -76,14 +80,45 @@ final class BacklogAdviceFormatter {
                 + " takes "
                 + String.join(", or ", ways)
                 + ".";
-    return lanes.isEmpty() ? now : now + describeLaneShortage(members.orElse(0), lanes.getAsInt());
+    return now
+        + describeNeededConnections(workers)
+        + describeMemberCeiling()
+        + (lanes.isEmpty() ? "" : describeLaneShortage(members.orElse(0), lanes.getAsInt()));
+  }
+
+  private String describeNeededConnections(OptionalInt workers) {
+    if (workers.isEmpty() || !constraints.callsHoldConnections()) {
+      return "";
+    }
+    String needed =
+        groupCapacity.members() == 0
+            ? "%d more connections over all members".formatted(workers.getAsInt())
+            : "%d connections in each member"
+                .formatted(concurrencyOfEachMember(workers.getAsInt()));
+    return " Each worker holds a database connection, so that concurrency needs "
+        + needed
+        + ", besides those of the application. Keep it below the size of the pool: workers that"
+        + " wait for a connection look busy, and block the application's own requests.";
+  }
+
+  private String describeMemberCeiling() {
+    return constraints.maxBusyMembers().isEmpty()
+        ? ""
+        : " More members help up to at most %d in all, since each of the topic's queues serves one member at a time."
+            .formatted(constraints.maxBusyMembers().getAsInt());
+  }
+
+  private long concurrencyOfEachMember(int additionalWorkers) {
+    return groupCapacity.concurrency()
+        + (long) Math.ceil((double) additionalWorkers / groupCapacity.members());
   }
 
   private String describeLaneShortage(int moreMembers, int neededLanes) {
     return " It would take %s members, but the topic has %s lanes, and no more members get work."
             .formatted(neededLanes, groupCapacity.lanes())
         + (moreMembers > 0 ? " %s more members, batches".formatted(moreMembers) : " Batches")
-        + " and shedding help now. More lanes do not drain what is stored; "
+        + " and shedding help now. More lanes do not drain what is stored, so add them"
+        + " only after the backlog"
         + describeHowToAddLanes(neededLanes);
   }
 
@@ -92,19 +127,17 @@ final class BacklogAdviceFormatter {
         Math.min(
             (neededLanes - 1) / groupCapacity.lanes() + 1,
             TopicSpec.MAX_LANES / groupCapacity.lanes());
-    return growableTopic.isEmpty() || factor < 2
-        ? "for later messages they need a new topic."
-        : "for later messages: bowline grow ADDRESS %s --lanes %s"
-            .formatted(growableTopic.get(), factor * groupCapacity.lanes());
+    return constraints.growableTopic().isEmpty() || factor < 2
+        ? ", by bowline move --lanes or with a new topic."
+        : ": bowline grow ADDRESS %s --lanes %s"
+            .formatted(constraints.growableTopic().get(), factor * groupCapacity.lanes());
   }
 
   private String describeMoreWorkers(int additionalWorkers) {
     if (groupCapacity.members() == 0) {
       return additionalWorkers + " more workers over all members (concurrency)";
     }
-    int each =
-        groupCapacity.concurrency()
-            + (int) Math.ceil((double) additionalWorkers / groupCapacity.members());
+    long each = concurrencyOfEachMember(additionalWorkers);
     return "concurrency %d instead of %d in each of %d members"
         .formatted(each, groupCapacity.concurrency(), groupCapacity.members());
   }

@@ -36,7 +36,7 @@ public final class BacklogAdvisor {
   private final Team groupCapacity;
   private final Duration drainWithin;
   private final String brokerWithholdingReason;
-  private final Optional<String> growableTopic;
+  private final ScalingConstraints constraints;
 
   private BacklogAdvisor(
       long backlogMessages,
@@ -44,8 +44,8 @@ public final class BacklogAdvisor {
       Team groupCapacity,
       Duration drainWithin,
       String brokerWithholdingReason,
-      Optional<String> growableTopic) {
-    this.growableTopic = growableTopic;
+      ScalingConstraints constraints) {
+    this.constraints = constraints;
     this.backlogMessages = backlogMessages;
     this.rates = rates;
     this.groupCapacity = groupCapacity;
@@ -53,23 +53,19 @@ public final class BacklogAdvisor {
     this.brokerWithholdingReason = brokerWithholdingReason;
   }
 
-  /**
-   * Advice for a backlog of this size; its limit is UNKNOWN if the size is unknown.
-   *
-   * @param growable the topic, if it can get more lanes
-   */
+  /** Advice for a backlog of this size; its limit is UNKNOWN if the size is unknown. */
   public static BacklogAdvice advise(
       BacklogView view,
       BacklogRates.Rates rates,
       Team team,
       Duration drainWithin,
-      Optional<String> growable) {
+      ScalingConstraints constraints) {
     if (!view.isKnown()) {
       BacklogRates.Rates unseen = new BacklogRates.Rates(Double.NaN, rates.served(), 0, 0, 0, 0);
-      return new BacklogAdvisor(0, unseen, team, drainWithin, "", growable).computeAdvice();
+      return new BacklogAdvisor(0, unseen, team, drainWithin, "", constraints).computeAdvice();
     }
     return new BacklogAdvisor(
-            view.messages().orElse(0), rates, team, drainWithin, view.heldBack(), growable)
+            view.messages().orElse(0), rates, team, drainWithin, view.heldBack(), constraints)
         .computeAdvice();
   }
 
@@ -85,7 +81,8 @@ public final class BacklogAdvisor {
           groupCapacity.lanes() == 0
               ? more
               : Math.max(0, groupCapacity.lanes() - groupCapacity.members());
-      members = OptionalInt.of(Math.min(more, free));
+      int othersWithWork = constraints.maxBusyMembers().orElse(Integer.MAX_VALUE) - 1;
+      members = OptionalInt.of(Math.min(Math.min(more, free), othersWithWork));
       lanes = more > free ? OptionalInt.of(groupCapacity.members() + more) : OptionalInt.empty();
     }
     double served = rates.served() * Math.max(1, groupCapacity.members());
@@ -98,13 +95,13 @@ public final class BacklogAdvisor {
         members,
         lanes,
         new BacklogAdviceFormatter(
-                groupCapacity, drainWithin, rates, brokerWithholdingReason, growableTopic)
+                groupCapacity, drainWithin, rates, brokerWithholdingReason, constraints)
             .describe(limit, workers, members, lanes));
   }
 
   private Limit findBottleneck() {
     if (Double.isNaN(rates.growth()) || Double.isNaN(rates.served())) {
-      return Limit.UNKNOWN;
+      return groupCapacity.heldBack().isEmpty() ? Limit.UNKNOWN : Limit.HELD_BACK;
     }
     if (throughputShortfallPerSecond() <= 0) {
       return Limit.NONE;

@@ -4,6 +4,7 @@ package io.bowline.consumer.engine;
 import io.bowline.attempt.AttemptStore;
 import io.bowline.backlog.BacklogLevel;
 import io.bowline.backlog.Team;
+import io.bowline.backlog.engine.ScalingConstraints;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.HandleContext;
 import io.bowline.consumer.engine.admission.Bulkheads;
@@ -44,6 +45,7 @@ import io.bowline.consumer.engine.stored.RetryStoreCoordinator;
 import io.bowline.consumer.engine.stored.RetryStoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.AtRisk;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.ReplayGroups;
@@ -55,7 +57,6 @@ import io.bowline.transport.Backlog;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Growable;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -72,8 +73,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the parts of a consumer and connects them. */
 public final class ConsumerAssembler {
-  /** The most threads that call asynchronous handlers. */
-  public static final int MAX_CALLING_THREADS = 16;
 
   /**
    * Without a limit of its own, a consumer holds at most the heap's size divided by this number.
@@ -83,6 +82,7 @@ public final class ConsumerAssembler {
   private final Connected broker;
   private final ConsumerSettings settings;
   private final HandlerObservations observations;
+  private final CallLimits limits;
 
   /** The actions that close the parts created so far, the last one first, if the assembly fails. */
   private final Deque<Runnable> cleanupActions = new ArrayDeque<>();
@@ -90,6 +90,12 @@ public final class ConsumerAssembler {
   public ConsumerAssembler(Connected broker, ConsumerSettings settings) {
     this.broker = broker;
     this.settings = settings;
+    Bulkheads.BulkheadSettings bulkheads = settings.bulkheads();
+    this.limits =
+        new CallLimits(
+            settings.concurrency(),
+            bulkheads == null ? 1 : bulkheads.maxResources(),
+            settings.maxCallsPerSecond());
     this.observations =
         new HandlerObservations(
             broker.telemetry(), new HandleContext.Receiver(broker.system(), settings.group()));
@@ -144,7 +150,7 @@ public final class ConsumerAssembler {
     meters.registerFencedLanesGauge(monitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parked == null ? 0 : parked.size());
     LoadShedder shed = createLoadShedder(threads, checks);
-    BacklogMonitor backlog = createBacklogMonitor(gate, shed);
+    BacklogMonitor backlog = createBacklogMonitor(gate, shed, checks);
     meters.registerLagGauge(backlog::backlogMessages);
     registerReplayGauges(meters, backlog);
     meters.registerStoreUnreachableGauge(() -> stores.healthReason().isPresent());
@@ -162,14 +168,14 @@ public final class ConsumerAssembler {
     FailureHandlingComponents failures =
         new FailureHandlingComponents(
             handling, deadLetters, parked, attempts, broker.machine().random());
-    KeyQueueOperations steps = KeyQueueOperations.of(call, settings.concurrency(), threads);
+    KeyQueueOperations steps = KeyQueueOperations.of(call, limits::maxRunningCalls, threads);
     RetryStoreCoordinator retries =
         stored == null
             ? null
             : stored.createCoordinator(
                 () ->
                     RetryStoreAssembler.leaseLimits(
-                        settings.concurrency(), call.maxBatchSize(), memory.currentLimitBytes()),
+                        limits.maxRunningCalls(), call.maxBatchSize(), memory.currentLimitBytes()),
                 steps,
                 gate,
                 meters,
@@ -180,7 +186,7 @@ public final class ConsumerAssembler {
         new KeyQueueRunner(
             steps,
             call,
-            settings.concurrency(),
+            limits::maxRunningCalls,
             createStages(call, steps, hooks, failures, early, retries, shed));
     List<DeadLetterSender> copies =
         Stream.of(deadLetters, shed == null ? null : shed.parkingSender())
@@ -188,6 +194,7 @@ public final class ConsumerAssembler {
             .toList();
     ConsumerComponents parts =
         new ConsumerComponents(
+            limits,
             threads,
             worker,
             retries == null ? List.of() : List.of(retries),
@@ -281,6 +288,7 @@ public final class ConsumerAssembler {
     Bulkheads bulkheads =
         new Bulkheads(
             rule,
+            limits::concurrency,
             broker.machine().clock()::nanos,
             retries == null ? null : retries.asBulkheadOverflow());
     threads.runPeriodically(Bulkheads.CHECK_INTERVAL, bulkheads::moveBacklogOfSlowResources);
@@ -299,7 +307,7 @@ public final class ConsumerAssembler {
   }
 
   private CallAdmissionGate createAdmissionGate(SteadyClock clock, HandlerThreadPool threads) {
-    double perSecond = settings.maxCallsPerSecond();
+    double perSecond = limits.callsPerSecond();
     CircuitBreaker breaker = settings.breaker();
     TokenBucket limit =
         Double.isInfinite(perSecond) ? null : new TokenBucket(perSecond, clock.nanos());
@@ -327,7 +335,7 @@ public final class ConsumerAssembler {
       @Nullable RetryStoreAssembler retryStoreAssembly,
       GroupMembershipGuard membership,
       HandlerCompatibilityCheck checks) {
-    long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.maxCallsPerSecond())));
+
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =
         () -> {
@@ -342,7 +350,7 @@ public final class ConsumerAssembler {
           return reasons;
         };
     return new ConsumerHealthMonitor(
-        describeConsumer(), stuck, slowest, settings.concurrency(), clock::nanos, gate, outside);
+        describeConsumer(), stuck, limits, clock::nanos, gate, outside);
   }
 
   private List<String> describeLostConnections() {
@@ -370,6 +378,7 @@ public final class ConsumerAssembler {
     meters.registerMemoryUsageGauges(monitor::heldMessageCount, monitor::heldBytes);
     meters.registerMemoryLimitGauges(
         settings.subscription().maxUnsettled(), memory::currentLimitBytes);
+    meters.registerCallLimitGauges(limits);
     meters.registerHealthGauges(monitor::health);
     return meters;
   }
@@ -397,7 +406,7 @@ public final class ConsumerAssembler {
   }
 
   private BacklogMonitor createBacklogMonitor(
-      CallAdmissionGate gate, @Nullable LoadShedder shedder) {
+      CallAdmissionGate gate, @Nullable LoadShedder shedder, HandlerCompatibilityCheck checks) {
     Supplier<Backlog> question =
         () -> broker.transport().admin().backlog(settings.topic(), settings.group());
     BacklogMonitor.BacklogQuery asked =
@@ -415,7 +424,11 @@ public final class ConsumerAssembler {
             alarm.policy(),
             new BacklogNotifier(alarm.listener(), broker.machine()),
             (owned, lanes) -> estimateGroupCapacity(gate, owned, lanes),
-            () -> broker.transport().capability(Growable.class).isPresent());
+            maxBusyMembers ->
+                new ScalingConstraints(
+                    broker.transport().capability(Growable.class).map(any -> settings.topic()),
+                    checks.holdsConnectionDuringCalls(),
+                    maxBusyMembers));
     return new BacklogMonitor(asked, broker.machine(), notifying, shedder);
   }
 
@@ -433,10 +446,10 @@ public final class ConsumerAssembler {
     int members =
         ownedLaneCount == 0 ? 0 : Math.max(1, Math.round((float) topicLaneCount / ownedLaneCount));
     return new Team(
-        settings.concurrency(),
+        limits.concurrency(),
         members,
         ownedLaneCount == 0 ? 0 : topicLaneCount,
-        settings.maxCallsPerSecond(),
+        limits.callsPerSecond(),
         heldBack);
   }
 
@@ -447,7 +460,10 @@ public final class ConsumerAssembler {
         ? null
         : new LoadShedder(
             describeConsumer(),
-            message -> checks.mayShed(message) && said.shedPredicate().test(message),
+            message ->
+                checks.mayShed(message)
+                    && !ReplayRestriction.isReplayOf(settings.group(), message)
+                    && said.shedPredicate().test(message),
             openDeadLetterOrParkingSender(
                 "parking", said.parkingTopic(), settings.group() + ".shed", threads),
             new BacklogLevel(said.policy()));
@@ -532,10 +548,11 @@ public final class ConsumerAssembler {
     Boolean said = settings.virtualThreads();
     boolean virtual = said == null ? VirtualThreads.areAvailableWithoutPinning() : said;
     ThreadFactory threads = virtual ? VirtualThreads.threadFactory().orElseThrow() : Thread::new;
-    boolean blocking = kind == HandlerAdapter.CompletionMode.BLOCKING;
-    int most =
-        blocking ? settings.concurrency() : Math.min(settings.concurrency(), MAX_CALLING_THREADS);
-    return new HandlerThreadPool(broker.machine(), settings.group(), most, threads);
+    return new HandlerThreadPool(
+        broker.machine(),
+        settings.group(),
+        HandlerThreadPool.threadCount(kind, limits.maxRunningCalls()),
+        threads);
   }
 
   /**

@@ -9,6 +9,7 @@ import io.bowline.consumer.engine.health.ConsumerHealthMonitor;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.held.ArrivalListener;
 import io.bowline.consumer.engine.held.RedeliveryTracker;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.machine.Machine;
 import java.util.List;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * loop, which gives its stages only those that they use.
  */
 record ConsumerComponents(
+    CallLimits limits,
     HandlerThreadPool threads,
     KeyQueueRunner queueRunner,
     List<ArrivalListener> arrivalListeners,

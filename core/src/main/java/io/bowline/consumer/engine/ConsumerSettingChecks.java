@@ -6,7 +6,6 @@ import java.time.Duration;
 
 /** Checks the values of settings. */
 public final class ConsumerSettingChecks {
-  private static final double MAX_RATE_PER_SECOND = 1_000_000;
 
   private ConsumerSettingChecks() {}
 
@@ -45,13 +44,5 @@ public final class ConsumerSettingChecks {
               .formatted(settingName, consumedTopic, consumedTopic));
     }
     return targetTopic;
-  }
-
-  public static double requireValidRate(double perSecond) {
-    if (!(perSecond > 0 && perSecond <= MAX_RATE_PER_SECOND)) {
-      throw new IllegalArgumentException(
-          "A rate limit is above 0 and at most 1,000,000 a second, but it was " + perSecond);
-    }
-    return perSecond;
   }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param postponesCommits whether handled messages may be committed late, since an inbox skips them
  * @param hasMessageFilter whether a predicate keeps messages from the handler
  * @param groupStart null if a new group starts with the oldest message
- * @param concurrency the most messages at work at once
+ * @param concurrency the most running calls at the start; with bulkheads, for each resource
  * @param sharedConcurrency null if no other consumer shares a limit on running calls
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
  * @param maxBytesInMemory the most bytes of messages in memory; empty for a share of the heap
@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * @param dedupeStore null if no store remembers processed messages
  * @param redeliveryWindow how long after its effect a message may come again
  * @param sentLog null if watermarks are not recorded
- * @param maxCallsPerSecond the most calls of the handler in a second; infinite for no limit
+ * @param maxCallsPerSecond the most calls of the handler in a second, at the start; infinite for no
+ *     limit
  * @param breaker null for no circuit breaker
  * @param breakerGiveUpAfter when the breaker lets all messages use up their attempts; null for
  *     never

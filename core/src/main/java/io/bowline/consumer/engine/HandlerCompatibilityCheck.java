@@ -186,6 +186,11 @@ public final class HandlerCompatibilityCheck {
     return !hasVersionGuard || message.stamp().flatMap(Stamp::keyNumber).isEmpty();
   }
 
+  /** Whether the handler is known to run in the transaction of an inbox or version guard. */
+  boolean holdsConnectionDuringCalls() {
+    return stores.stream().anyMatch(DeduplicatingHandler.class::isInstance);
+  }
+
   /** What may stop keys or lose data although the consumer runs, for its health. */
   List<String> healthRisks() {
     return Stream.concat(

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +37,7 @@ final class KeyQueueRunner {
   private final KeyScheduler scheduler;
   private final HandlerThreadPool threads;
   private final HandlerAdapter handler;
-  private final int concurrency;
+  private final IntSupplier concurrency;
   private final HandlerCallHooks hooks;
   private final ReadyKeyDispatcher readyKeys;
   private final KeyQueueOperations queueOperations;
@@ -67,7 +68,7 @@ final class KeyQueueRunner {
   KeyQueueRunner(
       KeyQueueOperations queueOperations,
       HandlerAdapter handler,
-      int concurrency,
+      IntSupplier concurrency,
       ProcessingStages stages) {
     this.queueOperations = queueOperations;
     this.threads = queueOperations.threads();
@@ -103,6 +104,15 @@ final class KeyQueueRunner {
     }
   }
 
+  /** Adapts the threads to a new concurrency, and starts the calls that it allows. */
+  void onConcurrencyChanged() {
+    threads.resize(HandlerThreadPool.threadCount(handler.completionMode(), concurrency.getAsInt()));
+    if (bulkheads != null) {
+      bulkheads.grantFreePermits().forEach(scheduleQueue);
+    }
+    readyKeys.handOverToOtherThread();
+  }
+
   /** Runs waiting queues on this thread, until there is none or another task needs the thread. */
   private void runReadyQueues(boolean wasJustWoken) {
     for (KeyQueue queue = readyKeys.takeNextQueue(wasJustWoken);
@@ -120,7 +130,7 @@ final class KeyQueueRunner {
   }
 
   private boolean mustYieldThread() {
-    return threads.hasWaitingTask() || threads.isStopped();
+    return threads.hasWaitingTask() || threads.isStopped() || threads.hasSurplusThreads();
   }
 
   /** How the work on a queue, or one call for it, has ended. */
@@ -220,7 +230,7 @@ final class KeyQueueRunner {
    * keys.
    */
   private boolean isHotKey(KeyQueue queue) {
-    return (long) queue.lengthAtLastTake * concurrency > 2L * heldMessageCount;
+    return (long) queue.lengthAtLastTake * concurrency.getAsInt() > 2L * heldMessageCount;
   }
 
   private CallResult fillBatchAndInvoke(HandlerInvocation call) {

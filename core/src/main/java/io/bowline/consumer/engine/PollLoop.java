@@ -46,6 +46,7 @@ final class PollLoop {
   private final SubscriptionState subscriptionState;
   private final PollTimeoutPolicy pollWait;
   private final RunnableMessageCounter runnableMessages;
+  private final ReadAheadEstimator readAhead;
   private final DeliveryDispatcher dispatcher;
   private final MessageAcknowledger acknowledger;
   private final SubscriptionDrainer drainer;
@@ -75,7 +76,7 @@ final class PollLoop {
             heldMessages,
             settings.subscription().maxUnsettled(),
             parts.memoryShare().currentLimitBytes(),
-            settings.concurrency(),
+            parts.limits()::maxRunningCalls,
             parts.queueRunner().maxBatchSize());
     Optional<RequiredStore> gapStore = GapStoreDependency.of(settings.gapSettings());
     this.gapTracker =
@@ -84,7 +85,8 @@ final class PollLoop {
             heldMessages,
             parts.machine(),
             () -> gapStore.filter(parts.storeOutageDetector()::hasUnansweredProbe).isPresent());
-    this.runnableMessages = new RunnableMessageCounter(settings.concurrency());
+    this.runnableMessages = new RunnableMessageCounter(parts.limits()::maxRunningCalls);
+    this.readAhead = new ReadAheadEstimator(parts.limits(), clock.nanos());
     WrongLaneDetector wrongLanes = new WrongLaneDetector(parts.meters());
     LaneAssignmentListener lanes =
         new LaneAssignmentListener(
@@ -178,6 +180,9 @@ final class PollLoop {
       room = recomputePollCapacity();
     }
     subscriptionState.prefetching().ifPresent(this::reportDemandIfDue);
+    if (!subscriptionState.holdsLanesAlone()) {
+      limitReadAhead();
+    }
     Duration wait = awaits ? Duration.ZERO : pollWait.nextWait(heldMessages.messageCount());
     List<Delivery> deliveries = subscriptionState.subscription().poll(room, laneFlowControl, wait);
     if (room > 0 && deliveries.isEmpty() && !awaits) {
@@ -199,6 +204,7 @@ final class PollLoop {
     int ownLanes =
         subscriptionState.holdsLanesAlone() ? subscriptionState.assignments().ownedLaneCount() : 0;
     parts.backlogMonitor().inMemoryBacklog().sampleBacklog(heldMessages, ownLanes, settledCount());
+    parts.backlogMonitor().setMaxBusyMembers(subscriptionState.lanePausing().maxBusyMembers());
     return drainer.findStoreForcingLeave();
   }
 
@@ -219,6 +225,22 @@ final class PollLoop {
         && !subscriptionState.lanePausing().fencedLanes().containsKey(lane);
   }
 
+  /** Leaves to other members the messages of shared lanes that would only wait here. */
+  private void limitReadAhead() {
+    int running = 0;
+    int waiting = 0;
+    for (AssignedLaneState lane : heldMessages.allLanes()) {
+      running += lane.runningCount();
+      waiting += lane.waitingKeyCount();
+    }
+    readAhead.addSample(running, settledCount(), clock.nanos());
+    // Batches are filled from the waiting messages, and an open circuit searches for a good one.
+    boolean needsAll = parts.queueRunner().maxBatchSize() > 1 || parts.gate().isCircuitOpen();
+    subscriptionState
+        .lanePausing()
+        .limitReadAhead(needsAll ? Integer.MAX_VALUE : readAhead.wantedMessages(waiting));
+  }
+
   private void reportDemandIfDue(Prefetching prefetching) {
     Instant now = clock.instant();
     if (now.isBefore(nextDemandReportAt)) {
@@ -234,7 +256,9 @@ final class PollLoop {
               : runnableMessages.findStarvedLanes(heldMessages.allLanes(), now);
     }
     prefetching.reportDemand(
-        wanted && AssignedLaneState.runningCount(heldMessages.allLanes()) < settings.concurrency(),
+        wanted
+            && AssignedLaneState.runningCount(heldMessages.allLanes())
+                < parts.limits().maxRunningCalls(),
         starvedLanes);
   }
 

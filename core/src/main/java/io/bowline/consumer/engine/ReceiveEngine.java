@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import io.bowline.backlog.BacklogAdvice;
 import io.bowline.backlog.BacklogView;
 import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.Health;
@@ -10,9 +11,11 @@ import io.bowline.consumer.engine.failure.OutOfTurnResender;
 import io.bowline.consumer.engine.failure.ParkedKeys;
 import io.bowline.consumer.engine.gap.GapReportingComponents;
 import io.bowline.consumer.engine.stored.RetryStoreCoordinator;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.Names;
 import io.bowline.engine.RequiredStore;
+import io.bowline.engine.SharedConcurrency;
 import io.bowline.engine.TagFilteringConsumer;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.gap.Dismissal;
@@ -29,6 +32,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -68,6 +72,7 @@ public final class ReceiveEngine
   private volatile Duration drainTimeout = DEFAULT_DRAIN;
   private final AtomicLong settledByEarlierSubscriptions = new AtomicLong();
   private final ThrottledLog throttledLog = new ThrottledLog(log);
+  private final Object limitChangeLock = new Object();
   private final GapReportingComponents gaps;
   private final @Nullable RetryStoreCoordinator storedRetries;
 
@@ -417,6 +422,72 @@ public final class ReceiveEngine
   }
 
   @Override
+  public int concurrency() {
+    return parts.limits().concurrency();
+  }
+
+  @Override
+  public void setConcurrency(int handlers) {
+    CallLimits.requireValidConcurrency(handlers);
+    SharedConcurrency shared = settings.sharedConcurrency();
+    if (shared != null && handlers > shared.limit()) {
+      throw new IllegalStateException(
+          "Consumer %s of %s cannot run %d calls: the topics of its listener share a concurrency of %d. Use ListenerRegistry.setConcurrency"
+              .formatted(group(), topic(), handlers, shared.limit()));
+    }
+    synchronized (limitChangeLock) {
+      int before = concurrency();
+      if (handlers != before) {
+        parts.limits().setConcurrency(handlers);
+        parts.queueRunner().onConcurrencyChanged();
+        log.info(
+            "Consumer {} of {} changed its concurrency from {} to {}{}",
+            group(),
+            topic(),
+            before,
+            handlers,
+            settings.orderPerLane() ? ". With order per lane, each lane runs only one call" : "");
+      }
+    }
+  }
+
+  @Override
+  public OptionalDouble rateLimit() {
+    return parts.limits().rateLimit();
+  }
+
+  @Override
+  public void setRateLimit(double perSecond) {
+    changeRate(CallLimits.requireValidRate(perSecond));
+  }
+
+  @Override
+  public void removeRateLimit() {
+    changeRate(CallLimits.NO_RATE_LIMIT);
+  }
+
+  private void changeRate(double perSecond) {
+    synchronized (limitChangeLock) {
+      double before = parts.limits().callsPerSecond();
+      if (perSecond != before) {
+        // The gate goes first, since it restarts the wait that health compares with the rate.
+        parts.gate().changeRate(perSecond);
+        parts.limits().setCallsPerSecond(perSecond);
+        log.info(
+            "Consumer {} of {} changed its rate limit from {} to {}",
+            group(),
+            topic(),
+            describeRate(before),
+            describeRate(perSecond));
+      }
+    }
+  }
+
+  private static String describeRate(double perSecond) {
+    return Double.isInfinite(perSecond) ? "none" : perSecond + " a second";
+  }
+
+  @Override
   public Health health() {
     return parts.healthMonitor().health();
   }
@@ -425,6 +496,11 @@ public final class ReceiveEngine
   public BacklogView backlog() {
     parts.backlogMonitor().startChecks(closeRequested);
     return parts.backlogMonitor().latestView();
+  }
+
+  @Override
+  public Optional<BacklogAdvice> backlogAdvice() {
+    return parts.backlogMonitor().latestAdvice();
   }
 
   @Override

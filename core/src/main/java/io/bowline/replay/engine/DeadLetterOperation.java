@@ -107,12 +107,10 @@ public final class DeadLetterOperation {
   public ReplayReport replay(String operator, Consumer<Entry> results) {
     ReplayResultCollector tally = new ReplayResultCollector(request, results);
     DeadLetterPassResult ending = runWithChangeLog(operator, tally);
-    List<String> warnings = new ArrayList<>();
-    if (!request.action().onlyToGroup()) {
-      warnings.addAll(
-          OtherGroups.warnThatReplayReachesOthers(
-              broker.transport().admin(), tally.replayTargetTopics(), request.group()));
-    }
+    List<String> warnings =
+        new ArrayList<>(
+            OtherGroups.warnThatReplayReachesOthers(
+                broker.transport().admin(), tally.replayTargetTopics(), request.group()));
     Optional.ofNullable(unrecordedPositionWarning).ifPresent(warnings::add);
     return tally.replayReport(limits.dryRun(), ending, warnings);
   }

@@ -36,6 +36,8 @@ public record ReplayRequest(
     DeadLetterCriteria criteria,
     int maxReplays,
     ReplayAction action) {
+  /** The exception that the copy of a shed message names. */
+  private static final String SHED_REASON = "io.bowline.consumer.MessageShed";
 
   /**
    * What happens to the selected letters.
@@ -132,12 +134,19 @@ public record ReplayRequest(
     if (!criteria.test(letter)) {
       return Fate.NOT_SELECTED;
     }
-    if (action.onlyToGroup && !headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1")) {
+    if (isOnlyForGroup(letter)
+        && !headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1")) {
       return Fate.NO_ORIGIN; // the group may not read that topic, and all others would skip it
     }
     return DeadLetterHeaderReader.replayCount(letter) < maxReplays
         ? Fate.REPLAYED
         : Fate.REPLAYED_TOO_OFTEN;
+  }
+
+  /** Whether other groups skip the letter's replay. They have all had a message that was shed. */
+  boolean isOnlyForGroup(Received letter) {
+    return action.onlyToGroup
+        || SHED_REASON.equals(letter.headers().get(DeadLetterHeaders.EXCEPTION));
   }
 
   /** The message for its original topic, without the headers of the dead letter. */
@@ -161,7 +170,7 @@ public record ReplayRequest(
 
   private Message applyBodyAndGroupRestriction(Message copy, Received letter) {
     Message corrected = action.correctedBody == null ? copy : copy.body(action.correctedBody);
-    return action.onlyToGroup ? restrictToGroup(corrected, letter) : corrected;
+    return isOnlyForGroup(letter) ? restrictToGroup(corrected, letter) : corrected;
   }
 
   Message restrictToGroup(Message replayed, Received letter) {

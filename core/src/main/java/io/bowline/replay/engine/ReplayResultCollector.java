@@ -49,7 +49,9 @@ final class ReplayResultCollector {
       return;
     }
     Optional<String> topic = Optional.ofNullable(letter.headers().get(DeadLetterHeaders.TOPIC));
-    if (fate == Fate.REPLAYED && replayTargetTopics.size() < MAX_REMEMBERED_TOPICS) {
+    if (fate == Fate.REPLAYED
+        && !request.isOnlyForGroup(letter)
+        && replayTargetTopics.size() < MAX_REMEMBERED_TOPICS) {
       topic.ifPresent(replayTargetTopics::add);
     }
     Entry entry = new Entry(letter.id(), topic, fate);
@@ -78,7 +80,7 @@ final class ReplayResultCollector {
     return countsByFate.getOrDefault(fate, 0L);
   }
 
-  /** The first topics to which letters were replayed. */
+  /** The first topics to which letters were replayed for all groups. */
   Set<String> replayTargetTopics() {
     return replayTargetTopics;
   }

@@ -88,7 +88,7 @@ final class ReplaySender implements AutoCloseable {
   CompletableFuture<Receipt> sendToOriginalTopic(Received letter) {
     Message message = request.copyForOriginalTopic(letter);
     ReliableProducer producer = getOrOpenProducer(request.groupAsSpelledBy(letter));
-    if (request.action().onlyToGroup()
+    if (request.isOnlyForGroup(letter)
         || letter.tag().isEmpty()
         || !routes.mayBrokerFilterReplays()) {
       return producer.send(message);

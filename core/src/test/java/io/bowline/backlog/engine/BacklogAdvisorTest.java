@@ -2,6 +2,7 @@
 package io.bowline.backlog.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.backlog.BacklogAdvice;
@@ -38,7 +39,12 @@ class BacklogAdvisorTest {
   private static BacklogAdvice advice(long messages, BacklogRates.Rates rates, Team team) {
     Backlog reported = Backlog.ofAll("orders", "billing", messages, Quality.EXACT);
     BacklogView view = BacklogView.joined(reported, Map.of(), Instant.EPOCH);
-    return BacklogAdvisor.advise(view, rates, team, TARGET, Optional.of("orders"));
+    return BacklogAdvisor.advise(
+        view,
+        rates,
+        team,
+        TARGET,
+        new ScalingConstraints(Optional.of("orders"), false, OptionalInt.empty()));
   }
 
   private static void assertNoWay(BacklogAdvice advice) {
@@ -94,7 +100,7 @@ class BacklogAdvisorTest {
         full,
         "It would take 9 members, but the topic has 4 lanes",
         "More lanes do not drain what is stored",
-        "bowline grow ADDRESS orders --lanes 12");
+        "only after the backlog: bowline grow ADDRESS orders --lanes 12");
     assertTrue(full.moreWorkers().isPresent(), "workers of a member need no lane");
   }
 
@@ -197,7 +203,8 @@ class BacklogAdvisorTest {
     assertEquals(
         Limit.UNKNOWN, advice(new BacklogRates.Rates(5, 20, unknown, 0, 0, 0), ALONE).limit());
     BacklogView unseen = BacklogView.unknown("no answer", 0, Optional.empty());
-    BacklogAdvice blind = BacklogAdvisor.advise(unseen, BUSY, ALONE, TARGET, Optional.empty());
+    BacklogAdvice blind =
+        BacklogAdvisor.advise(unseen, BUSY, ALONE, TARGET, ScalingConstraints.NONE);
     assertEquals(Limit.UNKNOWN, blind.limit());
     assertEquals(Optional.empty(), blind.drainsIn());
   }
@@ -225,5 +232,33 @@ class BacklogAdvisorTest {
       assertTrue(advice.lanes().orElse(5) > team.lanes(), advice::toString);
       assertTrue(!(advice.arrivals() < 0), advice::toString);
     }
+  }
+
+  private static BacklogAdvice adviceUnder(Team team, boolean hasInbox, OptionalInt maxMembers) {
+    Backlog reported = Backlog.ofAll("orders", "billing", 600_000, Quality.EXACT);
+    return BacklogAdvisor.advise(
+        BacklogView.joined(reported, Map.of(), Instant.EPOCH),
+        BUSY,
+        team,
+        TARGET,
+        new ScalingConstraints(Optional.empty(), hasInbox, maxMembers));
+  }
+
+  @Test
+  void withAnInboxMoreWorkersNeedAsManyConnections() {
+    assertSays(
+        adviceUnder(ALONE, true, OptionalInt.empty()),
+        "concurrency 513 instead of 10",
+        "513 connections in each member",
+        "below the size of the pool");
+    assertFalse(adviceUnder(ALONE, false, OptionalInt.empty()).text().contains("connection"));
+  }
+
+  @Test
+  void noMoreMembersAreAdvisedThanTheQueuesOfSharedLanesServe() {
+    BacklogAdvice advice = adviceUnder(new Team(10, 0, 0, NO_LIMIT, ""), false, OptionalInt.of(8));
+    assertEquals(OptionalInt.of(7), advice.moreMembers());
+    assertSays(advice, "at most 8 in all");
+    assertFalse(advice.text().contains("7 more members"), "they would not drain it in time");
   }
 }

@@ -20,6 +20,7 @@ import io.bowline.consumer.engine.held.Arrivals;
 import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.RedeliveryTracker;
+import io.bowline.engine.CallLimits;
 import io.bowline.machine.Machine;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.engine.MeterSet;
@@ -53,7 +54,13 @@ class KeyQueueRunnerTest {
     CallAdmissionGate gate =
         new CallAdmissionGate("test", null, null, null, System::nanoTime, threads::runAfter);
     ConsumerHealthMonitor monitor =
-        new ConsumerHealthMonitor("test", Long.MAX_VALUE, 0, 4, System::nanoTime, gate, List::of);
+        new ConsumerHealthMonitor(
+            "test",
+            Long.MAX_VALUE,
+            new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT),
+            System::nanoTime,
+            gate,
+            List::of);
     HandlerCallHooks watch =
         new HandlerCallHooks(
             gate,
@@ -63,7 +70,7 @@ class KeyQueueRunnerTest {
             null,
             new RedeliveryTracker());
     HandlerAdapter handler = HandlerAdapter.ofBlockingHandler(message -> {});
-    KeyQueueOperations steps = KeyQueueOperations.of(handler, 4, threads);
+    KeyQueueOperations steps = KeyQueueOperations.of(handler, () -> 4, threads);
     FailureHandlingComponents rules =
         new FailureHandlingComponents(handling, null, null, null, new Random(1));
     FailureHandler failures =
@@ -76,7 +83,7 @@ class KeyQueueRunnerTest {
     return new KeyQueueRunner(
         steps,
         handler,
-        4,
+        () -> 4,
         new KeyQueueRunner.ProcessingStages(
             null, new DiversionChain(List.of()), null, watch, failures));
   }

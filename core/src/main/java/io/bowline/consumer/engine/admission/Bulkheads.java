@@ -6,10 +6,13 @@ import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.message.Received;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +32,7 @@ public final class Bulkheads {
   private static final Duration MIN_SLOW_CALL = Duration.ofMillis(250);
 
   private final BulkheadSettings rule;
+  private final IntSupplier callsPerResource;
   private final LongSupplier nanoClock;
   private final @Nullable Overflow overflow;
   private final Map<String, Resource> resourcesByName = new HashMap<>();
@@ -40,8 +44,9 @@ public final class Bulkheads {
    * The settings of bulkheads.
    *
    * @param resourceOf names the resource that a message needs; it must not throw
+   * @param maxResources how many resources can be busy at the same time
    */
-  public record BulkheadSettings(Function<Received, String> resourceOf, int callsPerResource) {}
+  public record BulkheadSettings(Function<Received, String> resourceOf, int maxResources) {}
 
   /** A place where the keys of a slow resource wait without using the memory of their lanes. */
   public interface Overflow {
@@ -80,8 +85,13 @@ public final class Bulkheads {
    *
    * @param overflow null if all keys wait in memory
    */
-  public Bulkheads(BulkheadSettings rule, LongSupplier nanoClock, @Nullable Overflow overflow) {
+  public Bulkheads(
+      BulkheadSettings rule,
+      IntSupplier callsPerResource,
+      LongSupplier nanoClock,
+      @Nullable Overflow overflow) {
     this.rule = rule;
+    this.callsPerResource = callsPerResource;
     this.nanoClock = nanoClock;
     this.overflow = overflow;
   }
@@ -110,7 +120,7 @@ public final class Bulkheads {
           && tryMoveToOverflow(resource, key, resource.waitingKeys.size())) {
         return null;
       }
-      if (resource.calls.runningCount() < rule.callsPerResource) {
+      if (resource.calls.runningCount() < callsPerResource.getAsInt()) {
         resource.calls.recordStart(nanoClock.getAsLong());
         return resource;
       }
@@ -124,6 +134,30 @@ public final class Bulkheads {
   public synchronized @Nullable KeyQueue releasePermit(Resource resource) {
     long now = nanoClock.getAsLong();
     resource.calls.recordEnd(now);
+    return grantFreePermit(resource, now);
+  }
+
+  /**
+   * Returns the waiting queues that get the permits of a raised limit. The caller must schedule
+   * them.
+   */
+  public synchronized List<KeyQueue> grantFreePermits() {
+    long now = nanoClock.getAsLong();
+    List<KeyQueue> granted = new ArrayList<>();
+    for (Resource resource : resourcesByName.values()) {
+      for (KeyQueue next = grantFreePermit(resource, now);
+          next != null;
+          next = grantFreePermit(resource, now)) {
+        granted.add(next);
+      }
+    }
+    return granted;
+  }
+
+  private @Nullable KeyQueue grantFreePermit(Resource resource, long now) {
+    if (resource.calls.runningCount() >= callsPerResource.getAsInt()) {
+      return null;
+    }
     WaitingKey next = resource.waitingKeys.poll();
     if (next == null) {
       return null;
@@ -163,14 +197,14 @@ public final class Bulkheads {
     }
     Duration call = resource.calls.meanDuration();
     long allKeysAhead = (long) resource.calls.runningCount() + waitingKeysAhead;
-    long callsPerMessage = allKeysAhead / rule.callsPerResource + 1;
+    long callsPerMessage = allKeysAhead / callsPerResource.getAsInt() + 1;
     key.front.wasOfferedToOverflow = true;
     return overflow.tryTakeOver(
         key.queue,
         key.front,
         new ExpectedWait(
             resource.name,
-            call.multipliedBy(waitingKeysAhead / rule.callsPerResource),
+            call.multipliedBy(waitingKeysAhead / callsPerResource.getAsInt()),
             call.multipliedBy(callsPerMessage * key.queue.lengthAtLastTake - 1)));
   }
 }

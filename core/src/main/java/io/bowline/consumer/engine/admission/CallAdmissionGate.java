@@ -48,7 +48,7 @@ public final class CallAdmissionGate {
   private static final long PROBE_START_TIMEOUT_NANOS = Duration.ofMillis(100).toNanos();
 
   private final String consumerName;
-  private final @Nullable TokenBucket rateLimit;
+
   private final @Nullable CircuitStateMachine circuit;
   private final SharedConcurrency.@Nullable ConsumerPermits sharedConcurrency;
   private final LongSupplier nanoClock;
@@ -65,6 +65,7 @@ public final class CallAdmissionGate {
 
   private boolean isWakeUpScheduled;
   private long wakeUpDueNanos;
+  private volatile @Nullable TokenBucket rateLimit;
   private volatile boolean admitsWithoutLock;
   private volatile boolean hasNoRecentFailures;
   private volatile State state;
@@ -265,7 +266,8 @@ public final class CallAdmissionGate {
     if (delayNanos == CircuitStateMachine.UNKNOWN_WAIT) {
       return;
     }
-    long delay = Math.max(delayNanos, MIN_TIMER_DELAY_NANOS);
+    // The upper bound keeps the due time of a tiny rate from overflowing.
+    long delay = Math.min(Math.max(delayNanos, MIN_TIMER_DELAY_NANOS), Long.MAX_VALUE / 4);
     long at = nanoClock.getAsLong() + delay;
     if (!isWakeUpScheduled || at < wakeUpDueNanos) {
       isWakeUpScheduled = true;
@@ -280,6 +282,26 @@ public final class CallAdmissionGate {
         return; // an earlier timer has replaced this one
       }
       isWakeUpScheduled = false;
+    }
+    wakeWaiting();
+  }
+
+  /** Admits calls at another rate from now on; an infinite one removes the limit. */
+  public void changeRate(double perSecond) {
+    synchronized (this) {
+      long now = nanoClock.getAsLong();
+      TokenBucket before = rateLimit;
+      if (before != null && nextWaiting() != null) {
+        // Health must not judge the wait under the old rate by the new one.
+        state = new State(state.pause(), state.openCircuit(), now, state.isPastOutageLimit());
+      }
+      if (Double.isInfinite(perSecond)) {
+        rateLimit = null;
+      } else {
+        rateLimit =
+            before == null ? new TokenBucket(perSecond, now) : before.withRate(perSecond, now);
+      }
+      updateAdmitsWithoutLock();
     }
     wakeWaiting();
   }
@@ -332,7 +354,7 @@ public final class CallAdmissionGate {
   public boolean onCallEnded(HandlerInvocation call, @Nullable Throwable failure) {
     releaseSharedConcurrencyPermit(call);
     if (call.handlerSkipped && rateLimit != null) {
-      returnRateLimitToken(rateLimit);
+      returnRateLimitToken();
     }
     if (circuit == null || (failure == null && hasNoRecentFailures)) {
       return true;
@@ -377,9 +399,11 @@ public final class CallAdmissionGate {
     }
   }
 
-  private void returnRateLimitToken(TokenBucket bucket) {
+  private void returnRateLimitToken() {
     synchronized (this) {
-      bucket.returnToken(nanoClock.getAsLong());
+      if (rateLimit != null) {
+        rateLimit.returnToken(nanoClock.getAsLong());
+      }
     }
     wakeWaiting();
   }

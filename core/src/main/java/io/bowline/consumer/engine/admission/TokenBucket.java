@@ -26,6 +26,14 @@ public final class TokenBucket {
     lastRefillNanos = nowNanos;
   }
 
+  /** A bucket of another rate with the tokens of this one, so that a change grants no burst. */
+  TokenBucket withRate(double perSecond, long nowNanos) {
+    refillTokens(nowNanos);
+    TokenBucket changed = new TokenBucket(perSecond, nowNanos);
+    changed.tokens = Math.min(tokens, changed.burstTokens);
+    return changed;
+  }
+
   double burstTokens() {
     return burstTokens;
   }

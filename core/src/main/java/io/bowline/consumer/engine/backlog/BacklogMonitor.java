@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.backlog;
 
+import io.bowline.backlog.BacklogAdvice;
 import io.bowline.backlog.BacklogView;
 import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.machine.Machine;
@@ -9,6 +10,7 @@ import io.bowline.transport.Backlog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,6 +41,7 @@ public final class BacklogMonitor {
   private volatile BacklogView latestView =
       BacklogView.unknown(
           "the broker was not asked yet: the first check has started", 0, Optional.empty());
+  private volatile OptionalInt maxBusyMembers = OptionalInt.empty();
   private boolean failureLogged;
 
   /**
@@ -78,6 +81,16 @@ public final class BacklogMonitor {
   /** The group's backlog as of the last check. */
   public BacklogView latestView() {
     return latestView;
+  }
+
+  /** The advice of the last check; empty unless an alarm has found the backlog high. */
+  public Optional<BacklogAdvice> latestAdvice() {
+    return alarm == null ? Optional.empty() : alarm.latestAdvice();
+  }
+
+  /** Notes the most members that the broker serves at once, as the subscription reports it. */
+  public void setMaxBusyMembers(OptionalInt members) {
+    maxBusyMembers = members;
   }
 
   /** The part of the backlog that is in memory, as the polling thread reports it. */
@@ -154,7 +167,7 @@ public final class BacklogMonitor {
         loadShedder.onMeasurement(view);
       }
       if (alarm != null) {
-        alarm.onMeasurement(view, memorySnapshot, clock.nanos());
+        alarm.onMeasurement(view, memorySnapshot, maxBusyMembers, clock.nanos());
       }
     } catch (RuntimeException | Error failure) { // the next check is not affected
       log.error(

@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * messages that the consumer holds. Thread-safe.
  */
 public final class HandlerThreadPool {
+  /** The most threads that call asynchronous handlers. */
+  public static final int MAX_CALLING_THREADS = 16;
+
   private static final Logger log = LoggerFactory.getLogger(HandlerThreadPool.class);
 
   /** How long a thread sleeps after running out of memory, before it tries again. */
@@ -37,6 +40,7 @@ public final class HandlerThreadPool {
   private final ConsumerTimer timer;
   private volatile @Nullable ScheduledExecutorService leaseTimer;
   private final AtomicInteger waitingTaskCount = new AtomicInteger();
+  private volatile boolean isShrinking;
 
   /**
    * Creates the pool of one consumer.
@@ -56,6 +60,13 @@ public final class HandlerThreadPool {
                     "bowline-handler-" + threadNameSuffix),
             new ThreadPoolExecutor.DiscardPolicy());
     timer = new ConsumerTimer(machine);
+  }
+
+  /** How many threads a handler of this kind needs. */
+  public static int threadCount(HandlerAdapter.CompletionMode kind, int maxRunningCalls) {
+    return kind == HandlerAdapter.CompletionMode.BLOCKING
+        ? maxRunningCalls
+        : Math.min(maxRunningCalls, MAX_CALLING_THREADS);
   }
 
   private static Thread configureDaemonThread(Thread thread, String name) {
@@ -80,6 +91,25 @@ public final class HandlerThreadPool {
         };
     waitingTaskCount.incrementAndGet();
     executeYielding(counted);
+  }
+
+  /** Changes the number of threads. A surplus thread ends after its current task. */
+  public synchronized void resize(int threads) {
+    handlerPool.setMaximumPoolSize(Math.max(threads, handlerPool.getMaximumPoolSize()));
+    handlerPool.setCorePoolSize(threads);
+    handlerPool.setMaximumPoolSize(threads);
+    isShrinking = true;
+  }
+
+  /** Whether long tasks must end, so that the pool can shrink to its size. */
+  public boolean hasSurplusThreads() {
+    if (!isShrinking) {
+      return false;
+    }
+    synchronized (this) {
+      isShrinking = handlerPool.getPoolSize() > handlerPool.getMaximumPoolSize();
+      return isShrinking;
+    }
   }
 
   /** Whether a task of {@link #execute} waits for a thread. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +26,7 @@ public record KeyQueueOperations(
 
   /** Creates the operations with an empty key scheduler that suits this handler. */
   public static KeyQueueOperations of(
-      HandlerAdapter handler, int concurrency, HandlerThreadPool threads) {
+      HandlerAdapter handler, IntSupplier concurrency, HandlerThreadPool threads) {
     return new KeyQueueOperations(
         new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.maxBatchSize()),
         new ReadyKeyDispatcher(

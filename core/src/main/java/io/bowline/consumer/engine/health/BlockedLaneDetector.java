@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,7 @@ final class BlockedLaneDetector {
   private static final String PREFETCH_LIMIT_TEXT =
       "the broker sends the lane's messages only as fast as they are handled";
 
-  private final int concurrency;
+  private final IntSupplier concurrency;
   private final StuckMessageScanner scan;
 
   /** The lanes that one key filled at the last check. */
@@ -72,7 +73,7 @@ final class BlockedLaneDetector {
     }
   }
 
-  BlockedLaneDetector(int concurrency, StuckMessageScanner scan) {
+  BlockedLaneDetector(IntSupplier concurrency, StuckMessageScanner scan) {
     this.scan = scan;
     this.concurrency = concurrency;
   }
@@ -92,7 +93,8 @@ final class BlockedLaneDetector {
     Map<AssignedLaneState, LaneSaturation> before = lanesFilledByOneKey;
     lanesFilledByOneKey = new HashMap<>();
     boolean idle =
-        held.allLanes().stream().mapToInt(AssignedLaneState::runningCount).sum() < concurrency;
+        held.allLanes().stream().mapToInt(AssignedLaneState::runningCount).sum()
+            < concurrency.getAsInt();
     List<BlockedLane> waiting = new ArrayList<>();
     for (AssignedLaneState lane : held.allLanes()) {
       boolean full = lane.wasFullSinceHealthCheck;

@@ -14,6 +14,7 @@ import io.bowline.consumer.engine.health.HealthSnapshot.PollingPhase;
 import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.SerializationFailure;
 import io.bowline.engine.ThrottledLog;
@@ -49,7 +50,8 @@ public final class ConsumerHealthMonitor {
 
   private final String consumerName;
   private final long checkIntervalNanos;
-  private final ConsumerHealthEvaluator rules;
+  private final long stuckAfterNanos;
+  private final CallLimits limits;
   private final LongSupplier nanoClock;
   private final CallAdmissionGate gate;
   private final Supplier<List<String>> externalDegradedReasons;
@@ -100,25 +102,23 @@ public final class ConsumerHealthMonitor {
    *
    * @param consumerName names the consumer in the log
    * @param stuckAfterNanos in nanoseconds
-   * @param twoCallIntervalNanos the time of two calls under a rate limit, in nanoseconds; otherwise
-   *     0
    * @param externalDegradedReasons what is wrong with the broker's connections and the stores, a
    *     sentence each; called by any thread
    */
   public ConsumerHealthMonitor(
       String consumerName,
       long stuckAfterNanos,
-      long twoCallIntervalNanos,
-      int concurrency,
+      CallLimits limits,
       LongSupplier nanoClock,
       CallAdmissionGate gate,
       Supplier<List<String>> externalDegradedReasons) {
-    this.blockedLaneDetector = new BlockedLaneDetector(concurrency, messageScan);
+    this.blockedLaneDetector = new BlockedLaneDetector(limits::maxRunningCalls, messageScan);
     this.consumerName = consumerName;
     this.nanoClock = nanoClock;
     this.gate = gate;
     this.externalDegradedReasons = externalDegradedReasons;
-    rules = new ConsumerHealthEvaluator(stuckAfterNanos, twoCallIntervalNanos);
+    this.stuckAfterNanos = stuckAfterNanos;
+    this.limits = limits;
     checkIntervalNanos =
         Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(stuckAfterNanos / 4, MAX_CHECK_INTERVAL_NANOS));
     long now = nanoClock.getAsLong();
@@ -389,6 +389,9 @@ public final class ConsumerHealthMonitor {
     if (death != null && pollingPhase != PollingPhase.CLOSED) {
       return death;
     }
+    long twoCallIntervalNanos = (long) (2e9 / limits.callsPerSecond());
+    ConsumerHealthEvaluator rules =
+        new ConsumerHealthEvaluator(stuckAfterNanos, twoCallIntervalNanos);
     long now = nanoClock.getAsLong();
     long recent =
         laneLossTimesNanos.stream().filter(at -> now - at <= LANE_LOSS_WINDOW_NANOS).count();

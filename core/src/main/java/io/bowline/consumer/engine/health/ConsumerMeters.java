@@ -7,6 +7,7 @@ import io.bowline.consumer.engine.gap.GapMeters;
 import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.ProcessingOutcome;
+import io.bowline.engine.CallLimits;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
@@ -123,6 +124,18 @@ public final class ConsumerMeters implements AutoCloseable {
   public void registerMemoryLimitGauges(long messages, LongSupplier bytes) {
     registerMemoryGauge("bowline.consumer.bound.messages", "messages", () -> messages);
     registerMemoryGauge("bowline.consumer.bound.bytes", "bytes", bytes::getAsLong);
+  }
+
+  /** Registers gauges for the current concurrency and rate limit. */
+  public void registerCallLimitGauges(CallLimits limits) {
+    meters.addSumGauge(
+        MeterSet.gaugeId(
+            "bowline.consumer.concurrency", null, "The most running calls of the handler", tags),
+        limits::concurrency);
+    meters.addSumGauge(
+        MeterSet.gaugeId(
+            "bowline.consumer.rate.limit", null, "The most calls of the handler in a second", tags),
+        () -> limits.rateLimit().orElse(Double.NaN));
   }
 
   private void registerMemoryGauge(String name, String unit, DoubleSupplier value) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.held;
 
+import java.util.function.IntSupplier;
 import java.util.function.IntUnaryOperator;
 
 /**
@@ -23,8 +24,8 @@ public final class LaneFlowController implements IntUnaryOperator {
   private final ConsumerMessageBuffer heldMessages;
   private final int maxMessages;
 
-  private final int concurrency;
-  private final int readAheadMessages;
+  private final IntSupplier concurrency;
+  private final int maxBatchSize;
   private final LaneMemoryQuotas messageQuotas;
 
   /** All lanes as one, for a transport that cannot pause a lane alone. */
@@ -33,6 +34,7 @@ public final class LaneFlowController implements IntUnaryOperator {
   /** A placeholder whose capacity applies to every lane from which no message has arrived yet. */
   private final AssignedLaneState laneWithoutArrivals = new AssignedLaneState(0);
 
+  private int readAheadMessages;
   private long maxBytes;
 
   /** The limit of all lanes together, which is above {@link #maxBytes} after that has fallen. */
@@ -56,15 +58,14 @@ public final class LaneFlowController implements IntUnaryOperator {
       ConsumerMessageBuffer heldMessages,
       int maxMessages,
       long maxBytes,
-      int concurrency,
+      IntSupplier concurrency,
       int maxBatchSize) {
     this.heldMessages = heldMessages;
     this.maxMessages = maxMessages;
     this.maxBytes = maxBytes;
     this.effectiveMaxBytes = maxBytes;
     this.concurrency = concurrency;
-    this.readAheadMessages =
-        (int) Math.min(maxMessages, Math.max(READ_AHEAD_MESSAGES, 2L * concurrency * maxBatchSize));
+    this.maxBatchSize = maxBatchSize;
     this.messageQuotas = new LaneMemoryQuotas(maxMessages);
     this.byteQuotas = new LaneMemoryQuotas(maxBytes);
   }
@@ -93,6 +94,11 @@ public final class LaneFlowController implements IntUnaryOperator {
    * @param topicLaneCount the lanes of the topic; 0 if they cannot be paused alone
    */
   public int recomputePollCapacity(int topicLaneCount) {
+    readAheadMessages =
+        (int)
+            Math.min(
+                maxMessages,
+                Math.max(READ_AHEAD_MESSAGES, 2L * concurrency.getAsInt() * maxBatchSize));
     lanesWithRoom = 0;
     messagesToFinishBeforeResume = 0;
     pausedLaneRanEmpty = false;
@@ -182,9 +188,9 @@ public final class LaneFlowController implements IntUnaryOperator {
     boolean hungry =
         (lane.laneWideQueueKey == null || !working)
             && (readsAheadForCircuitProbe
-                || (2L * waitingKeyCount * sharers < concurrency
-                    && (runningCalls < concurrency
-                        || (long) runningCallCount * sharers < concurrency)));
+                || (2L * waitingKeyCount * sharers < concurrency.getAsInt()
+                    && (runningCalls < concurrency.getAsInt()
+                        || (long) runningCallCount * sharers < concurrency.getAsInt())));
     long size =
         lane.largestRecentMessageBytes > 0
             ? lane.largestRecentMessageBytes
@@ -231,7 +237,7 @@ public final class LaneFlowController implements IntUnaryOperator {
    */
   private boolean mayExceedQuotaByOne(AssignedLaneState lane, int activeKeyCount) {
     return lane.messageCount == 0
-        || (lane.messageCount <= activeKeyCount && lane.messageCount < concurrency);
+        || (lane.messageCount <= activeKeyCount && lane.messageCount < concurrency.getAsInt());
   }
 
   /** How many more messages this lane may take. */

@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.held;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +17,7 @@ final class LaneRoundRobinQueue {
   private final Deque<AssignedLaneState> lanesInRoundRobinOrder = new ArrayDeque<>();
 
   private final Function<AssignedLaneState, Deque<KeyQueue>> waitingQueuesOfLane;
-  private final int concurrency;
+  private final IntSupplier concurrency;
 
   /**
    * Starts with no queue waiting.
@@ -24,7 +25,7 @@ final class LaneRoundRobinQueue {
    * @param waitingQueuesOfLane returns where a lane keeps its waiting queues
    */
   LaneRoundRobinQueue(
-      Function<AssignedLaneState, Deque<KeyQueue>> waitingQueuesOfLane, int concurrency) {
+      Function<AssignedLaneState, Deque<KeyQueue>> waitingQueuesOfLane, IntSupplier concurrency) {
     this.waitingQueuesOfLane = waitingQueuesOfLane;
     this.concurrency = concurrency;
   }
@@ -72,7 +73,9 @@ final class LaneRoundRobinQueue {
   KeyQueue removeNextQueue() {
     int count = lanesInRoundRobinOrder.size();
     for (int i = 1;
-        i < count && (long) lanesInRoundRobinOrder.element().runningCount() * count >= concurrency;
+        i < count
+            && (long) lanesInRoundRobinOrder.element().runningCount() * count
+                >= concurrency.getAsInt();
         i++) {
       lanesInRoundRobinOrder.add(lanesInRoundRobinOrder.remove());
     }

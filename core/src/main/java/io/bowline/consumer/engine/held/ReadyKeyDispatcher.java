@@ -3,6 +3,7 @@ package io.bowline.consumer.engine.held;
 
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,10 +19,10 @@ public final class ReadyKeyDispatcher {
 
   private final LaneRoundRobinQueue healthyQueues;
   private final LaneRoundRobinQueue failingQueues;
-  private final int maxRunningFailingKeys;
+  private final IntSupplier concurrency;
   private final boolean enforcesConcurrency;
   private Runnable wakeAction = () -> {};
-  private int freeCallSlots;
+  private int usedCallSlots;
   private int runningFailingKeys;
   private boolean takesFailingQueueNext;
   private boolean wakeUpPending;
@@ -33,12 +34,11 @@ public final class ReadyKeyDispatcher {
    * @param concurrency the most running calls
    * @param enforcesConcurrency whether the limit is enforced here, for calls that occupy no thread
    */
-  public ReadyKeyDispatcher(int concurrency, boolean enforcesConcurrency) {
+  public ReadyKeyDispatcher(IntSupplier concurrency, boolean enforcesConcurrency) {
     this.healthyQueues = new LaneRoundRobinQueue(lane -> lane.readyQueues, concurrency);
     this.failingQueues = new LaneRoundRobinQueue(lane -> lane.readyFailingQueues, concurrency);
-    this.maxRunningFailingKeys = Math.max(1, (int) (concurrency * 3L / 4));
+    this.concurrency = concurrency;
     this.enforcesConcurrency = enforcesConcurrency;
-    this.freeCallSlots = concurrency;
   }
 
   /** Sets what makes a thread call {@code take(true)}, before the first queue is added. */
@@ -111,7 +111,7 @@ public final class ReadyKeyDispatcher {
       if (healthyQueues.isEmpty() && failingQueues.isEmpty()) {
         anyQueueWaiting = false;
       }
-      freeCallSlots -= enforcesConcurrency ? 1 : 0;
+      usedCallSlots += enforcesConcurrency ? 1 : 0;
       return queue;
     } finally {
       unlockAndWake();
@@ -159,7 +159,7 @@ public final class ReadyKeyDispatcher {
     if (enforcesConcurrency || usedFailingKeySlot) {
       lock.lock();
       try {
-        freeCallSlots += enforcesConcurrency ? 1 : 0;
+        usedCallSlots -= enforcesConcurrency ? 1 : 0;
         runningFailingKeys -= usedFailingKeySlot ? 1 : 0;
       } finally {
         lock.unlock();
@@ -179,11 +179,13 @@ public final class ReadyKeyDispatcher {
   }
 
   private boolean canRunAnyQueue() {
-    return freeCallSlots > 0 && (!healthyQueues.isEmpty() || canRunFailingQueue());
+    return usedCallSlots < concurrency.getAsInt()
+        && (!healthyQueues.isEmpty() || canRunFailingQueue());
   }
 
   private boolean canRunFailingQueue() {
-    return !failingQueues.isEmpty() && runningFailingKeys < maxRunningFailingKeys;
+    return !failingQueues.isEmpty()
+        && runningFailingKeys < Math.max(1, concurrency.getAsInt() * 3L / 4);
   }
 
   private void unlockAndWake() {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -19,12 +20,12 @@ public final class RunnableMessageCounter {
   /** A call that takes longer blocks its key as a retry does, so that other keys are fetched. */
   private static final Duration LONG_CALL_THRESHOLD = Duration.ofSeconds(5);
 
-  private final int concurrency;
+  private final IntSupplier concurrency;
 
   /** When each running call was first seen. */
   private Map<InFlightMessage, Instant> callFirstSeenAt = new HashMap<>();
 
-  public RunnableMessageCounter(int concurrency) {
+  public RunnableMessageCounter(IntSupplier concurrency) {
     this.concurrency = concurrency;
   }
 
@@ -66,14 +67,14 @@ public final class RunnableMessageCounter {
           callFirstSeenAt.put(inFlight, since);
           return since.plus(LONG_CALL_THRESHOLD).isBefore(now);
         };
-    boolean few = lanes.stream().mapToInt(lane -> lane.messageCount).sum() < concurrency;
+    boolean few = lanes.stream().mapToInt(lane -> lane.messageCount).sum() < concurrency.getAsInt();
     Set<Integer> starved = new HashSet<>();
     for (AssignedLaneState lane : lanes) {
       if (lane.roomForMessages == 0) {
         continue;
       }
-      int runnable = countInLane(lane, hangs, concurrency);
-      if (few || runnable < Math.min(concurrency, lane.messageCount - runnable)) {
+      int runnable = countInLane(lane, hangs, concurrency.getAsInt());
+      if (few || runnable < Math.min(concurrency.getAsInt(), lane.messageCount - runnable)) {
         starved.add(lane.lane);
       }
     }

@@ -41,7 +41,7 @@ class JoinedQueuesTest {
   private final HandlerThreadPool threads =
       new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new);
   private final KeyQueueOperations steps =
-      new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(100, false), threads);
+      new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(() -> 100, false), threads);
   private final CallAdmissionGate gate =
       new CallAdmissionGate("test", null, null, null, () -> 0, (wait, task) -> {});
   private Predicate<InFlightMessage> diverted = message -> false;

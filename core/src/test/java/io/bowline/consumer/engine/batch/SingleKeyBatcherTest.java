@@ -44,7 +44,7 @@ class SingleKeyBatcherTest {
   private final HandlerThreadPool threads =
       new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new);
   private final KeyQueueOperations steps =
-      new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(1, false), threads);
+      new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(() -> 1, false), threads);
   private final FailureHandlingComponents rules =
       new FailureHandlingComponents(
           new FailurePolicy(Retry.attempts(3), HandlerFailureClassifier.DEFAULT, false),

@@ -28,7 +28,7 @@ class KeyQueueOperationsTest {
   private final HandlerThreadPool threads =
       new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new);
   private final KeyQueueOperations steps =
-      new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(4, false), threads);
+      new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(() -> 4, false), threads);
   private final InFlightMessage front = Arrivals.of(lane, "a", 0);
   private final KeyQueue queue = scheduler.add(front).orElseThrow();
 

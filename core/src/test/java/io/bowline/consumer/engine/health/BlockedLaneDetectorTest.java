@@ -20,7 +20,7 @@ class BlockedLaneDetectorTest {
 
   private final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
   private final StuckMessageScanner scan = new StuckMessageScanner();
-  private final BlockedLaneDetector lanes = new BlockedLaneDetector(4, scan);
+  private final BlockedLaneDetector lanes = new BlockedLaneDetector(() -> 4, scan);
   private final List<Integer> full = new ArrayList<>();
   private boolean prefetches;
   private Optional<String> limit = Optional.empty();

@@ -13,6 +13,7 @@ import io.bowline.consumer.engine.held.Arrivals;
 import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.CallLimits;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportException;
@@ -30,7 +31,13 @@ class ConsumerHealthMonitorTest {
   private final CallAdmissionGate gate =
       new CallAdmissionGate("test", null, null, null, () -> now, (delay, task) -> {});
   private final ConsumerHealthMonitor monitor =
-      new ConsumerHealthMonitor("test", 5 * MINUTE, 0, 4, () -> now, gate, List::of);
+      new ConsumerHealthMonitor(
+          "test",
+          5 * MINUTE,
+          new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT),
+          () -> now,
+          gate,
+          List::of);
   private final Subscription member = ScriptedSubscription.unused();
   private long settled;
 
@@ -52,11 +59,19 @@ class ConsumerHealthMonitorTest {
     assertEquals(Duration.ofSeconds(1), monitor.checkInterval());
     assertEquals(
         Duration.ofMillis(25),
-        new ConsumerHealthMonitor("t", 100_000_000, 0, 4, () -> now, gate, List::of)
+        new ConsumerHealthMonitor(
+                "t",
+                100_000_000,
+                new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT),
+                () -> now,
+                gate,
+                List::of)
             .checkInterval());
     assertEquals(
         Duration.ofMillis(5),
-        new ConsumerHealthMonitor("t", 1, 0, 4, () -> now, gate, List::of).checkInterval());
+        new ConsumerHealthMonitor(
+                "t", 1, new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT), () -> now, gate, List::of)
+            .checkInterval());
   }
 
   @Test

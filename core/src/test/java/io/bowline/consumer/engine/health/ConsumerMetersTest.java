@@ -254,4 +254,13 @@ class ConsumerMetersTest {
         });
     Await.until("their number is unknown", () -> Double.isNaN(gauge(waiting)));
   }
+
+  @Test
+  void metricsFollowTheLimitsOfCalls() {
+    assertEquals(Double.NaN, gauge("bowline.consumer.rate.limit"));
+    consumer.setConcurrency(7);
+    consumer.setRateLimit(2.5);
+    assertEquals(7, gauge("bowline.consumer.concurrency"));
+    assertEquals(2.5, gauge("bowline.consumer.rate.limit"));
+  }
 }

@@ -18,7 +18,7 @@ class LaneFlowControllerTest {
   private static final long BYTES = 64L << 20;
 
   private final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
-  private LaneFlowController rooms = new LaneFlowController(held, MESSAGES, BYTES, 64, 1);
+  private LaneFlowController rooms = new LaneFlowController(held, MESSAGES, BYTES, () -> 64, 1);
 
   private InFlightMessage arrives(int lane, int bytes) {
     InFlightMessage inFlight = Arrivals.of(held.getOrCreateLane(lane), "k", bytes);
@@ -82,7 +82,7 @@ class LaneFlowControllerTest {
 
   @Test
   void lanesThatCannotBePausedAloneShareOneLimit() {
-    rooms = new LaneFlowController(held, 100, BYTES, 4, 1);
+    rooms = new LaneFlowController(held, 100, BYTES, () -> 4, 1);
     fill(0, 10, 0);
     assertTrue(
         held.messageCount() > 90 && held.messageCount() <= 100, "held " + held.messageCount());
@@ -102,7 +102,8 @@ class LaneFlowControllerTest {
       for (int i = 0; i < 1_000; i++) {
         held.removeSettled(arrives(0, size));
       }
-      rooms = new LaneFlowController(held, most, bytes, 1 + random.nextInt(64), 1);
+      int concurrency = 1 + random.nextInt(64);
+      rooms = new LaneFlowController(held, most, bytes, () -> concurrency, 1);
       for (int lane = 0; lane < lanes - 1; lane++) {
         if (lane == lanes - 2 || random.nextBoolean()) { // some stall together, some one by one
           fill(lanes, size, IntStream.rangeClosed(0, lane).toArray());
@@ -129,7 +130,7 @@ class LaneFlowControllerTest {
 
   @Test
   void aLaneThatOvershootsByOnePollStopsNoOther() {
-    rooms = new LaneFlowController(held, MESSAGES, 1_000, 4, 1);
+    rooms = new LaneFlowController(held, MESSAGES, 1_000, () -> 4, 1);
     arrives(0, 5_000);
     assertTrue(rooms.recomputePollCapacity(4) > 0);
     assertEquals(0, rooms.applyAsInt(0));
@@ -151,7 +152,7 @@ class LaneFlowControllerTest {
 
   @Test
   void messagesThatWereNotSeenYetMayBeLarge() {
-    rooms = new LaneFlowController(held, 1_000, 8 << 20, 4, 1);
+    rooms = new LaneFlowController(held, 1_000, 8 << 20, () -> 4, 1);
     assertEquals(8, rooms.recomputePollCapacity(1));
     for (int i = 0; i < 500; i++) {
       held.removeSettled(arrives(0, 10));
@@ -161,7 +162,7 @@ class LaneFlowControllerTest {
 
   @Test
   void oneAtATimeWorks() {
-    rooms = new LaneFlowController(held, 1, 1, 1, 1);
+    rooms = new LaneFlowController(held, 1, 1, () -> 1, 1);
     assertEquals(1, rooms.recomputePollCapacity(8));
     assertEquals(1, rooms.applyAsInt(3));
     InFlightMessage inFlight = arrives(3, 1_000);
@@ -173,7 +174,7 @@ class LaneFlowControllerTest {
 
   @Test
   void aShareThatIsSmallerThanTheConcurrencyLeavesNoHandlerIdle() {
-    rooms = new LaneFlowController(held, 64, BYTES, 64, 1);
+    rooms = new LaneFlowController(held, 64, BYTES, () -> 64, 1);
     while (rooms.recomputePollCapacity(16) > 0 && rooms.applyAsInt(0) > 0) {
       arrives(0, 10).tryBeginWork();
     }
@@ -197,7 +198,7 @@ class LaneFlowControllerTest {
     for (int lanes : new int[] {0, 1}) {
       held.removeLanes(Set.of(0));
       assertTrue(rooms.getAndResetStayedUnpaused(0));
-      rooms = new LaneFlowController(held, 1, BYTES, 1, 1);
+      rooms = new LaneFlowController(held, 1, BYTES, () -> 1, 1);
       held.removeSettled(arrives(0, 10));
       rooms.recomputePollCapacity(lanes);
       assertTrue(rooms.getAndResetStayedUnpaused(0));
@@ -214,7 +215,7 @@ class LaneFlowControllerTest {
 
   @Test
   void aLaneReadsOnBehindARunOfOneKeyOnlyWhileHandlersAreFree() {
-    rooms = new LaneFlowController(held, MESSAGES, BYTES, 2, 1);
+    rooms = new LaneFlowController(held, MESSAGES, BYTES, () -> 2, 1);
     held.getOrCreateLane(0).tryBeginWork();
     held.getOrCreateLane(0).tryBeginWork();
     fill(1, 100, 0);

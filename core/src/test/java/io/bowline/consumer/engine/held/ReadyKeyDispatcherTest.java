@@ -169,7 +169,7 @@ class ReadyKeyDispatcherTest {
   }
 
   private ReadyKeyDispatcher ready(int concurrency, boolean countsCalls) {
-    ReadyKeyDispatcher keys = new ReadyKeyDispatcher(concurrency, countsCalls);
+    ReadyKeyDispatcher keys = new ReadyKeyDispatcher(() -> concurrency, countsCalls);
     keys.setWakeAction(() -> woken++);
     return keys;
   }
@@ -177,7 +177,7 @@ class ReadyKeyDispatcherTest {
   /** A queue that is neither taken nor waiting would never run again. */
   @Test
   void aQueueThatDoesNotFitIntoABatchIsTheNextOneAgain() {
-    ReadyKeyDispatcher keys = new ReadyKeyDispatcher(4, false);
+    ReadyKeyDispatcher keys = new ReadyKeyDispatcher(() -> 4, false);
     AssignedLaneState only = new AssignedLaneState(0);
     KeyQueue first = new KeyQueue("a", only);
     KeyQueue second = new KeyQueue("b", only);

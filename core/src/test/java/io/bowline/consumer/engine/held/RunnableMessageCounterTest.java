@@ -17,7 +17,7 @@ class RunnableMessageCounterTest {
 
   private final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
   private final AssignedLaneState lane = held.getOrCreateLane(3);
-  private final RunnableMessageCounter runnable = new RunnableMessageCounter(2);
+  private final RunnableMessageCounter runnable = new RunnableMessageCounter(() -> 2);
 
   /** One message for each letter, which is its key; "-" has none. */
   private List<InFlightMessage> arrive(String keys) {

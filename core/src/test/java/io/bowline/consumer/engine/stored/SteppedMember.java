@@ -52,7 +52,7 @@ final class SteppedMember implements AutoCloseable {
   final KeyQueueOperations steps =
       new KeyQueueOperations(
           new KeyScheduler(1),
-          new ReadyKeyDispatcher(100, false),
+          new ReadyKeyDispatcher(() -> 100, false),
           new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new));
 
   /** The texts of the messages that may be acknowledged to the broker. */

@@ -45,6 +45,7 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
   private final Map<RoutedDatabase, OpenInbox> inboxes = new ConcurrentHashMap<>();
   private final Map<String, Long> unknownSinceNanosByDatabase =
       Collections.synchronizedMap(new BoundedMap<>(MAX_TRACKED_UNKNOWN_DATABASES));
+  private volatile int maxCallsPerDatabase;
 
   /**
    * What the inboxes of a listener have in common.
@@ -59,7 +60,27 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
       Duration redeliveryWindow,
       int maxConcurrentCallsPerDatabase) {}
 
-  private record OpenInbox(JdbcInbox inbox, Handler handler, Semaphore permits) {}
+  private record OpenInbox(JdbcInbox inbox, Handler handler, CallPermits permits) {}
+
+  /** A fair semaphore that follows {@link #maxCallsPerDatabase}. */
+  private final class CallPermits extends Semaphore {
+    private static final long serialVersionUID = 1;
+    private int limit;
+
+    CallPermits() {
+      super(0, true);
+    }
+
+    synchronized void adoptLimit() {
+      int added = maxCallsPerDatabase - limit;
+      limit += added;
+      if (added > 0) {
+        release(added);
+      } else if (added < 0) {
+        reducePermits(-added);
+      }
+    }
+  }
 
   public DatabaseRoutingInbox(
       RoutedDatabaseRegistry databases,
@@ -69,8 +90,15 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
     this.databases = databases;
     this.routing = routing;
     this.settings = settings;
+    this.maxCallsPerDatabase = settings.maxConcurrentCallsPerDatabase;
     this.nanoClock = nanoClock;
     this.unregisterRemovalListener = databases.addRemovalListener(this::closeInbox);
+  }
+
+  /** Changes the limit on the calls for one database across all topics. Running calls finish. */
+  public void setMaxCallsPerDatabase(int calls) {
+    maxCallsPerDatabase = calls;
+    inboxes.values().forEach(open -> open.permits.adoptLimit());
   }
 
   /** Starts a consumer in which each database has its own share of the handlers. */
@@ -108,6 +136,7 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
       throw new Postponed("Database " + database.name() + " cannot be used: " + failure.get());
     }
     OpenInbox open = inboxes.computeIfAbsent(database, this::openInbox);
+    open.permits.adoptLimit();
     open.permits.acquire();
     try {
       routing.selectDatabase().accept(database.name());
@@ -155,10 +184,7 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
     JdbcInbox inbox =
         settings.openInbox.apply(
             database.pool(), connection -> requireConnectedTo(database, connection));
-    return new OpenInbox(
-        inbox,
-        inbox.handler(settings.listener),
-        new Semaphore(settings.maxConcurrentCallsPerDatabase, true));
+    return new OpenInbox(inbox, inbox.handler(settings.listener), new CallPermits());
   }
 
   /**

@@ -77,12 +77,17 @@ public record DatabaseRoutingInboxFactory(
   }
 
   @Override
+  public void onConcurrencyChanged(ListenerSettings settings, int calls) {
+    singleDatabaseFactory.onConcurrencyChanged(settings, calls);
+  }
+
+  @Override
   public Inbox open(Listener listener) {
     // For one topic the consumer keeps the limit, which a customizer may have changed.
+    boolean hasSeveralTopics =
+        listener.settings().annotationValues().topics().mayHaveSeveralTopics();
     int maxCalls =
-        listener.settings().annotationValues().topics().mayHaveSeveralTopics()
-            ? concurrency(listener.settings()).orElseThrow()
-            : Integer.MAX_VALUE;
+        hasSeveralTopics ? concurrency(listener.settings()).orElseThrow() : Integer.MAX_VALUE;
     DatabaseRoutingInbox.RoutingInboxSettings settings =
         new DatabaseRoutingInbox.RoutingInboxSettings(
             (pool, check) -> singleDatabaseFactory.configureInbox(listener, pool, check).open(),
@@ -101,6 +106,13 @@ public record DatabaseRoutingInboxFactory(
       @Override
       public boolean limitsConcurrency() {
         return true;
+      }
+
+      @Override
+      public void setConcurrency(int calls) {
+        if (hasSeveralTopics) {
+          inbox.setMaxCallsPerDatabase(calls);
+        }
       }
 
       @Override

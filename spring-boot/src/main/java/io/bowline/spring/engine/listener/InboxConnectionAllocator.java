@@ -3,7 +3,9 @@ package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.ConsumerBuilder;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import javax.sql.DataSource;
@@ -30,6 +32,7 @@ public final class InboxConnectionAllocator {
 
   private final OptionalInt connectionPoolSize;
   private final List<ListenerSettings> inboxListeners = new ArrayList<>();
+  private final Map<String, Integer> changedConcurrencyById = new HashMap<>();
 
   public InboxConnectionAllocator(DataSource database, BeanFactory beans) {
     boolean readable =
@@ -58,7 +61,24 @@ public final class InboxConnectionAllocator {
   /** Adds listeners; logs a warning if all together can take every connection. */
   synchronized void registerInboxListeners(List<ListenerSettings> listeners) {
     inboxListeners.addAll(listeners);
-    long taken = inboxListeners.stream().mapToLong(this::concurrency).sum();
+    warnIfPoolCanBeExhausted();
+  }
+
+  /** Repeats that warning for a changed concurrency. The shares of other listeners stay. */
+  synchronized void onConcurrencyChanged(ListenerSettings listener, int calls) {
+    Integer before = changedConcurrencyById.put(listener.annotationValues().id(), calls);
+    if (before == null || before != calls) {
+      warnIfPoolCanBeExhausted();
+    }
+  }
+
+  private int currentConcurrency(ListenerSettings listener) {
+    return changedConcurrencyById.getOrDefault(
+        listener.annotationValues().id(), concurrency(listener));
+  }
+
+  private void warnIfPoolCanBeExhausted() {
+    long taken = inboxListeners.stream().mapToLong(this::currentConcurrency).sum();
     if (connectionPoolSize.isPresent() && taken >= connectionPoolSize.getAsInt()) {
       log.warn(
           "Listeners with an inbox can hold {} connections at once, and the pool has {}, so a"
@@ -67,7 +87,7 @@ public final class InboxConnectionAllocator {
           taken,
           connectionPoolSize.getAsInt(),
           inboxListeners.stream()
-              .map(one -> one.annotationValues().id() + "=" + concurrency(one))
+              .map(one -> one.annotationValues().id() + "=" + currentConcurrency(one))
               .toList());
     }
   }

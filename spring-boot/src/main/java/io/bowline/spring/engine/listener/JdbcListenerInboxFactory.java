@@ -69,6 +69,11 @@ public record JdbcListenerInboxFactory(
   }
 
   @Override
+  public void onConcurrencyChanged(ListenerSettings settings, int calls) {
+    connectionAllocator.onConcurrencyChanged(settings, calls);
+  }
+
+  @Override
   public boolean canShareTransactions() {
     return defaultTransactions instanceof PlatformTransactionRunner;
   }

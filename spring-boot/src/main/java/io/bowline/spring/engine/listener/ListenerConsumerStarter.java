@@ -5,6 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.SharedConcurrency;
@@ -152,7 +153,7 @@ public record ListenerConsumerStarter(
   }
 
   /** Starts a listener: at once, or later if the broker is unreachable. */
-  public LateStart<RunningListener> start(Listener listener) {
+  public LateStart<RunningListener> start(Listener listener, ListenerLimits limits) {
     if (!brokers.hasBroker()) {
       throw new IllegalStateException(
           listener + " has @BowlineListener, and there is no broker: set bowline.address");
@@ -165,7 +166,7 @@ public record ListenerConsumerStarter(
         "consumer of " + listener,
         () -> {
           tables.ifAvailable(required -> required.throwIfStillMissing(needed));
-          return startListener(listener, opener);
+          return startListener(listener, opener, limits);
         });
   }
 
@@ -186,6 +187,24 @@ public record ListenerConsumerStarter(
       needed.add("bowline_attempt");
     }
     return needed;
+  }
+
+  /** Changes the concurrency of all these listeners, or of none if one cannot follow. */
+  public void setConcurrency(List<ListenerLifecycle> listeners, int calls) {
+    CallLimits.requireValidConcurrency(calls);
+    for (ListenerLifecycle run : listeners) {
+      if (calls > 1 && run.listener.settings().keepsOrderOfPortedQueue()) {
+        throw new IllegalStateException(
+            "Listener %s cannot run %d calls: it was ported with one thread, and so keeps the order of its whole queue. Configure a higher concurrency, and restart the service"
+                .formatted(run.id(), calls));
+      }
+    }
+    for (ListenerLifecycle run : listeners) {
+      run.limits.setConcurrency(calls);
+      if (run.listener.settings().hasInbox()) {
+        requireInboxFactory(run.listener).onConcurrencyChanged(run.listener.settings(), calls);
+      }
+    }
   }
 
   /** Stops these listeners at the end of the application, within the time that they have. */
@@ -219,7 +238,7 @@ public record ListenerConsumerStarter(
   }
 
   private RunningListener startListener(
-      Listener listener, @Nullable ListenerInboxFactory inboxFactory) {
+      Listener listener, @Nullable ListenerInboxFactory inboxFactory, ListenerLimits limits) {
     ListenerSettings settings = listener.settings();
     ListenerSettings.AnnotationValues declared = settings.annotationValues();
     Bowline broker = brokers.connectAndCreateTopics(declared.brokerBeanName());
@@ -234,6 +253,13 @@ public record ListenerConsumerStarter(
         concurrency
             .filter(any -> declared.topics().mayHaveSeveralTopics() && !inboxLimitsCalls)
             .map(calls -> new SharedConcurrency(calls, System::nanoTime));
+    limits.onListenerStarting(
+        calls -> {
+          shared.ifPresent(all -> all.setLimit(calls));
+          if (inbox != null) {
+            inbox.setConcurrency(calls);
+          }
+        });
 
     RunningListener.TopicConsumerFactory topics =
         new RunningListener.TopicConsumerFactory() {
@@ -256,9 +282,11 @@ public record ListenerConsumerStarter(
             concurrency.ifPresent(builder::concurrency);
             shared.ifPresent(builder::concurrencySharedBy);
             applyStoresAndCustomizers(builder, listener);
-            return inbox == null
-                ? startWithoutInbox(builder, listener)
-                : inbox.startConsumer(builder);
+            limits.applyTo(builder);
+            ReliableConsumer consumer =
+                inbox == null ? startWithoutInbox(builder, listener) : inbox.startConsumer(builder);
+            limits.addConsumer(consumer);
+            return consumer;
           }
         };
     return RunningListener.start(listener, topics, inbox, closeTimeoutOf(listener));

@@ -20,6 +20,9 @@ public interface ListenerInboxFactory {
       return false;
     }
 
+    /** Changes the limit of an inbox that {@linkplain #limitsConcurrency has one}. */
+    default void setConcurrency(int calls) {}
+
     /** Ends the inbox's background work. */
     void close();
   }
@@ -35,6 +38,9 @@ public interface ListenerInboxFactory {
   default Optional<Integer> concurrency(ListenerSettings settings) {
     return settings.concurrency();
   }
+
+  /** Warns if the new concurrency of a listener leaves the application no connection. */
+  default void onConcurrencyChanged(ListenerSettings settings, int calls) {}
 
   /** Whether an inbox can call a listener of single messages several times in one transaction. */
   default boolean canShareTransactions() {

@@ -5,20 +5,23 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.LateStart;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Starts, pauses, resumes and stops one listener. Thread-safe. */
 public final class ListenerLifecycle {
   public final Listener listener;
-  private final Supplier<LateStart<RunningListener>> starter;
+  public final ListenerLimits limits;
+  private final Function<ListenerLimits, LateStart<RunningListener>> starter;
   private volatile @Nullable LateStart<RunningListener> runningOrPendingStart;
   private boolean startRequested;
   private @Nullable String pauseReason;
 
-  public ListenerLifecycle(Listener listener, Supplier<LateStart<RunningListener>> starter) {
+  public ListenerLifecycle(
+      Listener listener, Function<ListenerLimits, LateStart<RunningListener>> starter) {
     this.listener = listener;
     this.starter = starter;
+    this.limits = new ListenerLimits(id());
   }
 
   public String id() {
@@ -45,7 +48,7 @@ public final class ListenerLifecycle {
   public synchronized void start() {
     startedListener().ifPresent(RunningListener::requestTopicRefresh);
     if (runningOrPendingStart == null && pauseReason == null) {
-      runningOrPendingStart = starter.get();
+      runningOrPendingStart = starter.apply(limits);
     }
     startRequested = true;
   }

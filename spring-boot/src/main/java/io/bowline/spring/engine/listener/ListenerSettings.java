@@ -200,6 +200,14 @@ public final class ListenerSettings {
         .or(() -> portedFrom != null && keepsOrderPerLane() ? Optional.of(1) : Optional.empty());
   }
 
+  /** Whether the listener stands in for the single thread that read a queue before the port. */
+  boolean keepsOrderOfPortedQueue() {
+    return portedFrom != null
+        && portedFrom != SpringProject.KAFKA
+        && keepsOrderPerLane()
+        && configuredConcurrency().orElse(1) == 1;
+  }
+
   private Optional<Integer> configuredConcurrency() {
     return resolveSetting(
         one -> one.concurrency(),

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * simulated process replaces it.
  */
 final class SimulatedConsumer {
+  /** A call that had its thread before a change of the concurrency starts within this time. */
+  private static final Duration CHANGE_APPLIES_WITHIN = Duration.ofMillis(100);
+
   private final String name;
   private final SimulatedSystem system;
   private final int concurrency;
@@ -48,6 +51,7 @@ final class SimulatedConsumer {
     while (consumer == null) {
       try {
         consumer = consumerBuilder(process, client).start(handling::handle);
+        handling.scheduleLimitChange(consumer);
       } catch (TransportException unreachable) {
         process.sleepInVirtualTime(system.time.randomDurationUpTo(500));
       }
@@ -74,9 +78,35 @@ final class SimulatedConsumer {
     private final SimulatedMachine process;
     private final Set<String> keysInProgress = new HashSet<>();
     private int runningHandlers;
+    private int allowedHandlers = concurrency;
 
     FlakyHandler(SimulatedMachine process) {
       this.process = process;
+    }
+
+    void scheduleLimitChange(ReliableConsumer member) {
+      Duration delay =
+          system.time.randomDurationUpTo(1_000).plus(CHANGE_APPLIES_WITHIN.multipliedBy(2));
+      system.time.schedule(process, delay, () -> changeLimits(member));
+    }
+
+    /** Draws new limits as long as faults occur; the last ones stay. */
+    private void changeLimits(ReliableConsumer member) {
+      if (system.faultRates.haveFaultsEnded()) {
+        return;
+      }
+      int calls = 1 + system.time.random().nextInt(8);
+      allowedHandlers = Math.max(allowedHandlers, calls);
+      member.setConcurrency(calls);
+      system.time.schedule(process, CHANGE_APPLIES_WITHIN, () -> allowedHandlers = calls);
+      if (system.time.chance(0.3)) {
+        member.setRateLimit(5 + system.time.random().nextInt(100));
+      } else {
+        member.removeRateLimit();
+      }
+      system.ledger.logEvent(
+          process.name, "has concurrency " + calls + " and rate limit " + member.rateLimit());
+      scheduleLimitChange(member);
     }
 
     void handle(Received message) {
@@ -84,7 +114,7 @@ final class SimulatedConsumer {
       String key = message.key().orElse(null);
       runningHandlers++;
       system.broker.recordViolationIfAbove(
-          process.name + " runs handlers", runningHandlers, concurrency);
+          process.name + " runs handlers", runningHandlers, allowedHandlers);
       if (key != null && !keysInProgress.add(key)) {
         system.ledger.recordViolation(process.name + " runs two handlers of key " + key);
       }

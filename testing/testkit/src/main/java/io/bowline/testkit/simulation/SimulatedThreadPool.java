@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class SimulatedThreadPool extends ThreadPoolExecutor {
   private final SimulatedMachine machine;
-  private final int maxThreads;
+
   private final boolean dropsTasksAfterShutdown;
   private final Queue<Runnable> queue = new ArrayDeque<>();
   private int runningTasks;
@@ -25,7 +25,7 @@ final class SimulatedThreadPool extends ThreadPoolExecutor {
       SimulatedMachine machine, int maxThreads, RejectedExecutionHandler afterShutdownPolicy) {
     super(maxThreads, maxThreads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
     this.machine = machine;
-    this.maxThreads = maxThreads;
+
     this.dropsTasksAfterShutdown = afterShutdownPolicy instanceof ThreadPoolExecutor.DiscardPolicy;
   }
 
@@ -39,8 +39,21 @@ final class SimulatedThreadPool extends ThreadPoolExecutor {
     }
   }
 
+  @Override
+  public void setMaximumPoolSize(int threads) {
+    super.setMaximumPoolSize(threads);
+    while (runningTasks < threads && !queue.isEmpty()) {
+      startNextTask();
+    }
+  }
+
+  @Override
+  public int getPoolSize() {
+    return runningTasks;
+  }
+
   private void startNextTask() {
-    Runnable task = runningTasks < maxThreads ? queue.poll() : null;
+    Runnable task = runningTasks < getMaximumPoolSize() ? queue.poll() : null;
     if (task != null) {
       runningTasks++;
       machine.start(() -> runThenStartNext(task), machine.name);

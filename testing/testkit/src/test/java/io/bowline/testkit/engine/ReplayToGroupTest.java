@@ -7,18 +7,25 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.backlog.BacklogAlert;
+import io.bowline.backlog.BacklogPolicy;
+import io.bowline.consumer.MessageShed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -127,5 +134,48 @@ class ReplayToGroupTest {
     assertEquals(
         Map.of(Fate.NO_ORIGIN, 1L), fixture.replay().all().onlyToGroup().run(LONG).counts());
     assertEquals(1, fixture.deadLetters());
+  }
+
+  private static Message shed(String id) {
+    return dead(id, id).header(DeadLetterHeaders.EXCEPTION, MessageShed.class.getName());
+  }
+
+  @Test
+  void aShedMessageReturnsOnlyToItsGroupOrStays() {
+    addMailer();
+    fixture.send(shed("a"), shed("b").header(DeadLetterHeaders.DEATHS, "2"));
+    ReplayReport report = fixture.replay().all().run(LONG);
+    assertEquals(List.of(), report.warnings());
+    assertEquals(Map.of(Fate.REPLAYED, 1L, Fate.NO_ORIGIN, 1L), report.counts());
+    assertEquals(List.of("a"), ids("orders", "billing"));
+    assertEquals(List.of(), ids("orders", "mailer"));
+  }
+
+  @Test
+  void aGroupDoesNotShedItsOwnReplay() {
+    CountDownLatch peakEnded = new CountDownLatch(1);
+    List<String> handled = new CopyOnWriteArrayList<>();
+    fixture.send(Message.to("orders").id("slow").key("slow"));
+    CompletableFuture<BacklogAlert> high = new CompletableFuture<>();
+    try (ReliableConsumer consumer =
+        fixture
+            .bowline
+            .consumer("orders", "billing")
+            .lagEvery(Duration.ofMillis(10))
+            .onBacklog(BacklogPolicy.above(0), high::complete)
+            .shed(BacklogPolicy.above(0), message -> message.id().equals("minor"), "dead")
+            .start(
+                message -> {
+                  handled.add(message.id());
+                  peakEnded.await();
+                })) {
+      Patience.until("the backlog is high", () -> high.isDone() && handled.contains("slow"));
+      fixture.send(Message.to("orders").id("minor").key("minor"));
+      Patience.until("it is shed", () -> fixture.deadLetters() == 1);
+      assertEquals(1, fixture.replay().all().run(LONG).replayed());
+      Patience.until("it is handled", () -> handled.contains("minor"));
+      assertTrue(consumer.backlogAdvice().isPresent(), "the backlog is still high");
+      peakEnded.countDown();
+    }
   }
 }

@@ -185,7 +185,7 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
         "Topic %s cannot grow on RabbitMQ: a group without the new queues would lose messages."
                 .formatted(topic)
             + " Raise concurrency, add members up to the number of lanes, or use batches. For more"
-            + " lanes, create a new topic, and switch the consumers after the old one is drained");
+            + " lanes, use bowline move --lanes to another virtual host, after the backlog");
   }
 
   private List<Part> provideGroup(

@@ -306,7 +306,7 @@ final class RocketAdmin implements RocketTopicAdmin {
     RocketTopicComparison provision = new RocketTopicComparison(admin, spec, mode);
     Collection<BrokerData> brokers = RocketBrokerLookup.brokersOfTopic(admin, topic);
     if (brokers.isEmpty()) {
-      return provision.describeNewTopic(clusterMasters(admin));
+      return provision.describeNewTopic(clusterMasters(admin), settings.queuesPerBroker());
     }
     int lanes = LaneCountRecord.readLaneCount(admin, topic).orElse(settings.defaultLanes());
     return provision.describeExistingTopic(
@@ -354,6 +354,9 @@ final class RocketAdmin implements RocketTopicAdmin {
       admin.createAndUpdateTopicConfig(
           master, FifoTopicConfig.newConfig(topic, settings.queuesPerBroker(), lanes));
     }
+    RocketTopicComparison.describeQueueShortage(lanes, masters.size() * settings.queuesPerBroker())
+        .ifPresent(
+            shortage -> log.info("Topic {} was created with {} lanes{}", topic, lanes, shortage));
     // Waits until all masters have registered the topic: a proxy that is asked earlier would
     // spread the lanes over only some of them.
     long end = System.nanoTime() + settings.connectTimeout().toNanos();

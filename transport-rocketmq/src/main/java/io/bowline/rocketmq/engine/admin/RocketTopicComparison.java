@@ -13,6 +13,7 @@ import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.TopicSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
@@ -43,18 +44,29 @@ final class RocketTopicComparison {
    * Builds the provisioning report for a topic that does not exist yet, which lists the topic and
    * each of its groups.
    */
-  Provisioning describeNewTopic(Set<String> masters) {
+  Provisioning describeNewTopic(Set<String> masters, int queuesPerMaster) {
     reportParts.add(
         Part.absent(
             mode,
             "topic " + topic,
-            "%d lanes, %s".formatted(spec.lanes(), FifoTopicConfig.TYPE_DESCRIPTION)));
+            "%d lanes, %s".formatted(spec.lanes(), FifoTopicConfig.TYPE_DESCRIPTION)
+                + describeQueueShortage(spec.lanes(), masters.size() * queuesPerMaster)
+                    .orElse("")));
     for (String group : spec.groups()) {
       for (String master : masters) {
         reportParts.add(missingGroupPart(RocketNames.toBrokerGroup(group), master));
       }
     }
     return toProvisioning(spec.lanes());
+  }
+
+  /** A clause for a new topic whose lanes suggest more members than its queues can serve. */
+  static Optional<String> describeQueueShortage(int lanes, int queues) {
+    return lanes <= queues
+        ? Optional.empty()
+        : Optional.of(
+            ", on %s, each of which serves one member at a time. For a larger group, set queues in the address that creates the topic"
+                .formatted(Plural.of(queues, "queue")));
   }
 
   /**

@@ -68,7 +68,7 @@ public record QueueLayout(Map<String, Integer> queuesByMaster, boolean hasProxyP
         Hashing.consistentHash(messageGroup.hashCode(), queueCount()));
   }
 
-  private int queueCount() {
+  public int queueCount() {
     return queuesByMaster.values().stream().mapToInt(Integer::intValue).sum();
   }
 

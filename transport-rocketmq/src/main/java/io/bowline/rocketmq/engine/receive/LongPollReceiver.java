@@ -132,6 +132,11 @@ public final class LongPollReceiver {
     receiveMore();
   }
 
+  /** The number of the topic's queues at all masters; 0 if it is not known. */
+  int queueCount() {
+    return route.latestPlacement().establishedLayout().queueCount();
+  }
+
   /** Why a master cannot be read; empty if all can. */
   synchronized Optional<String> describeFailure() {
     LaneQueuePlacement placement = route.latestPlacement();

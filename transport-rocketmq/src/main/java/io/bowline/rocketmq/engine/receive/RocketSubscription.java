@@ -4,6 +4,7 @@ package io.bowline.rocketmq.engine.receive;
 import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
 import io.bowline.rocketmq.engine.broker.RocketMessageLosses;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.group.RetryAndLossMailbox;
 import io.bowline.rocketmq.engine.group.RocketGroupMember;
 import io.bowline.rocketmq.engine.message.MessagePosition;
@@ -25,6 +26,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
@@ -83,6 +85,12 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    * brokers and each redelivery can show the same loss.
    */
   private final Deque<Loss> reportedLosses = new ArrayDeque<>();
+
+  /** How many more messages the consumer's handlers can start soon. */
+  private int readAheadLimit = Integer.MAX_VALUE;
+
+  /** Whether a message of another client has arrived, which may use any queue. */
+  private boolean sawForeignMessage;
 
   private boolean closed;
 
@@ -237,6 +245,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       RocketDelivery read =
           messageConverter.toDelivery(
               view, popped.position(), view.getDeliveryAttempt(), member.topic());
+      sawForeignMessage |= !isSentByBowline(read);
       if (view.getMessageGroup().isEmpty()) {
         read = orderUngroupedMessage(read, popped);
       }
@@ -266,13 +275,16 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   private RocketDelivery orderUngroupedMessage(
       RocketDelivery delivery, MessagePosition.ReceiptHandleInfo popped) {
-    boolean ours =
-        delivery.headers().containsKey(StampCodec.HEADER)
-            || delivery.headers().containsKey(Watermark.HEADER);
+    boolean ours = isSentByBowline(delivery);
     sawNormalTopicMessage |= ours;
     return !ours && delivery.key() == null && popped.ordered()
         ? delivery.withQueueAsOrderKey()
         : delivery;
+  }
+
+  private static boolean isSentByBowline(RocketDelivery delivery) {
+    return delivery.headers().containsKey(StampCodec.HEADER)
+        || delivery.headers().containsKey(Watermark.HEADER);
   }
 
   /**
@@ -319,6 +331,9 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     } else {
       deliveredFromRetryTopic = true;
     }
+    if (readAheadLimit != Integer.MAX_VALUE) {
+      readAheadLimit = Math.max(0, readAheadLimit - deliveries.size());
+    }
     updateDemand(max == 0 ? 0 : countStalledToReadPast(capacityOfLane, now));
     return deliveries;
   }
@@ -336,11 +351,32 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   }
 
   private void updateDemand(int messagesInStalledLanes) {
-    receiver.updateDemand(
+    int capacity =
         receiveLimits.remainingCapacity(
-            unsettledCount, heldMessages.undelivered(), messagesInStalledLanes),
-        receivedSinceLastDemand);
+            unsettledCount, heldMessages.undelivered(), messagesInStalledLanes);
+    if (allDeliveriesOrdered && readAheadLimit < capacity) {
+      // A batch locks its queue whatever its size, so a small one would leave handlers idle.
+      int batch = RocketSettings.MAX_MESSAGES_PER_RECEIVE;
+      capacity = Math.min(capacity, (readAheadLimit + batch - 1) / batch * batch);
+    }
+    receiver.updateDemand(capacity, receivedSinceLastDemand);
     receivedSinceLastDemand = 0;
+  }
+
+  @Override
+  public void limitReadAhead(int messages) {
+    readAheadLimit = messages;
+  }
+
+  /** In an ordered group, a queue serves one member at a time, and a lane is in one queue. */
+  @Override
+  public OptionalInt maxBusyMembers() {
+    int queues = receiver.queueCount();
+    if (!allDeliveriesOrdered || queues == 0) {
+      return OptionalInt.empty();
+    }
+    return OptionalInt.of(
+        sawForeignMessage || sawNormalTopicMessage ? queues : Math.min(queues, laneCount()));
   }
 
   @Override
