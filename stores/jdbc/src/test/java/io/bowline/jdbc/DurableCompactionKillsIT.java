@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
 final class DurableCompactionKillsIT {
   private static final int KILLS_PER_FILE = 25;
   private static final int SENDERS = 4;
+  private static final int STEP_MICROS = 10_000;
   private static final String AWAY = "away";
   private static final String ACCEPTED = "accepted ";
   private static final String OWN_KEY = "-own";
@@ -58,22 +59,22 @@ final class DurableCompactionKillsIT {
 
   @TempDir private Path folder;
 
-  /** H2's own retention is 45 s. With a shorter one, more space is overwritten before a kill. */
-  @ParameterizedTest(name = "retention {0} s, forced {1}")
-  @CsvSource({"1, true", "2, false", "5, true", "45, true"})
-  void everyAcceptedMessageArrivesInTheOrderOfItsKey(int retentionSeconds, boolean forced)
-      throws Exception {
+  @ParameterizedTest(name = "file {0}, forced {1}")
+  @CsvSource({"1, true", "2, false", "3, true", "4, true"})
+  void everyAcceptedMessageArrivesInTheOrderOfItsKey(int file, boolean forced) throws Exception {
     Path database = folder.resolve("shop");
-    ObservedFile.setRetention(database, Duration.ofSeconds(retentionSeconds));
+    if (!forced) { // a run would otherwise wait up to 45 s for its compaction
+      ObservedFile.setRetention(database, Duration.ofSeconds(3));
+    }
     try (Bowline bowline = Patience.connect(address)) {
       bowline.admin().ensure(TopicSpec.of(topic).lanes(2).groups("all"));
     }
-    Random random = new Random(Seed.value() + retentionSeconds);
+    Random random = new Random(Seed.value() + file);
     int killsInsideAStep = 0;
     for (int run = 0; run < KILLS_PER_FILE; run++) {
-      String broker = run % 3 == 2 ? address : AWAY;
+      String broker = run % 5 == 3 ? address : AWAY;
       // A step takes milliseconds, and the space that it frees is reused in the next second.
-      int delayMicros = random.nextInt(run % 2 == 0 ? 20_000 : 1_500_000);
+      int delayMicros = random.nextInt(random.nextBoolean() ? STEP_MICROS : 1_500_000);
       JavaCommand service =
           JavaCommand.of(Service.class, "" + database, broker, topic, "" + forced, "" + run);
       killsInsideAStep += killAfterCompactionBegan(service, delayMicros) ? 1 : 0;
@@ -97,6 +98,7 @@ final class DurableCompactionKillsIT {
     CompletableFuture.delayedExecutor(Patience.limit().toSeconds(), TimeUnit.SECONDS).execute(kill);
     boolean hasAccepted = false;
     boolean hasCompacted = false;
+    boolean killScheduled = false;
     boolean insideStep = false;
     try (BufferedReader lines = process.inputReader(UTF_8)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -105,19 +107,20 @@ final class DurableCompactionKillsIT {
           hasAccepted = true;
         } else if (line.contains("DEBUG") && line.contains("FileCompactor")) {
           insideStep = line.contains("Compacting");
-          if (insideStep && hasAccepted && !hasCompacted) {
-            hasCompacted = true;
-            CompletableFuture.delayedExecutor(delayMicros, TimeUnit.MICROSECONDS, Runnable::run)
-                .execute(kill);
-          }
+          hasCompacted = true;
         } else if (line.matches(".*( ERROR |FileCompactor|Exception in thread).*")) {
           errors.add(line);
+        }
+        if (hasCompacted && (hasAccepted || delayMicros < STEP_MICROS) && !killScheduled) {
+          killScheduled = true;
+          CompletableFuture.delayedExecutor(delayMicros, TimeUnit.MICROSECONDS, Runnable::run)
+              .execute(kill);
         }
       }
     } finally {
       process.destroyForcibly().waitFor();
     }
-    assertTrue(hasCompacted, "the service has not compacted its file: " + errors);
+    assertTrue(killScheduled, "the service has not sent and compacted: " + errors);
     return insideStep;
   }
 
@@ -184,7 +187,7 @@ final class DurableCompactionKillsIT {
         Message message = Message.to(topic).text("%-200s".formatted(UUID.randomUUID()));
         producer.send(List.of(message.key(key).id(id), message.key(id).id(id + OWN_KEY)));
         out.print(ACCEPTED + id + ".\n");
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
       }
     }
   }

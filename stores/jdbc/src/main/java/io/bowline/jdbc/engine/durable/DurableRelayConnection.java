@@ -30,6 +30,7 @@ public final class DurableRelayConnection implements AutoCloseable {
   private final Supplier<Bowline> connector;
   private final LateStart<OutboxRelay> relay;
   private volatile @Nullable Bowline bowline;
+  private volatile boolean closed;
 
   public DurableRelayConnection(JdbcOutbox outbox, String source, Supplier<Bowline> connector) {
     this.outbox = outbox;
@@ -43,6 +44,10 @@ public final class DurableRelayConnection implements AutoCloseable {
     if (connected == null) {
       connected = connector.get();
       bowline = connected;
+    }
+    if (closed) { // an interrupted or long close does not wait for the connector
+      connected.close();
+      throw new IllegalStateException("Durable producer " + source + " is closed");
     }
     return OutboxRelay.of(outbox, connected.producer(source)).leastPause(MIN_RELAY_PAUSE).start();
   }
@@ -59,6 +64,7 @@ public final class DurableRelayConnection implements AutoCloseable {
   @Override
   public void close() {
     relay.close();
+    closed = true;
     Bowline connected = bowline;
     if (connected != null) {
       connected.close();

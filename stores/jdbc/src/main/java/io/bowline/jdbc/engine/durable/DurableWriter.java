@@ -55,7 +55,7 @@ public final class DurableWriter implements AutoCloseable {
 
   public DurableWriter(H2FileDataSource file, JdbcOutbox outbox, boolean syncsToDisk) {
     this.file = file;
-    this.compactor = new FileCompactor(file);
+    this.compactor = new FileCompactor(file, syncsToDisk);
     this.outbox = outbox;
     this.syncsToDisk = syncsToDisk;
     this.writerTask =

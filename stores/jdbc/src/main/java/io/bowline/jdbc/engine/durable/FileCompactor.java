@@ -9,16 +9,20 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Makes the space in a durable producer's file reusable, in short steps. Not thread-safe.
  *
- * <p>H2 writes each commit as a chunk of pages, and reuses a chunk only when it is 45 s old and
- * none of its pages is live. One key's counter can thus hold a chunk for ever. A step copies such
- * pages into an ordinary new commit. H2 puts that into the first gap that fits, and cuts off the
- * free end of the file.
+ * <p>H2 writes each commit as a chunk of pages, and reuses a chunk only when it is old and none of
+ * its pages is live. One key's counter can thus hold a chunk for ever. A step copies such pages
+ * into an ordinary new commit. H2 puts that into the first gap that fits, and cuts off the free end
+ * of the file.
+ *
+ * <p>A chunk is old after 45 s, when H2 assumes that it is on disk. If sends are forced to disk,
+ * each step forces the relay's writes too, so that the time of a few steps is enough.
  */
 final class FileCompactor {
   private static final Logger log = LoggerFactory.getLogger(FileCompactor.class);
@@ -31,6 +35,7 @@ final class FileCompactor {
   /** Sends wait during a step, so steps take at most a fifth of the time. */
   private static final int PAUSE_PER_STEP_TIME = 4;
 
+  private static final int PAUSES_PER_RETENTION = 5;
   private static final long MIN_FILE_BYTES = 2 << 20;
   private static final int MIN_FILL_PERCENT = 50;
 
@@ -49,9 +54,11 @@ final class FileCompactor {
           + " where setting_name like 'info.%FILL_RATE%'";
 
   private final H2FileDataSource file;
+  private final boolean syncsToDisk;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
   private long nextStepNanos = System.nanoTime();
   private long copyingSteps;
+  private long lastSyncedCommit;
 
   /**
    * How full the file is, in percent.
@@ -62,7 +69,8 @@ final class FileCompactor {
    */
   private record FillRates(int ofFile, int ofAllChunks, int ofOldChunks) {}
 
-  FileCompactor(H2FileDataSource file) {
+  FileCompactor(H2FileDataSource file, boolean syncsToDisk) {
+    this.syncsToDisk = syncsToDisk;
     this.file = file;
   }
 
@@ -76,29 +84,39 @@ final class FileCompactor {
       return;
     }
     long pauseNanos = MIN_PAUSE.toNanos();
-    if (file.sizeBytes() >= MIN_FILE_BYTES) {
-      try (Connection connection = file.getConnection()) {
+    try (Connection connection = file.getConnection()) {
+      H2Store store = file.store().orElse(null);
+      if (store != null) {
         long begun = System.nanoTime();
-        runStep(connection);
+        if (file.sizeBytes() >= MIN_FILE_BYTES) {
+          compact(connection, store);
+        }
         pauseNanos = Math.max(pauseNanos, (System.nanoTime() - begun) * PAUSE_PER_STEP_TIME);
-      } catch (SQLException | RuntimeException | Error failure) {
-        pauseNanos = PAUSE_AFTER_FAILURE.toNanos();
-        throttledLog.warn(
-            "Compacting {}.mv.db failed, and is repeated in {} s: is there room on the disk? H2"
-                + " says: {}. Logged at most once a minute",
-            file.path(),
-            PAUSE_AFTER_FAILURE.toSeconds(),
-            H2FileDataSource.describeFailure(failure));
+        if (syncsToDisk) {
+          syncNewCommits(connection, store);
+          store.shortenRetention(TimeUnit.NANOSECONDS.toMillis(pauseNanos) * PAUSES_PER_RETENTION);
+        }
       }
+    } catch (SQLException | RuntimeException | Error failure) {
+      pauseNanos = PAUSE_AFTER_FAILURE.toNanos();
+      throttledLog.warn(
+          "Compacting {}.mv.db failed, and is repeated in {} s: is there room on the disk? H2"
+              + " says: {}. Logged at most once a minute",
+          file.path(),
+          PAUSE_AFTER_FAILURE.toSeconds(),
+          H2FileDataSource.describeFailure(failure));
     }
     nextStepNanos = System.nanoTime() + pauseNanos;
   }
 
-  private void runStep(Connection connection) throws SQLException {
-    H2Store store = file.store().orElse(null);
-    if (store == null) {
-      return;
+  private void syncNewCommits(Connection connection, H2Store store) throws SQLException {
+    if (store.lastCommitNumber() != lastSyncedCommit) {
+      H2FileDataSource.checkpoint(connection, true);
+      lastSyncedCommit = store.lastCommitNumber();
     }
+  }
+
+  private void compact(Connection connection, H2Store store) throws SQLException {
     FillRates fill = readFillRates(connection);
     if (Math.min(fill.ofFile, fill.ofOldChunks) < MIN_FILL_PERCENT
         && store.copyLivePages(

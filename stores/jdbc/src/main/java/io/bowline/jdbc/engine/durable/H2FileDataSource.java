@@ -365,8 +365,18 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
     return path;
   }
 
+  /** Closes the file once no other thread has a connection, which would keep it open. */
   @Override
   public void close() {
+    exclusiveConnectionLock.lock();
+    try {
+      closeConnections();
+    } finally {
+      exclusiveConnectionLock.unlock();
+    }
+  }
+
+  private void closeConnections() {
     synchronized (stateLock) {
       closed = true;
       OPEN_FILES.remove(path);

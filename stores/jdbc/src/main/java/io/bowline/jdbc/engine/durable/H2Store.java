@@ -19,11 +19,18 @@ final class H2Store {
    */
   private static final int COMMITS_KEPT_FOR_RECOVERY = 24;
 
+  /** How long H2 assumes that a write needs to reach the disk, and keeps a commit at least. */
+  private static final int DEFAULT_RETENTION_MILLIS = 45_000;
+
   private final Object store;
   private final Method compact;
   private final Method setVersionsToKeep;
   private final Method getStoreVersion;
   private final Method setStoreVersion;
+  private final Method getCurrentVersion;
+  private final Method getRetentionTime;
+  private final Method setRetentionTime;
+  private int retentionMillis = DEFAULT_RETENTION_MILLIS;
 
   /**
    * Finds the store of a connection.
@@ -40,6 +47,24 @@ final class H2Store {
     this.setVersionsToKeep = found.getClass().getMethod("setVersionsToKeep", int.class);
     this.getStoreVersion = found.getClass().getMethod("getStoreVersion");
     this.setStoreVersion = found.getClass().getMethod("setStoreVersion", int.class);
+    this.getCurrentVersion = found.getClass().getMethod("getCurrentVersion");
+    this.getRetentionTime = found.getClass().getMethod("getRetentionTime");
+    this.setRetentionTime = found.getClass().getMethod("setRetentionTime", int.class);
+  }
+
+  long lastCommitNumber() throws SQLException {
+    return (Long) invoke(getCurrentVersion);
+  }
+
+  /**
+   * Lets H2 reuse commits of this age, unless a user has set the time. SQL would store the setting
+   * in the file, where it would also apply to a program that does not force its writes.
+   */
+  void shortenRetention(long millis) throws SQLException {
+    if (invoke(getRetentionTime).equals(retentionMillis)) {
+      retentionMillis = (int) Math.min(millis, DEFAULT_RETENTION_MILLIS);
+      invoke(setRetentionTime, retentionMillis);
+    }
   }
 
   /** Keeps H2 from overwriting the commits that it needs after a crash. */
