@@ -24,7 +24,7 @@
     <rocketmq-client.version>5.2.0</rocketmq-client.version>
     <mongodb.version>5.5.2</mongodb.version>
     <lettuce.version>6.6.0.RELEASE</lettuce.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>1.7.36</slf4j.version>
     <logback.version>1.5.18</logback.version>
     <bowline.tests>../newest/src/test</bowline.tests>
     <!-- The module that owns these tests checks their sources. -->

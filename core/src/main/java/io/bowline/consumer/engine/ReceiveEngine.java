@@ -13,6 +13,7 @@ import io.bowline.consumer.engine.gap.GapReportingComponents;
 import io.bowline.consumer.engine.stored.RetryStoreCoordinator;
 import io.bowline.engine.CallLimits;
 import io.bowline.engine.CauseChain;
+import io.bowline.engine.LevelLog;
 import io.bowline.engine.Names;
 import io.bowline.engine.RequiredStore;
 import io.bowline.engine.SharedConcurrency;
@@ -267,13 +268,14 @@ public final class ReceiveEngine
         rejoinAttempts = 0;
       }
       if (shouldLog(broken)) {
-        log.atLevel(broken instanceof Error ? Level.ERROR : Level.WARN)
-            .setCause(broken)
-            .log(
-                "The subscription of group {} to {} broke; what is unsettled will come again, and"
-                    + " the group is joined anew. Logged at most once a minute",
-                settings.group(),
-                settings.topic());
+        LevelLog.log(
+            log,
+            broken instanceof Error ? Level.ERROR : Level.WARN,
+            "The subscription of group {} to {} broke; what is unsettled will come again, and"
+                + " the group is joined anew. Logged at most once a minute",
+            settings.group(),
+            settings.topic(),
+            broken);
       }
       loop.drainer().abandonSubscription(broken, () -> !awaitCloseRequest(REJOIN_BACKOFF.first()));
       settledByEarlierSubscriptions.addAndGet(loop.settledCount());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.move.engine;
 
+import io.bowline.engine.LevelLog;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Connected;
 import io.bowline.transport.SubscriptionSpec;
@@ -174,12 +175,13 @@ public final class ConsumerBrokerChangeHold {
    */
   private void onCheckFailed(TopicBrokerPlacementCheck check, RuntimeException failure) {
     boolean unknown = !check.hasStoreAnswered();
-    log.atLevel(unknown && !lastHoldDecision.equals(PLACEMENT_UNKNOWN) ? Level.WARN : Level.DEBUG)
-        .setCause(failure)
-        .log(
-            "The broker of group {} of {} cannot be checked; it is retried",
-            spec.group(),
-            spec.topic());
+    LevelLog.log(
+        log,
+        unknown && !lastHoldDecision.equals(PLACEMENT_UNKNOWN) ? Level.WARN : Level.DEBUG,
+        "The broker of group {} of {} cannot be checked; it is retried",
+        spec.group(),
+        spec.topic(),
+        failure);
     if (unknown || lastHoldDecision.equals(PLACEMENT_UNKNOWN)) {
       lastHoldDecision = unknown ? PLACEMENT_UNKNOWN : NOT_HELD;
     }

@@ -10,6 +10,7 @@ import io.bowline.backlog.BacklogView;
 import io.bowline.backlog.Team;
 import io.bowline.backlog.engine.BacklogAdvisor;
 import io.bowline.backlog.engine.ScalingConstraints;
+import io.bowline.engine.LevelLog;
 import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.Optional;
@@ -155,14 +156,15 @@ public final class BacklogAlarm {
     boolean high = level.isHigh();
     loggedLimit = advice.limit();
     notifier.notify(new BacklogAlert(topic, group, high, view, advice));
-    log.atLevel(high && throttledLog.allows("high") ? Level.WARN : Level.INFO)
-        .log(
-            "{}: the backlog is {}: {} messages ({}). {}",
-            consumerName,
-            high ? "high" : "low again",
-            view.messages().orElse(0),
-            view.quality(),
-            advice.text());
+    LevelLog.log(
+        log,
+        high && throttledLog.allows("high") ? Level.WARN : Level.INFO,
+        "{}: the backlog is {}: {} messages ({}). {}",
+        consumerName,
+        high ? "high" : "low again",
+        view.messages().orElse(0),
+        view.quality(),
+        advice.text());
   }
 
   private void logChangedAdvice(BacklogView view, BacklogAdvice advice) {
@@ -170,13 +172,14 @@ public final class BacklogAlarm {
       loggedLimit = advice.limit();
       boolean warns =
           loggedLimit != BacklogAdvice.Limit.NONE && throttledLog.allows(loggedLimit.name());
-      log.atLevel(warns ? Level.WARN : Level.INFO)
-          .log(
-              "{}: the backlog is still high: {} messages ({}). {}",
-              consumerName,
-              view.messages().orElse(0),
-              view.quality(),
-              advice.text());
+      LevelLog.log(
+          log,
+          warns ? Level.WARN : Level.INFO,
+          "{}: the backlog is still high: {} messages ({}). {}",
+          consumerName,
+          view.messages().orElse(0),
+          view.quality(),
+          advice.text());
     }
   }
 

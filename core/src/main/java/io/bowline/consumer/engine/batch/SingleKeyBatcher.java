@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.Durations;
+import io.bowline.engine.LevelLog;
 import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.Objects;
@@ -120,13 +121,14 @@ public final class SingleKeyBatcher implements HandlerCallBatcher {
       String nextStepDescription,
       Throwable failure) {
     boolean warns = deservesWarning && throttledLog.allows(failure.getClass().getName());
-    log.atLevel(warns ? Level.WARN : Level.DEBUG)
-        .setCause(failure)
-        .log(
-            "A batch of {} messages, the first one {}, failed: {}{}",
-            call.size(),
-            call.firstMessage.describeForLog(),
-            nextStepDescription,
-            warns ? ". Logged at most once a minute" : "");
+    LevelLog.log(
+        log,
+        warns ? Level.WARN : Level.DEBUG,
+        "A batch of {} messages, the first one {}, failed: {}{}",
+        call.size(),
+        call.firstMessage.describeForLog(),
+        nextStepDescription,
+        warns ? ". Logged at most once a minute" : "",
+        failure);
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.gap;
 import io.bowline.consumer.engine.gap.OpenGapView.DismissalRequest;
 import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.LevelLog;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Threads;
 import io.bowline.gap.Dismissal;
@@ -151,15 +152,16 @@ public final class GapTracker {
 
   private void logDetectionDisabledByFilter() {
     boolean wanted = settings.listener() != null || progressSaver != null;
-    log.atLevel(wanted ? Level.WARN : Level.INFO)
-        .log(
-            "Group {} of {}: lost messages are NOT detected by their numbers, since the broker {}",
-            settings.group(),
-            settings.topic(),
-            wanted
-                ? "has left out other tags for earlier members. Detection begins when the group"
-                    + " is started without a backlog and without other members"
-                : "leaves out other tags. With onGap or a gapStore, the consumer filters instead");
+    LevelLog.log(
+        log,
+        wanted ? Level.WARN : Level.INFO,
+        "Group {} of {}: lost messages are NOT detected by their numbers, since the broker {}",
+        settings.group(),
+        settings.topic(),
+        wanted
+            ? "has left out other tags for earlier members. Detection begins when the group"
+                + " is started without a backlog and without other members"
+            : "leaves out other tags. With onGap or a gapStore, the consumer filters instead");
   }
 
   /** Whether processed messages are saved before they are acknowledged. */
@@ -323,12 +325,13 @@ public final class GapTracker {
   private void logCompaction() {
     if (!compactionLogged) {
       compactionLogged = true;
-      log.atLevel(settings.listener() != null || progressSaver != null ? Level.WARN : Level.INFO)
-          .log(
-              "Group {} of {}: lost messages are NOT detected by their numbers, since the topic is"
-                  + " compacted, and messages that later ones have replaced would look missing",
-              settings.group(),
-              settings.topic());
+      LevelLog.log(
+          log,
+          settings.listener() != null || progressSaver != null ? Level.WARN : Level.INFO,
+          "Group {} of {}: lost messages are NOT detected by their numbers, since the topic is"
+              + " compacted, and messages that later ones have replaced would look missing",
+          settings.group(),
+          settings.topic());
     }
   }
 
