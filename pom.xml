@@ -368,6 +368,7 @@
               <bowline.root>${maven.multiModuleProjectDirectory}</bowline.root>
               <rocketmq.log.level>${rocketmq.log.level}</rocketmq.log.level>
               <bowline.optional-servers>${bowline.optional-servers}</bowline.optional-servers>
+              <bowline.containers>false</bowline.containers>
               <h2.bindAddress>127.0.0.1</h2.bindAddress>
               <bowline.long>${bowline.long}</bowline.long>
               <bowline.patience>${bowline.patience}</bowline.patience>
@@ -657,6 +658,37 @@
                     <attachartifact file="${project.build.directory}/module.json" type="module" />
                     <replace file="${project.build.directory}/.flattened-pom.xml" encoding="UTF-8" token="&lt;modelVersion>" value="&lt;!-- do_not_remove: published-with-gradle-metadata --> &lt;modelVersion>" />
                   </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- RuntimeDependenciesTest compares this list with the module's own. -->
+      <id>runtime-dependencies</id>
+      <activation>
+        <file>
+          <exists>runtime-dependencies.txt</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <?m2e ignore?>
+                <id>runtime-dependencies</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>collect</goal>
+                </goals>
+                <configuration>
+                  <includeScope>runtime</includeScope>
+                  <outputFile>${project.build.directory}/runtime-dependencies.txt</outputFile>
                 </configuration>
               </execution>
             </executions>

@@ -165,10 +165,9 @@
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <artifactSet>
                 <excludes>
-                  <!-- What RocketMQ's administration brings along and never calls: 50 MB. -->
+                  <!-- What RocketMQ's administration brings along and never calls. -->
                   <exclude>org.apache.rocketmq:rocketmq-acl</exclude>
                   <exclude>org.apache.rocketmq:rocketmq-proto</exclude>
-                  <exclude>org.apache.rocketmq:rocketmq-rocksdb</exclude>
                   <exclude>io.netty:netty-codec-native-quic</exclude>
                   <exclude>io.netty:netty-codec-classes-quic</exclude>
                   <exclude>io.netty:netty-codec-http3</exclude>

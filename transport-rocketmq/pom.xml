@@ -85,6 +85,10 @@
           <artifactId>rocketmq-rocksdb</artifactId>
         </exclusion>
         <exclusion>
+          <groupId>org.rocksdb</groupId>
+          <artifactId>rocksdbjni</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>io.opentelemetry</groupId>
           <artifactId>*</artifactId>
         </exclusion>
