@@ -25,6 +25,10 @@ public final class Transports {
   private static final Set<String> KAFKA_SECURITY_PROTOCOLS =
       Set.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
+  private static final String FAT_JAR_ADVICE =
+      ". If a fat jar has it already, merge the files in META-INF/services, with"
+          + " ServicesResourceTransformer in Maven or mergeServiceFiles() in Gradle";
+
   private static final SlowJvmConnectRetrier SLOW_JVM_START_RETRIER = new SlowJvmConnectRetrier();
 
   static {
@@ -111,6 +115,7 @@ public final class Transports {
         + advice
         + " (found there: "
         + providersByScheme.keySet()
-        + ")";
+        + ")"
+        + (artifact == null ? "" : FAT_JAR_ADVICE);
   }
 }

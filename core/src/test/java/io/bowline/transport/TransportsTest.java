@@ -22,6 +22,7 @@ class TransportsTest {
   void aTransportThatIsMissingIsNamedByItsArtifact(String scheme) {
     String refusal = refusal(scheme + "://u:s3cret@localhost");
     assertTrue(refusal.contains("io.bowline:bowline-transport-" + scheme), refusal);
+    assertTrue(refusal.contains("ServicesResourceTransformer"), refusal);
     assertFalse(refusal.contains("s3cret"), refusal);
   }
 

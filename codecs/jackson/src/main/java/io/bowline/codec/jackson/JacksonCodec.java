@@ -40,8 +40,6 @@ import tools.jackson.databind.module.SimpleModule;
  * @param <T> the type of the values, without null
  */
 public final class JacksonCodec<T> implements Codec<T> {
-  private static final JsonMapper DEFAULT_MAPPER = StrictMapperFactory.build();
-
   private final JavaType type;
   private final ObjectReader reader;
   private final ObjectWriter writer;
@@ -75,7 +73,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    * @throws IllegalArgumentException if Jackson does not support the class
    */
   public static <T> JacksonCodec<T> of(Class<T> type) {
-    return of(type, DEFAULT_MAPPER);
+    return of(type, mapper());
   }
 
   /**
@@ -84,7 +82,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    * @throws IllegalArgumentException if Jackson does not support the type
    */
   public static <T> JacksonCodec<T> of(TypeReference<T> type) {
-    return of(type, DEFAULT_MAPPER);
+    return of(type, mapper());
   }
 
   /**
@@ -110,9 +108,11 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   /**
    * The default mapper; immutable. To change some of its settings, use {@code mapper().rebuild()}.
+   *
+   * @throws IllegalStateException if the jars of Jackson do not fit together
    */
   public static JsonMapper mapper() {
-    return DEFAULT_MAPPER;
+    return StrictMapperFactory.getOrBuild();
   }
 
   /**

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.codec.jackson;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.bowline.engine.LibraryJars;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.databind.DeserializationFeature;
@@ -8,6 +10,7 @@ import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.cfg.PackageVersion;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
@@ -18,9 +21,32 @@ import tools.jackson.databind.json.JsonMapper;
  * those that are defaults of Jackson 3, since stored bodies outlive versions.
  */
 final class StrictMapperFactory {
+  /** Jackson 3.0 comes with jackson-annotations 2.20, 3.1 with 2.21, and so on. */
+  private static final int ANNOTATIONS_MINOR_OF_JACKSON_3_0 = 20;
+
+  private static @Nullable JsonMapper shared;
+
   private StrictMapperFactory() {}
 
-  static JsonMapper build() {
+  /** Not a constant, since the error of a static initializer would hide its message. */
+  static synchronized JsonMapper getOrBuild() {
+    if (shared == null) {
+      try {
+        shared = build();
+      } catch (LinkageError unfit) {
+        throw new IllegalStateException(
+            "The JSON codec cannot start: Jackson %s needs com.fasterxml.jackson.core:jackson-annotations 2.%d or later, and the class path has %s. Declare that version in your build; an older Jackson 2 works with it too"
+                .formatted(
+                    PackageVersion.VERSION,
+                    ANNOTATIONS_MINOR_OF_JACKSON_3_0 + PackageVersion.VERSION.getMinorVersion(),
+                    LibraryJars.nameOf(JsonProperty.class)),
+            unfit);
+      }
+    }
+    return shared;
+  }
+
+  private static JsonMapper build() {
     return configureTimes(configureEnums(configureStrictValues(JsonMapper.builder()))).build();
   }
 

@@ -7,6 +7,7 @@ import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
@@ -119,7 +120,7 @@ public final class RabbitTlsContexts {
   /** Whether a port uses TLS. Checks no certificate, and sends no secret. */
   static boolean isTlsPort(Address host, int timeoutMillis) {
     try (SSLSocket socket = (SSLSocket) createTrustAllContext().getSocketFactory().createSocket()) {
-      socket.connect(host.toInetSocketAddress(host.getPort()), timeoutMillis);
+      socket.connect(new InetSocketAddress(host.getHost(), host.getPort()), timeoutMillis);
       socket.setSoTimeout(timeoutMillis);
       socket.startHandshake();
       return true;

@@ -91,6 +91,8 @@ final class RocketAdmin implements RocketTopicAdmin {
     // Unique, because two admins in one process would share connections, and closing one would
     // close both.
     admin.setInstanceName("bowline-" + UUID.randomUUID());
+    NettyJarCheck.findConflict()
+        .ifPresent(conflict -> log.error("RocketMQ's name server cannot be used. {}", conflict));
   }
 
   private interface AdminCall<T> {
@@ -184,7 +186,9 @@ final class RocketAdmin implements RocketTopicAdmin {
                 operation,
                 settings.nameServers().orElse(""),
                 RocketErrorClassifier.describe(cause),
-                adviceForUnreachableBroker(cause)),
+                NettyJarCheck.findConflict()
+                    .map(conflict -> ". " + conflict)
+                    .orElseGet(() -> adviceForUnreachableBroker(cause))),
         cause);
   }
 

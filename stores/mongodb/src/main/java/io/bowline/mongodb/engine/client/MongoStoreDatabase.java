@@ -14,6 +14,7 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Aggregates;
+import io.bowline.engine.LibraryJars;
 import io.bowline.mongodb.MongoStoreException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -93,8 +94,16 @@ public final class MongoStoreDatabase {
             .withReadPreference(ReadPreference.primary())
             .withReadConcern(ReadConcern.MAJORITY)
             .withWriteConcern(WriteConcern.MAJORITY);
-    this.databaseWithTimeout =
-        databaseWithoutTimeout.withTimeout(OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    try {
+      this.databaseWithTimeout =
+          databaseWithoutTimeout.withTimeout(OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (NoSuchMethodError old) {
+      throw new IllegalStateException(
+          "MongoDB's stores cannot limit the time of an operation with "
+              + LibraryJars.nameOf(MongoClient.class)
+              + ". Use org.mongodb:mongodb-driver-sync 5.5.2 or later",
+          old);
+    }
   }
 
   /** Returns an object for the same database that requires other collections, for another store. */

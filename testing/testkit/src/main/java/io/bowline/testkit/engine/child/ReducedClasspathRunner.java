@@ -26,9 +26,37 @@ public final class ReducedClasspathRunner {
       throws IOException, ReflectiveOperationException {
     // The loader is never closed: threads of clients may still load classes after the program
     // has returned.
-    ClassLoader loader =
+    return runIn(
         new URLClassLoader(
-            classPathWithout(excludedJarsRegex), ClassLoader.getPlatformClassLoader());
+            classPathWithout(excludedJarsRegex), ClassLoader.getPlatformClassLoader()),
+        program,
+        argument);
+  }
+
+  /** Runs a program in a new class loader that lacks one class, as an older jar would. */
+  public static String runWithoutClass(
+      String missing, Class<? extends UnaryOperator<String>> program)
+      throws IOException, ReflectiveOperationException {
+    List<URL> all = new ArrayList<>();
+    for (String path : classPath()) {
+      all.add(new File(path).toURI().toURL());
+    }
+    ClassLoader loader =
+        new URLClassLoader(all.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()) {
+          @Override
+          protected Class<?> findClass(String name) throws ClassNotFoundException {
+            if (name.equals(missing)) {
+              throw new ClassNotFoundException(name);
+            }
+            return super.findClass(name);
+          }
+        };
+    return runIn(loader, program, "");
+  }
+
+  private static String runIn(
+      ClassLoader loader, Class<? extends UnaryOperator<String>> program, String argument)
+      throws ReflectiveOperationException {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
     thread.setContextClassLoader(loader);
@@ -45,8 +73,12 @@ public final class ReducedClasspathRunner {
     }
   }
 
+  private static String[] classPath() {
+    return System.getProperty("java.class.path").split(File.pathSeparator, -1);
+  }
+
   private static URL[] classPathWithout(String excludedJarsRegex) throws IOException {
-    String[] all = System.getProperty("java.class.path").split(File.pathSeparator, -1);
+    String[] all = classPath();
     List<URL> kept = new ArrayList<>();
     for (String path : all) {
       File file = new File(path);
