@@ -8,7 +8,6 @@ import io.bowline.examples.support.Order;
 import io.bowline.testkit.servers.Servers;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,11 +41,9 @@ public final class BeanDemo {
     this.screen = screen;
   }
 
-  /**
-   * Arguments: {@code kafka}, {@code rabbitmq} or {@code rocketmq}, and the {@link DemoOptions}.
-   */
-  public static void main(String[] args) {
-    System.exit(run(args[0], Arrays.copyOfRange(args, 1, args.length)));
+  /** Takes the arguments of {@code ./demo}. Without any, it starts a Kafka and runs on that. */
+  public static void main(String[] args) throws Exception {
+    Demo.main(args);
   }
 
   /**
@@ -56,7 +53,7 @@ public final class BeanDemo {
    *     order; 1 if not; 2 if the demo could not run to its end
    */
   static int run(String broker, String... args) {
-    boolean isTerminal = Boolean.getBoolean("bowline.terminal");
+    boolean isTerminal = Boolean.parseBoolean(System.getenv("BOWLINE_TERMINAL"));
     try {
       DemoOptions options = DemoOptions.parse(args, () -> startBroker(broker));
       DemoScreen screen = new DemoScreen(System.out, isTerminal);

@@ -10,6 +10,7 @@ import io.bowline.examples.beans.BeanService;
 import io.bowline.examples.support.BeanDatabase;
 import io.bowline.examples.support.KafkaRecords;
 import io.bowline.examples.support.Order;
+import io.bowline.examples.support.OwnJvm;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
@@ -93,10 +94,11 @@ public final class BeanIncident {
             .scheduling();
   }
 
-  /** The argument is the path of the program {@code bowline}. Runs until the console ends. */
+  /** Runs until the console ends. */
   public static void main(String[] args) throws Exception {
-    if (args.length != 1) {
-      System.err.println("Usage: demo console");
+    if (args.length > 0) {
+      System.err.println(
+          "./demo console takes no arguments; for your own broker run ./bowline console ADDRESS");
       System.exit(2);
     }
     System.out.println("Starting Kafka, a database and five services …");
@@ -108,14 +110,13 @@ public final class BeanIncident {
       JdbcSchema.of(database).create();
       BeanIncident incident = new BeanIncident(address, bowline, database);
       incident.causeIncident();
-      status = incident.placeOrdersUntilConsoleExits(startConsole(args[0], address, place.url()));
+      status = incident.placeOrdersUntilConsoleExits(startConsole(address, place.url()));
     }
     System.exit(status);
   }
 
-  private static Process startConsole(String program, String address, String store)
-      throws Exception {
-    ProcessBuilder how = new ProcessBuilder(program, "console", address, "--allow-changes");
+  private static Process startConsole(String address, String store) throws Exception {
+    ProcessBuilder how = OwnJvm.prepareBowline("console", address, "--allow-changes");
     how.command().addAll(List.of("--store", store, "--key-sequences", SOURCE, "--every", "2s"));
     how.command().add("--timeout=" + Patience.connect().toSeconds() + "s");
     Process console = how.inheritIO().start();

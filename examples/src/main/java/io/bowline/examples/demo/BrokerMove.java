@@ -11,6 +11,7 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.examples.support.BeanDatabase;
+import io.bowline.examples.support.OwnJvm;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
@@ -41,7 +42,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -86,10 +86,9 @@ public final class BrokerMove {
     }
   }
 
-  /** The arguments are the path of the program {@code bowline}, and optionally two brokers. */
+  /** The arguments are two brokers, or none. */
   public static void main(String[] args) throws Exception {
-    List<String> kinds =
-        args.length == 1 ? List.of("rabbitmq", "kafka") : Stream.of(args).skip(1).toList();
+    List<String> kinds = args.length == 0 ? List.of("rabbitmq", "kafka") : List.of(args);
     if (kinds.size() != 2
         || kinds.get(0).equals(kinds.get(1))
         || !BROKERS.keySet().containsAll(kinds)) {
@@ -104,20 +103,16 @@ public final class BrokerMove {
     boolean fine = false;
     try (BeanDatabase place = BeanDatabase.openOrStart(null);
         HikariDataSource database = BeanDatabase.newPool(place.url(), 32)) {
-      fine =
-          new BrokerMove(database)
-              .runScenario(args[0], addresses.get(0), addresses.get(1), place.url());
+      fine = new BrokerMove(database).runScenario(addresses.get(0), addresses.get(1), place.url());
     } catch (Exception | AssertionError failure) {
       System.out.println("RESULT failed: " + failure);
     }
     System.exit(fine ? 0 : 1);
   }
 
-  private boolean runScenario(String program, String oldAddress, String newAddress, String store)
-      throws Exception {
+  private boolean runScenario(String oldAddress, String newAddress, String store) throws Exception {
     List<String> command =
         List.of(
-            program,
             "move",
             oldAddress,
             newAddress,
@@ -231,7 +226,8 @@ public final class BrokerMove {
       throws Exception {
     System.out.println(
         "\n$ bowline move OLD NEW TOPIC --store STORE --group billing --group shipping --lanes 12");
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    Process process =
+        OwnJvm.prepareBowline(command.toArray(String[]::new)).redirectErrorStream(true).start();
     try (BufferedReader lines = process.inputReader(UTF_8)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         System.out.println("  " + line);

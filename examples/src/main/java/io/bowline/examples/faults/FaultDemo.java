@@ -64,19 +64,19 @@ public final class FaultDemo {
     }
   }
 
-  /** Takes the path of the program {@code bowline}, and then the user's arguments. */
+  /** Takes the broker and the options. */
   public static void main(String[] args) throws IOException {
-    Optional<Options> options = Options.parse(List.of(args).subList(1, args.length));
+    Optional<Options> options = Options.parse(List.of(args));
     if (options.isEmpty()) {
       System.err.println(
           "Usage: demo faults kafka|rabbitmq|rocketmq [--faults N] [--messages N] [--rate N]"
               + " [--batch N] [--seed N], each N from 1");
       System.exit(2);
     }
-    System.exit(run(args[0], options.orElseThrow()));
+    System.exit(run(options.orElseThrow()));
   }
 
-  private static int run(String program, Options options) throws IOException {
+  private static int run(Options options) throws IOException {
     System.out.printf("Starting a cluster of %s, PostgreSQL and PgBouncer …%n", options.broker);
     Installation broker = Objects.requireNonNull(BROKERS.get(options.broker)).get();
     Installation database = Installation.startDatabase();
@@ -85,12 +85,7 @@ public final class FaultDemo {
             Files.createDirectories(Path.of("target")), "faults-" + options.broker + "-");
     Proof proof =
         new Proof(
-            program,
-            broker.address(),
-            database.address(),
-            options.messagesPerSecond,
-            options.batch,
-            folder);
+            broker.address(), database.address(), options.messagesPerSecond, options.batch, folder);
     List<Fault> possible =
         Stream.of(broker.faults(), database.faults(), proof.childProcessFaults())
             .flatMap(List::stream)

@@ -3,6 +3,7 @@ package io.bowline.examples.faults;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.bowline.examples.support.OwnJvm;
 import io.bowline.testkit.servers.Signals;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,12 +36,10 @@ final class Proof {
   private long ledgerBytesRead;
   private long confirmedCount;
 
-  Proof(String program, String broker, String database, int rate, int batch, Path folder)
-      throws IOException {
+  Proof(String broker, String database, int rate, int batch, Path folder) throws IOException {
     this.folder = folder;
     this.process =
-        new ProcessBuilder(
-                program,
+        OwnJvm.prepareBowline(
                 "prove",
                 broker,
                 "--store=" + database,

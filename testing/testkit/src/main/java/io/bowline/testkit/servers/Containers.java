@@ -4,17 +4,19 @@ package io.bowline.testkit.servers;
 import io.bowline.testkit.engine.containers.BrokerContainerFactory;
 import io.bowline.testkit.engine.containers.DatabaseContainerFactory;
 import io.bowline.testkit.engine.containers.DockerContainerServer;
-import io.bowline.testkit.engine.containers.DockerEngineProbe;
 import io.bowline.testkit.engine.containers.DockerImagePuller;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Starts real brokers and databases in containers, by Testcontainers. Each method starts a new one,
- * which the caller closes. The result is empty if no Docker engine answers or Testcontainers is not
- * on the class path. It is also empty, after a line on standard output, if the image is missing and
- * cannot be pulled within {@value DockerImagePuller#PULL_TIMEOUT_SECONDS} s, or if the server does
- * not start.
+ * which the caller closes. The result is empty if Testcontainers is not on the class path. It is
+ * also empty, with the reason on standard output, if Testcontainers finds no Docker engine within
+ * 60 s, if the image is missing and cannot be pulled within {@value
+ * DockerImagePuller#PULL_TIMEOUT_SECONDS} s, or if the server does not start.
  *
  * <p>Images are configured by the system properties {@code bowline.kafka.image} and likewise for
  * {@code rabbitmq}, {@code rocketmq}, {@code postgres}, {@code mariadb}, {@code mongodb}, {@code
@@ -23,6 +25,7 @@ import java.util.function.BiFunction;
  * Thread-safe.
  */
 public final class Containers {
+  private static final int MAX_CAUSES = 10;
 
   private Containers() {}
 
@@ -44,7 +47,7 @@ public final class Containers {
   public static Optional<BrokerServer> rocketmq() {
     return tryStartContainer(
         "rocketmq",
-        "apache/rocketmq:5.5.1",
+        "apache/rocketmq:5.5.0",
         (image, host) -> BrokerContainerFactory.rocketmq(image, host));
   }
 
@@ -68,8 +71,9 @@ public final class Containers {
 
   /** MongoDB as a replica set of one node. */
   public static Optional<BrokerServer> mongoDb() {
+    // MongoDB 8 does not start on some Linux kernels from 6.19 on (SERVER-121912).
     return tryStartContainer(
-        "mongodb", "mongo:8", (image, host) -> DatabaseContainerFactory.mongoDb(image, host));
+        "mongodb", "mongo:7.0", (image, host) -> DatabaseContainerFactory.mongoDb(image, host));
   }
 
   /** A single ZooKeeper server, with sessions from 1 s. */
@@ -89,7 +93,7 @@ public final class Containers {
       String defaultImage,
       BiFunction<String, String, DockerContainerServer> containerFactory) {
     String image = System.getProperty("bowline." + name + ".image", defaultImage);
-    if (!hasTestcontainers() || !DockerEngineProbe.isReachable()) {
+    if (!hasTestcontainers()) {
       return Optional.empty();
     }
     try {
@@ -98,7 +102,7 @@ public final class Containers {
       server.createAndStart();
       return Optional.of(server);
     } catch (RuntimeException e) {
-      System.out.printf("[bowline] no container of %s: %s%n", image, firstLine(e));
+      System.out.printf("[bowline] no container of %s: %s%n", image, describeWithCauses(e));
       return Optional.empty();
     }
   }
@@ -113,7 +117,10 @@ public final class Containers {
     }
   }
 
-  private static String firstLine(RuntimeException e) {
-    return String.valueOf(e.getMessage()).lines().findFirst().orElse(e.toString());
+  private static String describeWithCauses(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CAUSES)
+        .map(cause -> Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
+        .collect(Collectors.joining(System.lineSeparator() + "  caused by: "));
   }
 }

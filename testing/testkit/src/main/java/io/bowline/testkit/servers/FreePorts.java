@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.testkit.engine.servers.HostSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -26,7 +28,19 @@ public final class FreePorts {
   static final int FIRST_PORT = 20_000;
   static final int LAST_PORT = 30_000;
 
+  private static boolean prefersUsualPorts;
+
   private FreePorts() {}
+
+  /** Lets the brokers of this JVM listen where examples and clients look for them by default. */
+  static synchronized void preferUsualPorts() {
+    prefersUsualPorts = true;
+  }
+
+  /** Returns a broker's usual port if that is preferred and free, and otherwise any free port. */
+  static synchronized int takeForClients(int usualPort) {
+    return prefersUsualPorts && tryReserveBoth(usualPort, usualPort) ? usualPort : takeWithLower(0);
+  }
 
   /** Returns this many different free ports. */
   public static List<Integer> take(int count) {
@@ -60,8 +74,11 @@ public final class FreePorts {
   }
 
   private static boolean canBind(int port) {
-    try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-      return socket.isBound();
+    try (ServerSocket socket = new ServerSocket()) {
+      // With this option, macOS would give us the port of a server that listens on all addresses.
+      socket.setReuseAddress(HostSystem.IS_LINUX);
+      socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1);
+      return true;
     } catch (IOException inUse) {
       return false;
     }

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.testkit.engine.servers.HostSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,6 +32,12 @@ public final class JavaCommand {
           // This disables the JVM's file of performance data, which a killed JVM would leave
           // behind.
           "-XX:-UsePerfData");
+
+  /** On Windows, {@code java} reads an argument file in the system's code page. */
+  private static final Charset ARGUMENT_FILE_ENCODING =
+      HostSystem.IS_WINDOWS
+          ? Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"))
+          : StandardCharsets.UTF_8;
 
   private final String classPath;
   private final String mainClass;
@@ -85,7 +94,7 @@ public final class JavaCommand {
             .map(JavaCommand::quoteForArgumentFile)
             .collect(Collectors.joining("\n"));
     try {
-      Files.writeString(argumentFile, lines);
+      Files.writeString(argumentFile, lines, ARGUMENT_FILE_ENCODING);
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot write the arguments of a JVM to " + argumentFile, e);
     }

@@ -31,11 +31,11 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
       new EnumMap<>(LocalKafkaListener.class);
 
   private LocalKafka(boolean secured, Map<String, String> extraSettings) {
-    List<Integer> ports = FreePorts.take(4);
-    port = ports.get(0);
-    int controller = ports.get(1);
-    int behindProxy = ports.get(2);
-    int proxied = ports.get(3);
+    List<Integer> ports = FreePorts.take(3);
+    port = FreePorts.takeForClients(9092);
+    int controller = ports.get(0);
+    int behindProxy = ports.get(1);
+    int proxied = ports.get(2);
     List<ListenerConfig> listeners = new ArrayList<>();
     listeners.add(ListenerConfig.plaintext("PLAINTEXT", port));
     listeners.add(ListenerConfig.plaintext("CONTROLLER", controller));

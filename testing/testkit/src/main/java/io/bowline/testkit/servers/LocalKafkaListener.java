@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.testkit.engine.servers.HostSystem;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.testkit.tls.TestCertificates.Identity;
 import java.util.LinkedHashMap;
@@ -73,11 +74,14 @@ public enum LocalKafkaListener {
       TestCertificates certificates = TestCertificates.get();
       settings.put(prefix + "ssl.keystore.type", "PKCS12");
       settings.put(
-          prefix + "ssl.keystore.location", serverIdentity(certificates).keyStore().toString());
+          prefix + "ssl.keystore.location",
+          HostSystem.formatForConfig(serverIdentity(certificates).keyStore()));
       settings.put(prefix + "ssl.keystore.password", certificates.password());
       settings.put(prefix + "ssl.key.password", certificates.password());
       settings.put(prefix + "ssl.truststore.type", "PKCS12");
-      settings.put(prefix + "ssl.truststore.location", certificates.trustStore().toString());
+      settings.put(
+          prefix + "ssl.truststore.location",
+          HostSystem.formatForConfig(certificates.trustStore()));
       settings.put(prefix + "ssl.truststore.password", certificates.password());
       settings.put(prefix + "ssl.client.auth", this == MUTUAL_TLS ? "required" : "none");
     }

@@ -6,6 +6,7 @@ import io.bowline.testkit.engine.servers.MissingServerPolicy;
 import io.bowline.testkit.engine.servers.MongoAdminCommands;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.engine.servers.ServerWorkspace;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -55,7 +56,7 @@ public final class LocalMongo implements BrokerServer {
             Stream.of(
                 System.getenv().getOrDefault("BOWLINE_MONGOD", ""),
                 cache + "/bowline/mongodb/bin/mongod"),
-            Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":", -1))
+            Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                 .map(directory -> directory + "/mongod"))
         .map(Path::of)
         .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))

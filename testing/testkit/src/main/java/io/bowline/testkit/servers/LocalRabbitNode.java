@@ -87,11 +87,11 @@ final class LocalRabbitNode {
     this.root = root;
     this.folder = folder;
     this.erlangIdentity = erlangIdentity;
-    List<Integer> ports = FreePorts.take(4);
-    amqpPort = ports.get(0);
-    managementPort = ports.get(1);
-    erlangDistributionPort = ports.get(2);
-    tlsPort = ports.get(3);
+    List<Integer> ports = FreePorts.take(3);
+    amqpPort = FreePorts.takeForClients(5672);
+    managementPort = ports.get(0);
+    erlangDistributionPort = ports.get(1);
+    tlsPort = ports.get(2);
     writeConfigFiles(setup);
     // The server is registered first, so that it is killed before its port mapper (epmd). A
     // node that has lost its epmd would start another.

@@ -2,6 +2,7 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.HostSystem;
 import io.bowline.testkit.engine.servers.ServerClasspath;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.engine.servers.ServerWorkspace;
@@ -179,7 +180,8 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     return additionalBrokerConfig(
         home,
         setup.hasController()
-            ? CONTROLLED_BROKER_CONFIG.formatted(ports.controller(), home)
+            ? CONTROLLED_BROKER_CONFIG.formatted(
+                    ports.controller(), HostSystem.formatForConfig(home))
                 + setup.formatBrokerSettings()
             : "brokerId=1\nbrokerRole=SLAVE\n");
   }
@@ -188,7 +190,9 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   String additionalBrokerConfig(Path home, String extraConfigLines) {
     int port = FreePorts.takeWithLower(2);
     int replication = FreePorts.take(1).get(0);
-    return BROKER_CONFIG.formatted(ports.namesrv(), port, replication, home) + extraConfigLines;
+    return BROKER_CONFIG.formatted(
+            ports.namesrv(), port, replication, HostSystem.formatForConfig(home))
+        + extraConfigLines;
   }
 
   /**
@@ -255,7 +259,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   public void start() {
     // The files are written at each start, since a running broker overwrites its file with all
     // its settings.
-    Path home = folder.path();
+    String home = HostSystem.formatForConfig(folder.path());
     String controller = "";
     String controlled = "";
     if (setup.hasController()) {
@@ -301,10 +305,15 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
       int namesrv, int broker, int replication, int grpc, int remoting, int controller) {
 
     static ReservedPorts reserve() {
-      List<Integer> others = FreePorts.take(5);
+      List<Integer> others = FreePorts.take(3);
       int broker = FreePorts.takeWithLower(2);
       return new ReservedPorts(
-          others.get(0), broker, others.get(1), others.get(2), others.get(3), others.get(4));
+          FreePorts.takeForClients(9876),
+          broker,
+          others.get(0),
+          FreePorts.takeForClients(8081),
+          others.get(1),
+          others.get(2));
     }
   }
 }

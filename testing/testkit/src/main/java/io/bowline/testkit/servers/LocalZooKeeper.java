@@ -2,6 +2,7 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
+import io.bowline.testkit.engine.servers.HostSystem;
 import io.bowline.testkit.engine.servers.ServerClasspath;
 import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.util.List;
@@ -48,7 +49,7 @@ public final class LocalZooKeeper {
 
   private static LocalDatabase.LaunchSpec prepareFolder(
       ServerWorkspace folder, int port, ServerClasspath classpath) {
-    String data = folder.path().resolve("data").toString();
+    String data = HostSystem.formatForConfig(folder.path().resolve("data"));
     String settings =
         folder.write("zoo.cfg", CONFIG_FILE_TEMPLATE.formatted(port, data)).toString();
     return new LocalDatabase.LaunchSpec(

@@ -9,8 +9,9 @@ import io.bowline.testkit.engine.servers.SharedServerProvider;
  * <p>The first available one of these is used, and reported in a line on standard output: the
  * address in the system property {@code bowline.kafka.address} or the environment variable {@code
  * BOWLINE_KAFKA_ADDRESS} (likewise for {@code rabbitmq}, {@code rocketmq}, {@code postgres}, {@code
- * mariadb}, {@code mongodb}, {@code redis} and {@code zookeeper}); a container, if a Docker engine
- * answers; a child process. Do not close a shared server. A test that needs its own starts a {@link
+ * mariadb}, {@code mongodb}, {@code redis} and {@code zookeeper}); a container, if Testcontainers
+ * finds a Docker engine, unless {@code bowline.containers} or {@code BOWLINE_CONTAINERS} is {@code
+ * false}; a child process. Do not close a shared server. A test that needs its own starts a {@link
  * LocalKafka}, {@link LocalRabbit}, {@link LocalRocket}, {@link LocalPostgres}, {@link
  * LocalMariaDb}, {@link LocalMongo}, {@link LocalRedis} or {@link LocalZooKeeper}.
  *

@@ -2,6 +2,7 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.servers.HostSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
@@ -9,7 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** Stops processes and resumes them (SIGSTOP, SIGCONT), for tests. Thread-safe. */
+/**
+ * Stops processes and resumes them (SIGSTOP, SIGCONT), for tests. On Windows, both throw {@link
+ * UnsupportedOperationException}. Thread-safe.
+ */
 public final class Signals {
   private Signals() {}
 
@@ -37,6 +41,11 @@ public final class Signals {
   }
 
   private static boolean sendSignal(String signal, long pid) {
+    if (HostSystem.IS_WINDOWS) {
+      throw new UnsupportedOperationException(
+          "Windows has no signal that pauses or resumes a process. Use a server in a container, or"
+              + " freeze its connections with a FaultProxy");
+    }
     String[] command = {"/bin/sh", "-c", "kill -" + signal + " \"$1\"", "signal", "" + pid};
     try {
       Process sent =

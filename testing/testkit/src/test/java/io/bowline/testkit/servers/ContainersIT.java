@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.containers.DockerEngineProbe;
 import io.bowline.testkit.engine.servers.RabbitHealthProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -20,8 +19,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.testcontainers.DockerClientFactory;
 
-/** Runs where a Docker engine has the images or can pull them. */
+/** Runs where Testcontainers finds a Docker engine. An image that does not run there fails. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
 @Tag("long")
@@ -32,6 +32,7 @@ class ContainersIT {
     ROCKETMQ,
     POSTGRES,
     MARIADB,
+    MONGODB,
     REDIS,
     ZOOKEEPER;
 
@@ -42,6 +43,7 @@ class ContainersIT {
         case ROCKETMQ -> Containers.rocketmq();
         case POSTGRES -> Containers.postgres();
         case MARIADB -> Containers.mariaDb();
+        case MONGODB -> Containers.mongoDb();
         case REDIS -> Containers.redis();
         case ZOOKEEPER -> Containers.zooKeeper();
       };
@@ -57,9 +59,9 @@ class ContainersIT {
 
   @BeforeEach
   void startContainer() {
-    require(DockerEngineProbe.isReachable(), "no Docker engine answers here");
+    require(DockerClientFactory.instance().isDockerAvailable(), "no Docker engine answers here");
     started = broker.start();
-    require(started.isPresent(), "the engine cannot run the image of " + broker);
+    assertTrue(started.isPresent(), "the engine cannot run the image of " + broker);
   }
 
   /** A missing engine skips these tests, unless {@code -Dbowline.containers.required=true}. */

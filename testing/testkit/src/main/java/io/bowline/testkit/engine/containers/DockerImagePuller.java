@@ -1,25 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine.containers;
 
-import com.github.dockerjava.api.DockerClient;
-import com.github.dockerjava.api.command.PullImageResultCallback;
-import com.github.dockerjava.api.exception.NotFoundException;
-import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.testcontainers.DockerClientFactory;
+import org.testcontainers.images.RemoteDockerImage;
+import org.testcontainers.utility.DockerImageName;
 
-/** Ensures within a time limit that the engine has an image. */
+/**
+ * Lets Testcontainers find the engine and an image, so that all its settings apply, and limits the
+ * time for both.
+ */
 public final class DockerImagePuller {
 
   static final int PULL_TIMEOUT_SECONDS = 300;
 
   /**
-   * The time limit for starting the Docker client. It is long because Testcontainers first starts
-   * its own helpers, whose images it may have to pull.
+   * The time limit for finding the engine. It is long because Testcontainers first starts its own
+   * helpers, whose images it may have to pull.
    */
-  private static final int DOCKER_CLIENT_START_TIMEOUT_SECONDS = 60;
+  private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(60);
 
   private DockerImagePuller() {}
 
@@ -29,57 +33,29 @@ public final class DockerImagePuller {
    * @throws IllegalStateException if the engine cannot be used or the image cannot be pulled
    */
   public static String ensureImageAndGetHost(String image) {
-    DockerClient client = awaitDockerClient();
-    try {
-      client.inspectImageCmd(image).exec();
-    } catch (NotFoundException notLocal) {
-      pullImage(client, image);
-    }
+    runWithin(ENGINE_TIMEOUT, "finding Docker", () -> DockerClientFactory.instance().client());
+    runWithin(
+        Duration.ofSeconds(PULL_TIMEOUT_SECONDS),
+        "pulling the image",
+        () -> new RemoteDockerImage(DockerImageName.parse(image)).get());
     return DockerClientFactory.instance().dockerHostIpAddress();
   }
 
-  private static void pullImage(DockerClient client, String image) {
-    boolean tagged = image.substring(image.lastIndexOf('/') + 1).contains(":");
-    String reference = tagged ? image : image + ":latest";
+  static void runWithin(Duration timeout, String activity, Callable<?> work) {
+    FutureTask<?> task = new FutureTask<>(work);
+    Thread worker = new Thread(task, "bowline-docker-client");
+    worker.setDaemon(true);
+    worker.start();
     try {
-      boolean complete =
-          client
-              .pullImageCmd(reference)
-              .exec(new PullImageResultCallback())
-              .awaitCompletion(PULL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      if (!complete) {
-        throw new IllegalStateException("not pulled within " + PULL_TIMEOUT_SECONDS + " s");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while pulling it", e);
-    }
-  }
-
-  private static DockerClient awaitDockerClient() {
-    CompletableFuture<DockerClient> found = new CompletableFuture<>();
-    Thread finder =
-        new Thread(
-            () -> {
-              try {
-                found.complete(DockerClientFactory.instance().client());
-              } catch (Exception | Error e) {
-                found.completeExceptionally(e);
-              }
-            },
-            "bowline-docker-client");
-    finder.setDaemon(true);
-    finder.start();
-    try {
-      return found.get(DOCKER_CLIENT_START_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "Testcontainers is not ready after " + DOCKER_CLIENT_START_TIMEOUT_SECONDS + " s", e);
+          activity + " took more than " + timeout.toSeconds() + " s", e);
     } catch (ExecutionException e) {
-      throw new IllegalStateException("Testcontainers says " + e.getCause(), e);
+      throw new IllegalStateException(activity + " failed", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while waiting for Testcontainers", e);
+      throw new IllegalStateException("interrupted while " + activity, e);
     }
   }
 }

@@ -17,7 +17,10 @@ public final class FolderDeleter {
   public static void delete(Path folder) {
     try (Stream<Path> content = Files.walk(folder)) {
       for (Path each : content.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(each);
+        // Only File deletes a read-only file on Windows, and only Files reports a reason.
+        if (!each.toFile().delete()) {
+          Files.deleteIfExists(each);
+        }
       }
     } catch (NoSuchFileException alreadyGone) {
       // The folder is already gone, so there is nothing to delete.

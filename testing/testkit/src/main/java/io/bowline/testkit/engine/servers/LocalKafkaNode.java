@@ -82,7 +82,7 @@ public final class LocalKafkaNode {
     folder = ServerWorkspace.create("kafka-" + nodeId);
     nodeSpecificSettings.put("node.id", Integer.toString(nodeId));
     nodeSpecificSettings.put("controller.quorum.voters", voters);
-    nodeSpecificSettings.put("log.dirs", folder.path().resolve("data").toString());
+    nodeSpecificSettings.put("log.dirs", HostSystem.formatForConfig(folder.path().resolve("data")));
     nodeSpecificSettings.put("listeners", formatListeners(listeners, false));
     nodeSpecificSettings.put("advertised.listeners", formatListeners(listeners, true));
     nodeSpecificSettings.put(

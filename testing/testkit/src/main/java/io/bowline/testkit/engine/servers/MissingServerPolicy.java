@@ -20,7 +20,12 @@ public final class MissingServerPolicy {
    * @param installScript what installs the server
    */
   public static RuntimeException failOrSkipException(String server, String installScript) {
-    String reason = "No " + server + " on this machine; run " + installScript;
+    String remedy =
+        HostSystem.IS_LINUX
+            ? "run " + installScript
+            : "Bowline starts it as a child process only on Linux. Start it yourself, for example"
+                + " with Docker, and pass its address";
+    String reason = "No " + server + " on this machine; " + remedy;
     List<String> optional = List.of(System.getProperty(OPTIONAL_SERVERS_PROPERTY, "").split(","));
     if (!optional.contains("all") && !optional.contains(server)) {
       return new IllegalStateException(reason);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A child process that never outlives this JVM, even if the JVM is killed. A small shell watches
  * it: it reads from a pipe that only this JVM has open, and kills the child when the pipe ends.
- * Signals of the terminal reach neither.
+ * Signals of the terminal reach neither. On Windows, a {@link JvmWatchdog} replaces the shell.
  *
  * <p>Both run {@linkplain #prefixWithSetsid in a session of their own}. Otherwise clients that
  * retry can slow the restart of their server from seconds to minutes.
@@ -64,7 +64,7 @@ public final class ServerProcess implements AutoCloseable {
   private final Path folder;
   private final Supplier<List<String>> command;
   private final Map<String, String> environment;
-  private @Nullable Process watchdogShell;
+  private @Nullable Process watchdog;
   private @Nullable ProcessHandle server;
   private boolean closed;
 
@@ -73,7 +73,7 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @param folder its working folder, with its output in {@code <name>.log}
    * @param command asked for each start
-   * @param environment the whole environment: nothing is inherited
+   * @param environment the whole environment: only the system folders of Windows are inherited
    */
   ServerProcess(
       String name, Path folder, Supplier<List<String>> command, Map<String, String> environment) {
@@ -90,7 +90,7 @@ public final class ServerProcess implements AutoCloseable {
    */
   public static List<String> prefixWithSetsid(List<String> command) {
     List<String> words = new ArrayList<>(command);
-    if (Files.isExecutable(Path.of(SETSID_EXECUTABLE))) {
+    if (HostSystem.IS_LINUX && Files.isExecutable(Path.of(SETSID_EXECUTABLE))) {
       words.add(0, SETSID_EXECUTABLE);
     }
     return words;
@@ -103,26 +103,34 @@ public final class ServerProcess implements AutoCloseable {
     }
     List<String> guarded =
         new ArrayList<>(
-            List.of("/bin/sh", "-c", KILL_ON_JVM_EXIT_SCRIPT, name, logFile().toString()));
+            HostSystem.IS_WINDOWS
+                ? JvmWatchdog.command()
+                : List.of("/bin/sh", "-c", KILL_ON_JVM_EXIT_SCRIPT, name));
+    guarded.add(logFile().toString());
     guarded.addAll(command.get());
     ProcessBuilder builder =
         new ProcessBuilder(prefixWithSetsid(guarded)).directory(folder.toFile());
-    builder.environment().clear();
+    builder.environment().keySet().removeIf(variable -> !isNeededByWindows(variable));
     builder.environment().putAll(environment);
     builder.redirectError(ProcessBuilder.Redirect.DISCARD);
     try {
       Files.write(logFile(), new byte[0]);
       Process started = builder.start();
-      watchdogShell = started;
+      watchdog = started;
       server = readServerHandle(started.inputReader(StandardCharsets.US_ASCII));
     } catch (IOException e) {
-      throw new UncheckedIOException("Cannot start " + name + " by " + command, e);
+      throw new UncheckedIOException(
+          "Cannot start " + name + " in " + folder + ": " + e.getMessage(), e);
     }
   }
 
+  private static boolean isNeededByWindows(String variable) {
+    return HostSystem.IS_WINDOWS && variable.matches("(?i)SystemRoot|SystemDrive|windir|TEMP|TMP");
+  }
+
   /**
-   * Reads the server's pid from the watchdog shell. Returns null if the server has ended already;
-   * {@link #awaitReady} then reports the reason.
+   * Reads the server's pid from the watchdog. Returns null if the server has ended already; {@link
+   * #awaitReady} then reports the reason.
    */
   private static @Nullable ProcessHandle readServerHandle(BufferedReader watchdogOutput)
       throws IOException {
@@ -161,7 +169,7 @@ public final class ServerProcess implements AutoCloseable {
       throw new IllegalStateException(
           name + " did not end within " + timeout.toSeconds() + " s.\n" + logTail());
     }
-    Process ended = currentWatchdogShell();
+    Process ended = currentWatchdog();
     if (ended == null || ended.exitValue() != 0) {
       throw new IllegalStateException(name + " failed.\n" + logTail());
     }
@@ -169,7 +177,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   private boolean awaitExit(Duration timeout) {
-    Process current = currentWatchdogShell();
+    Process current = currentWatchdog();
     try {
       return current == null || current.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -179,8 +187,8 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  private synchronized @Nullable Process currentWatchdogShell() {
-    return watchdogShell;
+  private synchronized @Nullable Process currentWatchdog() {
+    return watchdog;
   }
 
   /**
@@ -188,7 +196,7 @@ public final class ServerProcess implements AutoCloseable {
    * not running.
    */
   public synchronized void kill() {
-    Process current = watchdogShell;
+    Process current = watchdog;
     if (current == null) {
       return;
     }
@@ -202,7 +210,7 @@ public final class ServerProcess implements AutoCloseable {
           "%s (pid %d) is still there %d s after SIGKILL"
               .formatted(name, pid(), Patience.limit().toSeconds()));
     }
-    watchdogShell = null;
+    watchdog = null;
     server = null;
   }
 
@@ -266,10 +274,10 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   public synchronized boolean isAlive() {
-    return watchdogShell != null && watchdogShell.isAlive();
+    return watchdog != null && watchdog.isAlive();
   }
 
-  /** Returns the pid of the server itself, not that of the watchdog shell that started it. */
+  /** Returns the pid of the server itself, not that of the watchdog that started it. */
   public synchronized long pid() {
     if (server == null) {
       throw new IllegalStateException(name + " does not run");
@@ -295,7 +303,8 @@ public final class ServerProcess implements AutoCloseable {
 
   private String logText() {
     try {
-      return new String(Files.readAllBytes(logFile()), StandardCharsets.UTF_8);
+      return new String(Files.readAllBytes(logFile()), StandardCharsets.UTF_8)
+          .replace(System.lineSeparator(), "\n");
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot read the log of " + name + ", " + logFile(), e);
     }

@@ -45,7 +45,7 @@ public final class SharedServerProvider {
 
   public synchronized BrokerServer getOrStart() {
     if (server == null) {
-      server = findConfiguredServer().or(containerStarter).orElseGet(localStarter);
+      server = findConfiguredServer().or(this::startContainerIfAllowed).orElseGet(localStarter);
       // A given address may hold the password of a real server.
       String place = server instanceof ExternalServer ? "" : ", at " + server.address();
       System.out.printf("[bowline] %s: %s%s%n", name, server.origin(), place);
@@ -53,13 +53,27 @@ public final class SharedServerProvider {
     return server;
   }
 
+  private Optional<BrokerServer> startContainerIfAllowed() {
+    String allowed = readSetting("bowline.containers").orElse("true");
+    return switch (allowed.toLowerCase(Locale.ROOT)) {
+      case "true" -> containerStarter.get();
+      case "false" -> Optional.empty();
+      default ->
+          throw new IllegalArgumentException(
+              "bowline.containers (or BOWLINE_CONTAINERS) must be true or false, not " + allowed);
+    };
+  }
+
   private Optional<BrokerServer> findConfiguredServer() {
     String property = "bowline." + name + ".address";
+    return readSetting(property).map(address -> toExternalServer(address, property));
+  }
+
+  private static Optional<String> readSetting(String property) {
     String variable = property.replace('.', '_').toUpperCase(Locale.ROOT);
     return Optional.ofNullable(System.getProperty(property))
         .or(() -> Optional.ofNullable(System.getenv(variable)))
-        .filter(address -> !address.isBlank())
-        .map(address -> toExternalServer(address, property));
+        .filter(value -> !value.isBlank());
   }
 
   private BrokerServer toExternalServer(String address, String property) {

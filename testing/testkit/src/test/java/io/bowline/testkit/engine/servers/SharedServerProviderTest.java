@@ -24,6 +24,7 @@ class SharedServerProviderTest {
   @AfterEach
   void forgetAddress() {
     System.clearProperty(PROPERTY);
+    System.clearProperty("bowline.containers");
   }
 
   @Test
@@ -34,6 +35,17 @@ class SharedServerProviderTest {
     assertEquals("test://far:1", server.address());
     assertFalse(server.breakable());
     assertThrows(UnsupportedOperationException.class, server::kill);
+  }
+
+  @Test
+  void aSettingChoosesAProcessOverAContainer() {
+    SharedServerProvider shared = shared(Optional.of(new ExternalServer("test://container:1")));
+    System.setProperty("bowline.containers", "never");
+    assertThrows(IllegalArgumentException.class, shared::getOrStart);
+
+    System.setProperty("bowline.containers", "false");
+    shared.getOrStart();
+    assertEquals(1, started.get());
   }
 
   @Test

@@ -1,0 +1,14 @@
+@echo off
+rem SPDX-License-Identifier: Apache-2.0
+rem The script "bowline" for Windows. Put an address in double quotes.
+setlocal
+if defined JAVA_HOME set "PATH=%JAVA_HOME%\bin;%PATH%"
+set "root=%~dp0"
+set "options="
+pushd "%root%"
+for /f %%f in ('java scripts\Build.java --for bowline "%~1"') do set "options=%%f"
+popd
+if not defined options echo Nothing was started. This script needs a JDK 17 to 25, and Maven. 1>&2
+if not defined options exit /b 2
+java "@%root%%options%" %*
+exit /b %errorlevel%
