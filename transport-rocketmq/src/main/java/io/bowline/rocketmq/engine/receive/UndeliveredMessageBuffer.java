@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.receive;
 
+import io.bowline.rocketmq.engine.message.MessagePosition;
 import io.bowline.rocketmq.engine.receive.UnsettledMessageTracker.LeasedMessage;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -86,20 +87,47 @@ final class UndeliveredMessageBuffer {
     List<LaneBuffer> full = new ArrayList<>();
     while (next.size() < max && !laneQueue.isEmpty()) {
       LaneBuffer lane = laneQueue.remove();
-      if (lane.remainingCapacity-- <= 0) {
+      if (lane.remainingCapacity <= 0) {
         full.add(lane);
         continue;
       }
-      LeasedMessage one = lane.messages.remove();
+      LaneBuffer served = earliestLaneOfSameQueue(lane);
+      served.remainingCapacity--;
+      LeasedMessage one = served.messages.remove();
       subtractFromTotals(one);
       next.add(one);
-      lane.lastProgressNanos = now;
+      served.lastProgressNanos = now;
+      if (served != lane && served.size() == 0) {
+        laneQueue.remove(served);
+      }
       if (lane.size() > 0) {
         laneQueue.add(lane);
       }
     }
     laneQueue.addAll(full);
     return next;
+  }
+
+  /**
+   * Of the lanes with room that share an ordered queue with this one, the lane whose message was
+   * stored first. A batch is acknowledged only from its start, so a reader that stops half way, as
+   * a replay with a limit does, would get again what it took out of that order.
+   */
+  private LaneBuffer earliestLaneOfSameQueue(LaneBuffer lane) {
+    if (!lane.messages.element().inOrderedGroup) {
+      return lane;
+    }
+    LaneBuffer earliest = lane;
+    for (LaneBuffer other : laneQueue) {
+      MessagePosition first = earliest.messages.element().position;
+      MessagePosition candidate = other.messages.element().position;
+      if (other.remainingCapacity > 0
+          && candidate.offset() < first.offset()
+          && candidate.queue().equals(first.queue())) {
+        earliest = other;
+      }
+    }
+    return earliest;
   }
 
   int size() {

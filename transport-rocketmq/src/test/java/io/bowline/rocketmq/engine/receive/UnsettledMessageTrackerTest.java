@@ -171,13 +171,13 @@ final class UnsettledMessageTrackerTest {
   }
 
   @Test
-  void lanesTakeTurnsWithinTheirRoom() {
+  void lanesOfOneQueueAreServedInItsOrderWithinTheirRoom() {
     for (int i = 0; i < 9; i++) {
       arrive(Views.popped(Views.newId(), i, 1), i / 3);
     }
     IntUnaryOperator room = lane -> lane; // 0, 1 and 2
     assertEquals(List.of(3L), offsets(heldMessages.handOut(1, room, 0)));
-    assertEquals(List.of(6L, 4L, 7L), offsets(heldMessages.handOut(10, room, 0)));
+    assertEquals(List.of(4L, 6L, 7L), offsets(heldMessages.handOut(10, room, 0)));
     assertEquals(
         List.of(0L, 1L, 2L), offsets(heldMessages.handOut(10, lane -> lane == 0 ? 9 : 0, 0)));
   }
