@@ -238,7 +238,10 @@ final class PollLoop {
     boolean needsAll = parts.queueRunner().maxBatchSize() > 1 || parts.gate().isCircuitOpen();
     subscriptionState
         .lanePausing()
-        .limitReadAhead(needsAll ? Integer.MAX_VALUE : readAhead.wantedMessages(waiting));
+        .limitReadAhead(
+            needsAll
+                ? Integer.MAX_VALUE
+                : readAhead.wantedMessages(waiting, heldMessages.unfinishedCount()));
   }
 
   private void reportDemandIfDue(Prefetching prefetching) {

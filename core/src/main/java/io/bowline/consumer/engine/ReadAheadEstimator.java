@@ -21,6 +21,12 @@ final class ReadAheadEstimator {
    */
   private static final double OUTDATED_AFTER = 3;
 
+  /**
+   * With more messages in hand for each active key, the backlog belongs to a few keys. Other lanes
+   * may then be quiet, and must not wait for it. A backlog of many keys is in all lanes.
+   */
+  private static final int MAX_MESSAGES_PER_KEY = 4;
+
   private final CallLimits limits;
   private long sampledAtNanos;
   private long settledCount;
@@ -59,11 +65,14 @@ final class ReadAheadEstimator {
    *
    * @param waitingKeys the keys that wait only for a handler or for the rate limit
    */
-  int wantedMessages(int waitingKeys) {
+  int wantedMessages(int waitingKeys, int unfinishedMessages) {
     if (secondsWithoutProgress > OUTDATED_AFTER * Math.max(1, secondsPerMessage)) {
       return Integer.MAX_VALUE;
     }
     int handlers = limits.maxRunningCalls();
+    if (unfinishedMessages - handlers > MAX_MESSAGES_PER_KEY * (runningCalls + waitingKeys)) {
+      return Integer.MAX_VALUE;
+    }
     double perSecond =
         settledCount == 0 ? 0 : Math.min(limits.callsPerSecond(), handlers / secondsPerMessage);
     int idleHandlers = Math.max(0, handlers - runningCalls);

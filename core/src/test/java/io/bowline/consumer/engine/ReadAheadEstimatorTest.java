@@ -23,36 +23,46 @@ final class ReadAheadEstimatorTest {
     }
   }
 
+  private int wantedWithWaitingKeys(int keys) {
+    return estimator.wantedMessages(keys, keys + 5);
+  }
+
+  @Test
+  void theBulkOfAFewKeysDoesNotKeepOtherLanesUnread() {
+    work(5, 1_000);
+    assertEquals(Integer.MAX_VALUE, estimator.wantedMessages(2, 96));
+  }
+
   @Test
   void slowHandlersFetchOnlyWhenTheirWorkRunsOut() {
-    assertEquals(5, estimator.wantedMessages(0));
+    assertEquals(5, wantedWithWaitingKeys(0));
     work(5, 1_000);
-    assertEquals(0, estimator.wantedMessages(2));
-    assertEquals(1, estimator.wantedMessages(0));
+    assertEquals(0, wantedWithWaitingKeys(2));
+    assertEquals(1, wantedWithWaitingKeys(0));
     limits.setConcurrency(40);
-    assertTrue(estimator.wantedMessages(27) > 0);
+    assertTrue(wantedWithWaitingKeys(27) > 0);
   }
 
   @Test
   void quickerHandlersKeepAQuarterOfASecondInHand() {
     work(5, 50);
-    assertEquals(25, estimator.wantedMessages(0), 1);
+    assertEquals(25, wantedWithWaitingKeys(0), 1);
   }
 
   @Test
   void handlersThatWaitForASlowConnectionAreLimitedOnlyByTheirRateLimit() {
     work(0, 1_000);
-    assertEquals(Integer.MAX_VALUE, estimator.wantedMessages(100));
+    assertEquals(Integer.MAX_VALUE, wantedWithWaitingKeys(100));
     limits.setCallsPerSecond(4);
-    assertEquals(0, estimator.wantedMessages(6));
+    assertEquals(0, wantedWithWaitingKeys(6));
   }
 
   @Test
   void theEstimateOutlastsAQuietTimeButNotCallsThatHang() {
     work(5, 1_000);
     work(0, Integer.MAX_VALUE);
-    assertEquals(0, estimator.wantedMessages(27));
+    assertEquals(0, wantedWithWaitingKeys(27));
     work(5, Integer.MAX_VALUE);
-    assertEquals(Integer.MAX_VALUE, estimator.wantedMessages(27));
+    assertEquals(Integer.MAX_VALUE, wantedWithWaitingKeys(27));
   }
 }
