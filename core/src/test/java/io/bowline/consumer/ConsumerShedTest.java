@@ -280,4 +280,12 @@ class ConsumerShedTest {
         IllegalArgumentException.class,
         () -> fixture.builder.shed(POLICY, ConsumerShedTest::canWait, "orders"));
   }
+
+  @Test
+  void aDeadLetterIsHandledSinceNoReplayCouldReturnIt() throws InterruptedException {
+    ScriptedSubscription member = start();
+    member.deliver(1, "low-1", "w1", Map.of("bowline-dead-topic", "payments"));
+    awaitAccepted(member, "w1");
+    assertEquals(List.of("w1"), fixture.begun);
+  }
 }

@@ -55,7 +55,12 @@ final class BacklogAdviceFormatter {
           case KEYS -> describeKeyBottleneck();
           case HELD_BACK -> describeWhyMessagesAreHeldBack();
           case STANDSTILL ->
-              "Nothing is acknowledged, so more workers or members would not help: see health().";
+              rates.held() == 0
+                  ? "This member gets no messages. Other members may have all the work;"
+                      + " otherwise see health()."
+                      + describeMemberCeiling()
+                  : "Nothing is acknowledged, so more workers or members would not help: see"
+                      + " health().";
           case UNKNOWN -> "";
         };
   }
@@ -97,6 +102,9 @@ final class BacklogAdviceFormatter {
                 .formatted(concurrencyOfEachMember(workers.getAsInt()));
     return " Each worker holds a database connection, so that concurrency needs "
         + needed
+        + (constraints.busyDatabases() > 1 && groupCapacity.members() > 0
+            ? " to each database"
+            : "")
         + ", besides those of the application. Keep it below the size of the pool: workers that"
         + " wait for a connection look busy, and block the application's own requests.";
   }
@@ -110,7 +118,9 @@ final class BacklogAdviceFormatter {
 
   private long concurrencyOfEachMember(int additionalWorkers) {
     return groupCapacity.concurrency()
-        + (long) Math.ceil((double) additionalWorkers / groupCapacity.members());
+        + (long)
+            Math.ceil(
+                (double) additionalWorkers / groupCapacity.members() / constraints.busyDatabases());
   }
 
   private String describeLaneShortage(int moreMembers, int neededLanes) {

@@ -20,7 +20,7 @@ public final class BacklogAdvisor {
    * Handlers or a rate limit count as saturated when at least this fraction of their capacity is
    * used on average.
    */
-  static final double SATURATION_THRESHOLD = 0.75;
+  public static final double SATURATION_THRESHOLD = 0.75;
 
   /**
    * The average number of messages in memory for each key from which messages are assumed to wait
@@ -121,7 +121,7 @@ public final class BacklogAdvisor {
   }
 
   private Limit findBottleneckOfRunningHandlers() {
-    double busy = SATURATION_THRESHOLD * groupCapacity.concurrency();
+    double busy = SATURATION_THRESHOLD * workerCount();
     if (rates.atWork() >= busy) {
       return Limit.WORKERS;
     }
@@ -130,9 +130,7 @@ public final class BacklogAdvisor {
     if (crowded && rates.lines() < busy) {
       return Limit.KEYS;
     }
-    return rates.lines() >= busy
-            && rates.held() >= groupCapacity.concurrency()
-            && rates.atWork() > 0
+    return rates.lines() >= busy && rates.held() >= workerCount() && rates.atWork() > 0
         ? findBottleneckOfWaitingMessages()
         : Limit.LANES;
   }
@@ -143,8 +141,8 @@ public final class BacklogAdvisor {
    * the limit.
    */
   private Limit findBottleneckOfWaitingMessages() {
-    return rates.atWork() < groupCapacity.concurrency() / 4.0
-            && rates.held() > KEY_BOTTLENECK_MESSAGES_PER_KEY * groupCapacity.concurrency()
+    return rates.atWork() < workerCount() / 4.0
+            && rates.held() > KEY_BOTTLENECK_MESSAGES_PER_KEY * workerCount()
         ? Limit.HELD_BACK
         : Limit.LANES;
   }
@@ -153,6 +151,10 @@ public final class BacklogAdvisor {
   private double throughputShortfallPerSecond() {
     double seconds = drainWithin.getSeconds() + 1e-9 * drainWithin.getNano();
     return rates.growth() + backlogMessages / seconds;
+  }
+
+  private double workerCount() {
+    return (double) groupCapacity.concurrency() * constraints.busyDatabases();
   }
 
   private int additionalWorkersNeeded() {

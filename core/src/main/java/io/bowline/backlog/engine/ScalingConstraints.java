@@ -11,9 +11,14 @@ import java.util.OptionalInt;
  * @param callsHoldConnections whether each running call holds a database connection
  * @param maxBusyMembers the most members that get work, if members share lanes and the broker has
  *     such a limit
+ * @param busyDatabases how many databases have running calls, if the concurrency counts for each;
+ *     otherwise 1
  */
 public record ScalingConstraints(
-    Optional<String> growableTopic, boolean callsHoldConnections, OptionalInt maxBusyMembers) {
+    Optional<String> growableTopic,
+    boolean callsHoldConnections,
+    OptionalInt maxBusyMembers,
+    int busyDatabases) {
   public static final ScalingConstraints NONE =
-      new ScalingConstraints(Optional.empty(), false, OptionalInt.empty());
+      new ScalingConstraints(Optional.empty(), false, OptionalInt.empty(), 1);
 }

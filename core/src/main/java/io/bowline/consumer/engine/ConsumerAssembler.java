@@ -66,6 +66,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -83,6 +84,7 @@ public final class ConsumerAssembler {
   private final ConsumerSettings settings;
   private final HandlerObservations observations;
   private final CallLimits limits;
+  private IntSupplier busyResourceCount = () -> 1;
 
   /** The actions that close the parts created so far, the last one first, if the assembly fails. */
   private final Deque<Runnable> cleanupActions = new ArrayDeque<>();
@@ -292,6 +294,7 @@ public final class ConsumerAssembler {
             broker.machine().clock()::nanos,
             retries == null ? null : retries.asBulkheadOverflow());
     threads.runPeriodically(Bulkheads.CHECK_INTERVAL, bulkheads::moveBacklogOfSlowResources);
+    busyResourceCount = bulkheads::busyResourceCount;
     return bulkheads;
   }
 
@@ -428,7 +431,8 @@ public final class ConsumerAssembler {
                 new ScalingConstraints(
                     broker.transport().capability(Growable.class).map(any -> settings.topic()),
                     checks.holdsConnectionDuringCalls(),
-                    maxBusyMembers));
+                    maxBusyMembers,
+                    Math.max(1, busyResourceCount.getAsInt())));
     return new BacklogMonitor(asked, broker.machine(), notifying, shedder);
   }
 
@@ -460,10 +464,7 @@ public final class ConsumerAssembler {
         ? null
         : new LoadShedder(
             describeConsumer(),
-            message ->
-                checks.mayShed(message)
-                    && !ReplayRestriction.isReplayOf(settings.group(), message)
-                    && said.shedPredicate().test(message),
+            message -> checks.mayShed(message) && said.shedPredicate().test(message),
             openDeadLetterOrParkingSender(
                 "parking", said.parkingTopic(), settings.group() + ".shed", threads),
             new BacklogLevel(said.policy()));

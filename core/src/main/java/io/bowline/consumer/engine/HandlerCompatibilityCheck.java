@@ -12,6 +12,7 @@ import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.Purging;
 import io.bowline.engine.RequiredStore;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.move.engine.PlacementStore;
@@ -181,8 +182,15 @@ public final class HandlerCompatibilityCheck {
     }
   }
 
-  /** Whether the message may be shed, which takes it out of the order of its key. */
+  /**
+   * Whether the message may be shed, which takes it out of the order of its key. The group's own
+   * replay has waited already, and no replay could return a dead letter to this group.
+   */
   boolean mayShed(Received message) {
+    if (ReplayRestriction.isReplayOf(settings.group(), message)
+        || message.headers().containsKey(DeadLetterHeaders.TOPIC)) {
+      return false;
+    }
     return !hasVersionGuard || message.stamp().flatMap(Stamp::keyNumber).isEmpty();
   }
 

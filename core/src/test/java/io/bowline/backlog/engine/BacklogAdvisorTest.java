@@ -44,7 +44,7 @@ class BacklogAdvisorTest {
         rates,
         team,
         TARGET,
-        new ScalingConstraints(Optional.of("orders"), false, OptionalInt.empty()));
+        new ScalingConstraints(Optional.of("orders"), false, OptionalInt.empty(), 1));
   }
 
   private static void assertNoWay(BacklogAdvice advice) {
@@ -241,7 +241,7 @@ class BacklogAdvisorTest {
         BUSY,
         team,
         TARGET,
-        new ScalingConstraints(Optional.empty(), hasInbox, maxMembers));
+        new ScalingConstraints(Optional.empty(), hasInbox, maxMembers, 1));
   }
 
   @Test
@@ -260,5 +260,28 @@ class BacklogAdvisorTest {
     assertEquals(OptionalInt.of(7), advice.moreMembers());
     assertSays(advice, "at most 8 in all");
     assertFalse(advice.text().contains("7 more members"), "they would not drain it in time");
+  }
+
+  @Test
+  void aMemberWithoutMessagesDoesNotSpeakForItsGroup() {
+    assertSays(
+        advice(new BacklogRates.Rates(5, 0, 0, 0, 0, Double.NaN), ALONE),
+        "Other members may have all the work");
+  }
+
+  @Test
+  void withSeveralDatabasesTheConcurrencyCountsForEach() {
+    BacklogView view =
+        BacklogView.joined(
+            Backlog.ofAll("orders", "billing", 6_000, Quality.EXACT), Map.of(), Instant.EPOCH);
+    ScalingConstraints twoDatabases =
+        new ScalingConstraints(Optional.empty(), true, OptionalInt.empty(), 2);
+    assertSays(
+        BacklogAdvisor.advise(view, BUSY, new Team(5, 1, 4, NO_LIMIT, ""), TARGET, twoDatabases),
+        "concurrency 9 instead of 5",
+        "9 connections in each member to each database");
+    BacklogRates.Rates hotKeys = new BacklogRates.Rates(5, 20, 10, 10, 1_000, 0.1);
+    assertEquals(
+        Limit.KEYS, BacklogAdvisor.advise(view, hotKeys, ALONE, TARGET, twoDatabases).limit());
   }
 }

@@ -96,6 +96,12 @@ public final class Bulkheads {
     this.overflow = overflow;
   }
 
+  /** How many resources have running calls. */
+  public synchronized int busyResourceCount() {
+    return (int)
+        resourcesByName.values().stream().filter(one -> one.calls.runningCount() > 0).count();
+  }
+
   /** Takes the permit that a key's queue was given while it waited; null if it has none. */
   public synchronized @Nullable Resource takeGrantedPermit(KeyQueue queue, InFlightMessage front) {
     Resource granted = grantedPermits.remove(queue);

@@ -45,11 +45,15 @@ public final class BacklogAlarm {
   private long measuredSinceNanos;
   private BacklogRates.@Nullable Sample lastSample;
   private BacklogAdvice.Limit loggedLimit = BacklogAdvice.Limit.UNKNOWN;
-  private volatile Optional<BacklogAdvice> latestAdvice = Optional.empty();
+  private boolean wasBehind;
+  private volatile Optional<Diagnosis> latestDiagnosis = Optional.empty();
+
+  /** Advice, with what it was computed from. */
+  private record Diagnosis(BacklogView view, int ownedLaneCount, Team team, BacklogAdvice advice) {}
 
   /** What must stay the same for measurements to be averaged. */
   private record Conditions(
-      boolean isBehind, int ownedLaneCount, int concurrency, double rateLimit, String heldBack) {}
+      int ownedLaneCount, int concurrency, double rateLimit, String heldBack) {}
 
   /** Estimates the members and handlers that the group has for its backlog. */
   @FunctionalInterface
@@ -106,17 +110,25 @@ public final class BacklogAlarm {
             view.messages(),
             memorySnapshot.acknowledgedCount(),
             memorySnapshot.handlerLoadSums());
+    ScalingConstraints scaling = constraints.apply(maxBusyMembers);
     Conditions current =
-        new Conditions(
-            isBehind(view), ownedLanes, team.concurrency(), team.perSecond(), team.heldBack());
-    boolean keepsRatesForLowAlert = change == BacklogLevel.Change.FELL;
-    if ((!current.equals(conditions) && !keepsRatesForLowAlert)
-        || (change == BacklogLevel.Change.ROSE && isBurst(sample))) {
-      rates.restart();
+        new Conditions(ownedLanes, team.concurrency(), team.perSecond(), team.heldBack());
+    if (!current.equals(conditions) && change != BacklogLevel.Change.FELL) {
       conditions = current;
-      measuredSinceNanos = nowNanos;
-      loggedLimit = BacklogAdvice.Limit.UNKNOWN;
+      restartRates(nowNanos);
+    } else if (lastSample != null
+        && isBehind(view)
+        && (!wasBehind || isBurst(lastSample, sample, change))) {
+      // The last interval began before the burst, and counts only if that was no quiet time.
+      boolean wasBusy =
+          rates.rates().atWork()
+              >= BacklogAdvisor.SATURATION_THRESHOLD * team.concurrency() * scaling.busyDatabases();
+      restartRates(wasBusy ? lastSample.nanos() : nowNanos);
+      if (wasBusy) {
+        rates.add(lastSample);
+      }
     }
+    wasBehind = isBehind(view);
     rates.add(sample);
     lastSample = sample;
     if (!level.isHigh() && change == BacklogLevel.Change.NONE) {
@@ -125,9 +137,11 @@ public final class BacklogAlarm {
     BacklogRates measured =
         nowNanos - measuredSinceNanos < MIN_MEASURED_NANOS ? new BacklogRates() : rates;
     BacklogAdvice advice =
-        BacklogAdvisor.advise(
-            view, measured.rates(), team, policy.drainWithin(), constraints.apply(maxBusyMembers));
-    latestAdvice = level.isHigh() ? Optional.of(advice) : Optional.empty();
+        BacklogAdvisor.advise(view, measured.rates(), team, policy.drainWithin(), scaling);
+    latestDiagnosis =
+        level.isHigh()
+            ? Optional.of(new Diagnosis(view, ownedLanes, team, advice))
+            : Optional.empty();
     if (change == BacklogLevel.Change.NONE) {
       logChangedAdvice(view, advice);
     } else {
@@ -142,14 +156,24 @@ public final class BacklogAlarm {
         || view.age().filter(age -> age.compareTo(policy.olderThan().dividedBy(2)) > 0).isPresent();
   }
 
-  /** Whether the backlog has grown more than twice as fast since the last check as before it. */
-  private boolean isBurst(BacklogRates.Sample sample) {
-    if (lastSample == null) {
-      return false;
+  private void restartRates(long sinceNanos) {
+    rates.restart();
+    measuredSinceNanos = sinceNanos;
+    loggedLimit = BacklogAdvice.Limit.UNKNOWN;
+  }
+
+  /**
+   * Whether the backlog has turned high or doubled, and grown more than twice as fast as before.
+   */
+  private boolean isBurst(
+      BacklogRates.Sample before, BacklogRates.Sample now, BacklogLevel.Change change) {
+    if (before.messages().isEmpty()) {
+      return change == BacklogLevel.Change.ROSE;
     }
-    long added = sample.messages().orElse(0) - lastSample.messages().orElse(0);
-    return added
-        > 2 * Math.max(0, rates.rates().growth()) * (sample.nanos() - lastSample.nanos()) / 1e9;
+    long added = now.messages().orElse(0) - before.messages().getAsLong();
+    double expected = Math.max(0, rates.rates().growth()) * (now.nanos() - before.nanos()) / 1e9;
+    return added > 2 * expected
+        && (change == BacklogLevel.Change.ROSE || added > before.messages().getAsLong());
   }
 
   private void reportCrossing(BacklogView view, BacklogAdvice advice) {
@@ -185,12 +209,25 @@ public final class BacklogAlarm {
 
   /** The advice of the last measurement; empty while the backlog is low. */
   Optional<BacklogAdvice> latestAdvice() {
-    return latestAdvice;
+    return latestDiagnosis.map(this::adviceUnlessOutdated);
+  }
+
+  /** Advice that was followed must not be given again before its effect is measured. */
+  private BacklogAdvice adviceUnlessOutdated(Diagnosis last) {
+    Team team = capacityEstimator.estimateCapacity(last.ownedLaneCount, last.view.lanes().size());
+    return team.equals(last.team)
+        ? last.advice
+        : BacklogAdvisor.advise(
+            last.view,
+            new BacklogRates().rates(),
+            team,
+            policy.drainWithin(),
+            ScalingConstraints.NONE);
   }
 
   /** Ends notifications. */
   void close() {
-    latestAdvice = Optional.empty();
+    latestDiagnosis = Optional.empty();
     notifier.close();
   }
 }

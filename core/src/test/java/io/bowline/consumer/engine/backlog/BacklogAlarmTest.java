@@ -44,7 +44,7 @@ final class BacklogAlarmTest {
           BacklogPolicy.above(2_000),
           new BacklogNotifier(alert -> {}, Machine.REAL),
           (owned, lanes) -> new Team(concurrency, 4, 4, Double.POSITIVE_INFINITY, ""),
-          members -> new ScalingConstraints(Optional.of("orders"), false, members));
+          members -> new ScalingConstraints(Optional.of("orders"), false, members, 1));
 
   /**
    * Checks after 30 s in which so many handlers ran, and returns the bottleneck of a high backlog.
@@ -73,6 +73,22 @@ final class BacklogAlarmTest {
   }
 
   @Test
+  void aBurstOnABacklogThatIsHighAlreadyIsMeasuredAnew() {
+    for (int i = 0; i < 10; i++) {
+      check(2_100, 0);
+    }
+    assertEquals(Optional.of(Limit.UNKNOWN), check(5_000, 3));
+    assertEquals(Optional.of(Limit.WORKERS), check(9_000, 10));
+  }
+
+  @Test
+  void handlersThatWereBusyBeforeABurstHaveTheirAdviceAtOnce() {
+    check(100, 10);
+    check(100, 10);
+    assertEquals(Optional.of(Limit.WORKERS), check(5_000, 10));
+  }
+
+  @Test
   void aBacklogThatBuildsUpSlowlyHasItsAdviceAtOnce() {
     for (int i = 0; i < 10; i++) {
       check(0, 0);
@@ -89,6 +105,7 @@ final class BacklogAlarmTest {
       check(backlog, 10);
     }
     concurrency = 40;
+    assertEquals(Limit.UNKNOWN, alarm.latestAdvice().orElseThrow().limit());
     assertEquals(Optional.of(Limit.UNKNOWN), check(9_000, 20));
     assertEquals(Optional.of(Limit.WORKERS), check(9_500, 40));
   }
