@@ -8,11 +8,13 @@ package io.bowline.engine;
 public final class SerializationFailure extends Exception {
   private static final long serialVersionUID = 1;
 
+  /** The cause and its cure. */
+  public static final String DESCRIPTION =
+      "serialization failures, since other transactions keep changing its rows. Key the messages"
+          + " by the contested row, lock that row before the first read, or run the handler at"
+          + " READ COMMITTED if its updates are atomic";
+
   public SerializationFailure(Throwable cause) {
-    super(
-        "serialization failures, since other transactions keep changing its rows. Key the messages"
-            + " by the contested row, lock that row before the first read, or run the handler at"
-            + " READ COMMITTED if its updates are atomic",
-        cause);
+    super(DESCRIPTION, cause);
   }
 }

@@ -10,12 +10,15 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Health;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.SerializationFailure;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
@@ -25,6 +28,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -92,6 +97,8 @@ final class SerializationFailuresIT {
           consumer::health);
       contested.set(false);
       Patience.until("it takes effect", TestDatabases.holds(() -> beans.effects("m") == 1));
+      Patience.until(
+          "health is UP", () -> consumer.health().status() == Health.Status.UP, consumer::health);
     }
   }
 
@@ -133,5 +140,53 @@ final class SerializationFailuresIT {
         causeOfPostponement((message, connection) -> Dialect.execute(connection, deadlock));
     assertEquals(
         postgres ? "40P01" : "40001", assertInstanceOf(SQLException.class, cause).getSQLState());
+  }
+
+  @Test
+  void aPostponedMessageTakesOneTransactionForEachCall() {
+    AtomicInteger transactions = new AtomicInteger();
+    try (JdbcInbox inbox = openInbox()) {
+      Handler handler =
+          inbox.handler(
+              (message, connection) -> {
+                transactions.incrementAndGet();
+                payAfterOtherTransaction(message, connection);
+              });
+      assertThrows(Postponed.class, () -> handler.handle(beans.message("m")));
+      transactions.set(0);
+
+      assertThrows(Postponed.class, () -> handler.handle(beans.message("m")));
+
+      assertEquals(1, transactions.get());
+    }
+  }
+
+  @Test
+  void healthKeepsNamingTheCureAfterAnotherKeyHasSucceeded() throws Exception {
+    Duration hour = Duration.ofHours(1);
+
+    try (JdbcInbox inbox = openInbox();
+        Bowline bowline = Bowline.connect("memory://" + UUID.randomUUID())) {
+      TopicSpec topic = TopicSpec.of(beans.topic).lanes(1).groups("billing");
+      bowline.admin().ensure(topic);
+      ReliableConsumer consumer =
+          bowline
+              .consumer(topic, "billing")
+              .concurrency(1)
+              .retry(Retry.attempts(2).backoff(hour, hour))
+              .start(inbox.handler(this::payAfterOtherTransaction));
+      ReliableProducer producer = bowline.producer("shop").open();
+      BooleanSupplier namesCure = () -> consumer.health().toString().contains("lock that row");
+      producer.send(Message.to(beans.topic).key("anna").text("")).join();
+      Patience.until("the first key waits", namesCure, consumer::health);
+
+      contested.set(false);
+      producer.send(Message.to(beans.topic).key("ben").text("")).join();
+      producer.send(Message.to(beans.topic).key("ben").id("last").text("")).join();
+      Patience.until(
+          "the other key is done", TestDatabases.holds(() -> beans.effects("last") == 1));
+
+      Patience.until("health still names the cure", namesCure, consumer::health);
+    }
   }
 }

@@ -82,6 +82,9 @@ public final class ConsumerHealthMonitor {
 
   private volatile DeliveryObstacles deliveryObstacles = DeliveryObstacles.UNOBSTRUCTED;
 
+  /** Unlike {@link #postponement}, this outlasts the success of another message. */
+  private volatile @Nullable BlockReason waitForContestedRow;
+
   /** When lanes were lost recently; replaced, never changed. */
   private volatile List<Long> laneLossTimesNanos = List.of();
 
@@ -250,6 +253,7 @@ public final class ConsumerHealthMonitor {
     heldMessagesSnapshot =
         messageScan.scanMessages(
             memory, runningRetryStoreMessages.get(), hasMessagesSinceNanos, now);
+    waitForContestedRow = messageScan.findWaitForContestedRow();
     deliveryObstacles =
         new DeliveryObstacles(
             blockedLaneDetector.findBlockedLanes(
@@ -337,6 +341,7 @@ public final class ConsumerHealthMonitor {
   }
 
   private void clearInMemoryMessageState() {
+    waitForContestedRow = null;
     deliveryObstacles = DeliveryObstacles.UNOBSTRUCTED;
     heldMessagesSnapshot = HealthSnapshot.InMemorySummary.NOTHING;
     heldMessageCount = 0;
@@ -396,6 +401,7 @@ public final class ConsumerHealthMonitor {
     long recent =
         laneLossTimesNanos.stream().filter(at -> now - at <= LANE_LOSS_WINDOW_NANOS).count();
     LastFailure latest = lastFailure;
+    BlockReason postponed = postponement;
     HealthSnapshot snapshot =
         new HealthSnapshot(
             new HealthSnapshot.PollLoopState(
@@ -409,7 +415,7 @@ public final class ConsumerHealthMonitor {
                 consecutiveFailures.get(),
                 latest.failureClassName,
                 latest.failedStoreName,
-                postponement),
+                postponed != null ? postponed : waitForContestedRow),
             gateState(),
             externalAndParkedKeyReasons(),
             deliveryObstacles,

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
+import io.bowline.consumer.engine.admission.CallAdmissionGate.BlockReason;
 import io.bowline.consumer.engine.health.HealthSnapshot.BlockingMessage;
 import io.bowline.consumer.engine.health.HealthSnapshot.InMemorySummary;
 import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.SerializationFailure;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -122,6 +124,16 @@ public final class StuckMessageScanner {
   long runningSinceNanos(InFlightMessage inFlight, long nowNanos) {
     RunningCall seen = runningCalls.get(inFlight);
     return seen == null ? nowNanos : seen.sinceNanos;
+  }
+
+  /** Why and since when a message waits for a contested row; null if the last scan saw none. */
+  @Nullable BlockReason findWaitForContestedRow() {
+    return failingSinceByMessage.entrySet().stream()
+        .filter(failing -> failing.getKey().attempts.hasFailedSerialization())
+        .map(Map.Entry::getValue)
+        .min(Long::compare)
+        .map(since -> new BlockReason(SerializationFailure.DESCRIPTION, since))
+        .orElse(null);
   }
 
   boolean sawFailing(InFlightMessage inFlight) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.held;
 
+import io.bowline.consumer.Postponed;
+import io.bowline.engine.SerializationFailure;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,7 @@ public final class MessageAttemptState {
   private int batchSizeLimit;
   private int failedDeadLetterSends;
   private boolean blocksKey;
+  private boolean failedSerialization;
   private @Nullable Class<?> lastFailureClass;
   private @Nullable Throwable failureInBatch;
 
@@ -45,6 +48,8 @@ public final class MessageAttemptState {
    */
   public void recordFailure(Throwable failure, boolean countsAsAttempt) {
     lastFailureClass = failure.getClass();
+    failedSerialization =
+        failure instanceof Postponed && failure.getCause() instanceof SerializationFailure;
     recordFailedCall(countsAsAttempt);
   }
 
@@ -164,6 +169,11 @@ public final class MessageAttemptState {
   /** The class of what the last failed call threw; null if none has failed. */
   public @Nullable Class<?> lastFailureClass() {
     return lastFailureClass;
+  }
+
+  /** Whether the last failed call was postponed after a {@link SerializationFailure}. */
+  public boolean hasFailedSerialization() {
+    return failedSerialization;
   }
 
   /** Whether the message has neither failed nor been deferred, as far as this consumer knows. */

@@ -273,6 +273,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
           TransactionConflictTracker.randomBackOffAfter(attempt, Machine.REAL.random()));
     } else if (messages.size() == 1 && conflict.isSerializationFailure()) {
       // A long batch can lose for ever, and is split only after it has used its attempts.
+      conflicts.recordSerializationFailure(messages);
       SerializationFailure cause = new SerializationFailure(conflict.thrown);
       throw new Postponed(
           "%s: the handler waits without using an attempt, after %s: %s"

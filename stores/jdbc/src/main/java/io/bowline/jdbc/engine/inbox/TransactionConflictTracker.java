@@ -18,6 +18,7 @@ import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -72,8 +73,9 @@ final class TransactionConflictTracker {
           "io.micronaut.data.exceptions.OptimisticLockException",
           LockWaitTimeout.Exceeded.class.getName());
 
-  /** When each message was first postponed. */
-  private final Map<ByteBuffer, Long> firstPostponedNanos = new BoundedMap<>(MAX_TRACKED_MESSAGES);
+  /** When the minute of each postponed message began; empty after only serialization failures. */
+  private final Map<ByteBuffer, OptionalLong> firstPostponedNanos =
+      new BoundedMap<>(MAX_TRACKED_MESSAGES);
 
   private @Nullable Long lastContentionNanos;
 
@@ -159,10 +161,18 @@ final class TransactionConflictTracker {
   synchronized boolean tryPostpone(List<Received> messages, long nowNanos) {
     boolean allowed = true;
     for (Received message : messages) {
-      long first = firstPostponedNanos.computeIfAbsent(messageDigest(message), any -> nowNanos);
+      ByteBuffer digest = messageDigest(message);
+      long first = firstPostponedNanos.getOrDefault(digest, OptionalLong.empty()).orElse(nowNanos);
+      firstPostponedNanos.put(digest, OptionalLong.of(first));
       allowed &= nowNanos - first < MAX_POSTPONEMENT.toNanos();
     }
     return allowed;
+  }
+
+  /** Records a postponement after a serialization failure, which does not begin the minute. */
+  synchronized void recordSerializationFailure(List<Received> messages) {
+    messages.forEach(
+        one -> firstPostponedNanos.putIfAbsent(messageDigest(one), OptionalLong.empty()));
   }
 
   /**

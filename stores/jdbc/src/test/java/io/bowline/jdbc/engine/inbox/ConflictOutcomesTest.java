@@ -63,10 +63,10 @@ final class ConflictOutcomesTest {
                  1 |    1 |       10 |    1 | 9999 |        5 |  version |    1 |    24 |      76
                  1 |    1 |       10 |    1 | 9999 |        1 |  version |    1 |    20 |      75
           # Serialization failures cost no order, however long they last.
-                20 |    1 |        4 |  200 |  120 |        5 | database |    0 |  1844 |     132
-               100 |    1 |       10 | 1000 |    0 |        5 | database |    0 |   946 |     104
+                20 |    1 |        4 |  200 |  120 |        5 | database |    0 |   446 |     196
+               100 |    1 |       10 | 1000 |    0 |        5 | database |    0 |   783 |     220
           # Accepted: a handler that always fails in that way blocks its key.
-                 1 |    1 |       10 |    1 | 9999 |        1 | database |    0 |  3751 |   10007
+                 1 |    1 |       10 |    1 | 9999 |        1 | database |    0 |   388 |   10017
           """)
   void eachRaceEndsAsListed(
       int orders,
@@ -148,6 +148,7 @@ final class ConflictOutcomesTest {
             () -> beginTransaction(attempt + 1, callBegunNanos));
         return;
       } else if (workload.failsSerialization) {
+        conflicts.recordSerializationFailure(message);
         schedule(workload.retry.delayAfter(++postponements, random), () -> waiting.add(this));
       } else if (conflicts.tryPostpone(message, nowNanos)) {
         schedule(workload.retry.delayAfter(++postponements, random), () -> waiting.add(this));

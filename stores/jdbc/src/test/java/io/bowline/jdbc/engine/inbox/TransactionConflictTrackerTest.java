@@ -105,6 +105,17 @@ final class TransactionConflictTrackerTest {
   }
 
   @Test
+  void aSerializationFailureNeitherBeginsNorRenewsTheMinute() {
+    TransactionConflictTracker conflicts = new TransactionConflictTracker();
+    long minute = TransactionConflictTracker.MAX_POSTPONEMENT.toNanos();
+    conflicts.recordSerializationFailure(message("a"));
+    assertEquals(1, conflicts.maxTransactionAttempts(message("a"), 0));
+    assertTrue(conflicts.tryPostpone(message("a"), 5 * minute));
+    conflicts.recordSerializationFailure(message("a"));
+    assertFalse(conflicts.tryPostpone(message("a"), 6 * minute));
+  }
+
+  @Test
   void onlyTheDatabasesOwnReportIsASerializationFailure() {
     SQLException ofPostgresql = new SQLException("could not serialize access", "40001");
     SQLException ofMariaDb = new SQLException("Record has changed", "HY000", 1020);
