@@ -137,9 +137,16 @@ public final class RocketBrokerLookup {
     return address;
   }
 
-  /** Throws a broker's answer, unless it says that a permission is missing. */
+  /**
+   * Throws a broker's answer, unless it says that a permission is missing. ACL 1.0 says that with
+   * the code of any error, and the name of its exception.
+   */
   public static void rethrowUnlessForbidden(MQBrokerException answer) throws MQBrokerException {
-    if (answer.getResponseCode() != ResponseCode.NO_PERMISSION) {
+    boolean refusedByFirstAcl =
+        answer.getResponseCode() == ResponseCode.SYSTEM_ERROR
+            && String.valueOf(answer.getErrorMessage())
+                .startsWith("org.apache.rocketmq.acl.common.AclException");
+    if (answer.getResponseCode() != ResponseCode.NO_PERMISSION && !refusedByFirstAcl) {
       throw answer;
     }
   }
