@@ -54,12 +54,15 @@ final class RowsNumberedByCopy implements UnnumberedRows {
     this.source = source;
   }
 
-  /** Its statements can match no row, so they lock nothing and start no snapshot. */
+  /**
+   * Its statements can match no row, so they lock nothing and start no snapshot. They have no
+   * parameters, because MySQL sees that only in constants, and would lock a gap.
+   */
   @Override
   public Optional<String> findObstacleToMoving(
       Connection connection, Transaction transaction, Message sample) throws SQLException {
     try {
-      transaction.update(DELETE + " and id < 0", 0L);
+      transaction.update("delete from bowline_outbox where id = 0 and id < 0");
       transaction.execute(selectMessagesSql(transaction) + " where 1 = 0");
       return Optional.empty();
     } catch (SQLException failure) {
