@@ -32,6 +32,7 @@ final class FormerIdTest {
     Received listed = read(letter, "orders--dead", "N2", true);
     Message replay = FormerIdSuffix.copyWithIdsOfStamp(listed, "orders--eu");
 
+    assertEquals(Map.of("bowline-id-suffix", "~0.f5cc1eae070aaf46"), letter.headers());
     assertEquals("m", listed.id());
     assertEquals(Optional.of(FORMER), replay.id(), "the id that earlier versions read");
     assertEquals("m", read(replay, "orders--eu", "N3", true).id());

@@ -128,4 +128,22 @@ class RetryEnvelopeCodecTest {
     assertEquals("", RetryEnvelopeCodec.databaseOf(written()));
     assertArrayEquals(written(), RetryEnvelopeCodec.withDatabase(written(), ""));
   }
+
+  /** Commit b810a8ab wrote this envelope. */
+  @Test
+  void aReleasedEnvelopeKeepsTheSendersSpellingAndBothIds() {
+    String stored =
+        "01010000000a6f72646572732d2d65750000000001000000013001000000024e3100010000000461"
+            + "6e6e6100000001010000000d626f776c696e652d7374616d70010000001d313b693d6d3b733d7368"
+            + "6f703b653d313b643d343032303532383038310200000004616e6e6100000001010000000d626f77"
+            + "6c696e652d7374616d70010000001d313b693d6d3b733d73686f703b653d313b643d343032303532"
+            + "383038310100000001010000000773656e742d746f01000000096f72646572732e6575";
+    Delivery restored =
+        RetryEnvelopeCodec.decode(
+            HexFormat.of().parseHex(stored), new byte[] {'1'}, bytes -> bytes);
+
+    assertEquals(Map.of("sent-to", "orders.eu"), restored.raw().properties());
+    assertEquals("m", restored.asReceived().id());
+    assertEquals(Optional.of("m~0.f5cc1eae070aaf46"), restored.asReceived().formerId());
+  }
 }

@@ -24,7 +24,10 @@ final class ReleasedTables {
   static final int FIRST = 1;
 
   /** The format of the newest released commit. */
-  static final int NEWEST = 7;
+  static final int NEWEST = 8;
+
+  /** The first format that records a message under two ids if its topic has two spellings. */
+  static final int WITH_FORMER_IDS = 8;
 
   /** The first format with unnumbered outbox rows on PostgreSQL, and the names of databases. */
   static final int WITH_DATABASE_NAMES = 7;

@@ -35,6 +35,7 @@ import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
@@ -48,6 +49,7 @@ import io.bowline.retry.Retry;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Cluster;
 import io.bowline.transport.Outgoing;
@@ -76,6 +78,7 @@ final class ReleasedTablesWriter {
   static final String TOPIC = "beans.deduct";
   static final String ROUTED_TOPIC = "tenants";
   static final String GROUP = "bean-service";
+  static final String RESPELLING_GROUP = "pattern-reader";
   static final String OLD_RELAY = "relay-of-the-released-version";
   static final String OLD_OWNER = "owner-of-the-released-version";
   static final long EPOCH = 7;
@@ -176,6 +179,7 @@ final class ReleasedTablesWriter {
     storeNumbered(database);
     storeUnnumbered(database);
     storeRetriesOfSeveralDatabases(database);
+    storeBothIds(database);
     PLACEMENTS.forEach(
         placement -> assertTrue(placements(database).compareAndSet(null, placement)));
     Path folder = Files.createDirectories(Path.of("target", "released"));
@@ -517,6 +521,32 @@ final class ReleasedTablesWriter {
               });
       bowline.producer("shop").open().send(routed("counted", "north")).join();
       Patience.until("it has failed", failed::get);
+    }
+  }
+
+  /** An order that was sent to {@code orders.eu}, and is read from {@code orders--eu}. */
+  static Received respelled(String nativeId, boolean asEarlierVersion) {
+    return ReceivedMessageFactory.withRespelledTopic("orders.eu", "m", nativeId, asEarlierVersion);
+  }
+
+  static List<DedupeKey> dedupeKeys(Received message) {
+    return DedupeIdResolver.BY_MESSAGE_ID.allDedupeIdsOf(message).stream()
+        .map(id -> new DedupeKey(message.topic(), RESPELLING_GROUP, id))
+        .toList();
+  }
+
+  private static void storeBothIds(DataSource database) throws Exception {
+    Received order = respelled("N1", false);
+    try (JdbcInbox inbox = JdbcInbox.in(database, RESPELLING_GROUP).purgeByHand().open()) {
+      inbox.handler((message, connection) -> {}).handle(order);
+    }
+    JdbcVersionGuard.in(database, RESPELLING_GROUP)
+        .open()
+        .handler((message, connection) -> {})
+        .handle(order);
+    JdbcDedupeStore dedupe = JdbcDedupeStore.in(database).lease(ReleasedTables.FOREVER);
+    for (DedupeKey key : dedupeKeys(order)) {
+      assertTrue(dedupe.done(((Answer.Mine) dedupe.claim(key)).claim()));
     }
   }
 }
