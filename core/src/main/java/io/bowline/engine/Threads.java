@@ -133,6 +133,28 @@ public final class Threads {
     var unused = machine.await(new CountDownLatch(1), time);
   }
 
+  /**
+   * Runs a step of cleaning up, although the thread is interrupted: pools and clients refuse such a
+   * thread. If a new interrupt makes the step fail, it runs once more, so it must be idempotent.
+   * The interrupt stays set.
+   */
+  public static void runDespiteInterrupt(Runnable step) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      step.run();
+    } catch (RuntimeException failure) {
+      if (!Thread.interrupted()) {
+        throw failure;
+      }
+      interrupted = true;
+      step.run();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
   /** Whether the thread ends within this time. An interrupt ends the wait, and stays set. */
   public static boolean join(Thread thread, Duration timeout) {
     try {

@@ -227,7 +227,7 @@ public final class LeasedLocks implements KeyLock {
 
   private void releaseInStore(LockLease lease) {
     try {
-      store.giveBack(lease);
+      Threads.runDespiteInterrupt(() -> store.giveBack(lease));
     } catch (RuntimeException failure) {
       log.warn(
           "The lock of {} could not be released; its lease ends within {}",

@@ -78,6 +78,9 @@ public final class MemoryDedupe implements DedupeStore {
 
   @Override
   public void release(Claim claim) {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new IllegalStateException("the request was not sent");
+    }
     called("release", claim.message());
     states.remove(claim.message().messageId(), claim.token());
   }

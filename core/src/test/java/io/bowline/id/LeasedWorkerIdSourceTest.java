@@ -222,4 +222,23 @@ class LeasedWorkerIdSourceTest {
     assertThrows(IllegalArgumentException.class, () -> builder.workers(5, 4));
     assertThrows(IllegalArgumentException.class, () -> builder.workers(0, 1_024));
   }
+
+  @Test
+  void anInterruptedThreadStillWaitsUntilTheWorkerIdIsReleased() throws InterruptedException {
+    SnowflakeIds kept = SnowflakeIds.leased(store).workers(9, 9).open();
+    Thread closing =
+        new Thread(
+            () -> {
+              Thread.currentThread().interrupt();
+              kept.close();
+            });
+    synchronized (store) {
+      closing.start();
+      Await.until(
+          "it waits for the store",
+          () -> closing.getState() == Thread.State.TIMED_WAITING || !closing.isAlive());
+      assertTrue(closing.isAlive());
+    }
+    closing.join();
+  }
 }

@@ -27,6 +27,7 @@ final class LeasedLocksTest {
     private long token;
     private boolean down;
     private boolean interrupts;
+    private boolean interruptsNextRelease;
     private volatile Runnable whileRenewed = () -> {};
 
     @Override
@@ -64,6 +65,13 @@ final class LeasedLocksTest {
     @Override
     public synchronized void giveBack(LockLease lease) {
       demandUp();
+      if (interruptsNextRelease) {
+        interruptsNextRelease = false;
+        Thread.currentThread().interrupt();
+      }
+      if (Thread.currentThread().isInterrupted()) {
+        throw new IllegalStateException("the request was not sent");
+      }
       LockLease held = leases.get(lease.name());
       if (held != null && held.owner().equals(lease.owner())) {
         leases.remove(lease.name());
@@ -283,5 +291,18 @@ final class LeasedLocksTest {
             IllegalArgumentException.class, () -> LeasedLocks.in(store, Duration.ofMillis(999)));
     assertEquals("A lease of PT0.999S for locks: it takes PT1S at least", tooShort.getMessage());
     assertThrows(IllegalArgumentException.class, () -> locks.take(" ", AT_ONCE));
+  }
+
+  @Test
+  void anInterruptBeforeOrDuringTheReleaseLeavesNoLockTaken() {
+    HeldLock first = taken("u1");
+    taken("u2");
+
+    store.interruptsNextRelease = true;
+    first.close();
+    locks.close();
+
+    assertTrue(Thread.interrupted());
+    assertEquals(Map.of(), store.leases);
   }
 }

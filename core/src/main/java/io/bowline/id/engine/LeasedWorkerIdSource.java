@@ -109,7 +109,7 @@ public final class LeasedWorkerIdSource implements WorkerIdSource {
     lastUsedTick = lastTick;
     closing.countDown();
     requestRenewal();
-    Threads.join(renewalThread, CLOSE_TIMEOUT);
+    Threads.runDespiteInterrupt(() -> Threads.join(renewalThread, CLOSE_TIMEOUT));
   }
 
   private void renewUntilClosed() {

@@ -9,6 +9,7 @@ import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.DedupeStore.Answer;
+import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
@@ -176,7 +177,7 @@ public final class DedupeClaimTracker {
 
   private void releaseClaim(InFlightMessage inFlight, Claim claim) {
     try {
-      store.release(claim);
+      Threads.runDespiteInterrupt(() -> store.release(claim));
     } catch (RuntimeException | Error failure) { // user code; the claim ends by itself
       throttledLog.warn(
           "The claim of {} could not be released in {}: the message waits until the claim"

@@ -138,4 +138,15 @@ class DedupeClaimTrackerTest {
     store.states.put(order.message.formerId().orElseThrow(), MemoryDedupe.DONE);
     assertFalse(claims.claimUnlessProcessed(order));
   }
+
+  @Test
+  void anInterruptedThreadReleasesItsClaim() {
+    assertTrue(claims.claimUnlessProcessed(inFlight));
+
+    Thread.currentThread().interrupt();
+    claims.completeClaim(inFlight, new InterruptedException());
+
+    assertTrue(Thread.interrupted());
+    assertEquals(Map.of(), store.states);
+  }
 }

@@ -93,7 +93,9 @@ public final class ShutdownTimeBudget {
    */
   private static long closeWithTimeout(String componentName, Duration timeout, Runnable close) {
     long begun = System.nanoTime();
-    if (!Threads.join(Threads.start("bowline-closing", close), timeout)) {
+    Thread closing = Threads.start("bowline-closing", close);
+    Threads.runDespiteInterrupt(() -> Threads.join(closing, timeout));
+    if (closing.isAlive()) {
       log.warn(
           "Bowline's {} did not close within {} ms, probably because the broker or the database is"
               + " away. The shutdown continues, and messages may be delivered again",
