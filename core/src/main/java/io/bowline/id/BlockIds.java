@@ -5,6 +5,7 @@ import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -88,7 +89,13 @@ public final class BlockIds implements MessageIds {
 
   BlockIds(BlockIdsBuilder settings) {
     store = settings.store;
-    prefix = settings.prefix;
+    if (settings.prefix == null) {
+      log.warn(
+          "Block ids have no prefix. If another sender of the topic uses another counter, different"
+              + " messages get the same id, and an inbox skips them. Set prefix(\"shop-\") with the"
+              + " name of this service, or prefix(\"\") if all senders share this counter");
+    }
+    prefix = Objects.requireNonNullElse(settings.prefix, "");
     blockSize = settings.blockSize;
     maxWait = settings.maxWait;
   }
@@ -191,7 +198,10 @@ public final class BlockIds implements MessageIds {
       throw idsUnavailableError("the thread was interrupted while it waited", interrupted);
     } catch (TimeoutException slow) {
       throw idsUnavailableError(
-          "the store did not answer in time: check the store, or reserve larger blocks", slow);
+          "the store did not answer in time: check the store, or reserve larger blocks. If ids are"
+              + " drawn inside transactions, those may hold all connections: give the store a pool"
+              + " of its own",
+          slow);
     } catch (ExecutionException failed) {
       Throwable cause = failed.getCause() == null ? failed : failed.getCause();
       throw idsUnavailableError(cause.getMessage(), cause);

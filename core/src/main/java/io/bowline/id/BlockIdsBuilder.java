@@ -3,6 +3,7 @@ package io.bowline.id;
 
 import java.time.Duration;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Configures {@link BlockIds}. Not thread-safe. */
 public final class BlockIdsBuilder {
@@ -28,7 +29,7 @@ public final class BlockIdsBuilder {
   private static final Duration LONGEST_ALLOWED_WAIT = Duration.ofDays(1);
 
   final IdBlocks store;
-  String prefix = "";
+  @Nullable String prefix;
   int blockSize = DEFAULT_BLOCK_SIZE;
   Duration maxWait = DEFAULT_MAX_WAIT;
 
@@ -37,7 +38,9 @@ public final class BlockIdsBuilder {
   }
 
   /**
-   * The text before each number, to distinguish ids of several counters. The default is none.
+   * The text before each number, to distinguish ids of several counters. The default is none. That
+   * logs a warning, because an inbox skips a message whose number another counter has given before.
+   * Pass an empty text if all senders of the topic share one counter.
    *
    * @throws IllegalArgumentException if it has more than 64 characters
    */

@@ -24,6 +24,9 @@ import javax.sql.DataSource;
  *       lock of another one.
  * </ul>
  *
+ * <p>Give it a small pool of its own. Transactions that wait for an id would otherwise hold the
+ * connections that the next reservation needs.
+ *
  * <p>Reserved numbers are committed to disk before they are used. After a failover to a replica
  * that lags behind, or after restoring a backup, numbers can be returned twice: set the counter
  * above all used ones. Thread-safe.

@@ -74,7 +74,8 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   }
 
   /**
-   * Locks in this database, which is not used before the first call.
+   * Locks in this database, which is not used before the first call. Each call borrows a
+   * connection, so give the locks a pool of their own if their holders have open transactions.
    *
    * @param realm separates the names of one use from those of another, such as {@code beans}
    * @throws IllegalArgumentException if the realm is blank

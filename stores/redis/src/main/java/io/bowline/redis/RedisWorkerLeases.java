@@ -15,9 +15,10 @@ import java.util.concurrent.ThreadLocalRandom;
  *
  * <p>Redis may forget the latest leases in a crash or failover. Therefore no worker id is assigned
  * after the Redis process has changed, until all leases that may be forgotten have expired: the
- * length of a lease and a cool-down. Current holders continue. If the whole hash is lost, this is
- * not noticed: a worker id is then chosen at random, and may still be in use by another process
- * until its next renewal, which takes at most a third of a lease.
+ * length of a lease and a cool-down, counted from the first call after the change. Current holders
+ * continue. If the whole hash is lost, this is not noticed: a worker id is then chosen at random,
+ * and may still be in use by another process until its next renewal, which takes at most a third of
+ * a lease.
  */
 public final class RedisWorkerLeases implements WorkerLeases {
   /**
@@ -128,8 +129,8 @@ public final class RedisWorkerLeases implements WorkerLeases {
    * Leases a free worker id.
    *
    * @throws RedisStoreException if Redis fails
-   * @throws IllegalStateException if Redis was restarted or failed over a moment ago; the message
-   *     says how long no worker id is assigned
+   * @throws IllegalStateException during the wait after a restart or a failover of Redis; the
+   *     message says how long no worker id is assigned
    */
   @Override
   public Optional<WorkerLease> take(WorkerRange range, String owner, LeaseTerms terms) {
@@ -153,7 +154,8 @@ public final class RedisWorkerLeases implements WorkerLeases {
               + workerIdPoolName
               + ": none is assigned for the next "
               + LuaValueCodec.toLong(result.get(1))
-              + " ms, until they have expired");
+              + " ms, until they have expired. That wait counts from the first call after the"
+              + " restart, however long ago that restart was. Try again after it");
     }
     return worker == RESULT_NONE_FREE
         ? Optional.empty()

@@ -51,6 +51,10 @@ public final class JdbcTransactionRunner {
   private static final long MIN_CONNECTION_DISCARD_INTERVAL_NANOS =
       TimeUnit.MILLISECONDS.toNanos(200);
 
+  private static final String EXHAUSTED_POOL_ADVICE =
+      ". If all connections of the pool are in use, enlarge it. A store that is called inside"
+          + " transactions needs a pool of its own";
+
   private final DataSource dataSource;
   private final List<RequiredTable> requiredTables;
   private final AtomicLong nextConnectionDiscardNanos = new AtomicLong(System.nanoTime());
@@ -139,9 +143,12 @@ public final class JdbcTransactionRunner {
     try {
       return openConnection();
     } catch (SQLException failure) {
+      // A pool's own timeout has no state, unlike a failure to connect.
+      String advice = failure.getSQLState() == null ? EXHAUSTED_POOL_ADVICE : "";
       throw new JdbcStoreException(
-          "%s failed: the data source returned no connection to %s: %s"
-              .formatted(operation, describeDatabase(databaseInfo), describeFailure(failure)),
+          "%s failed: the data source returned no connection to %s: %s%s"
+              .formatted(
+                  operation, describeDatabase(databaseInfo), describeFailure(failure), advice),
           failure,
           false);
     }
