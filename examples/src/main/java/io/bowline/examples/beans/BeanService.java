@@ -72,9 +72,15 @@ public final class BeanService implements AutoCloseable {
     update(connection, record, order.trade(), order.user(), order.beans());
   }
 
+  /** Opens an account, unless an earlier start or another instance has. */
   public void openAccount(String user, int beans) throws SQLException {
     try (Connection connection = database.getConnection()) {
       update(connection, "insert into bean_accounts values (?, ?)", user, beans);
+    } catch (SQLException failure) {
+      boolean isDuplicateKey = String.valueOf(failure.getSQLState()).startsWith("23");
+      if (!isDuplicateKey) {
+        throw failure;
+      }
     }
   }
 

@@ -10,7 +10,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.function.Function;
 import javax.sql.DataSource;
 
 /** Stores each trade together with its order to deduct beans: both are committed, or neither. */
@@ -21,17 +20,8 @@ public final class TradeService {
   public static final int CONNECTIONS = 7 + 4;
 
   private final JdbcOutbox outbox;
-  private final Function<DeductBeans, Message> toMessage;
 
-  /** Sends to the topic that the event declares. */
   public TradeService(DataSource database) throws SQLException {
-    this(database, "trades", order -> Message.of(order, DeductBeans.JSON));
-  }
-
-  /** Lets a test use an outbox and a topic of its own. */
-  public TradeService(
-      DataSource database, String outboxName, Function<DeductBeans, Message> toMessage)
-      throws SQLException {
     JdbcSchema.of(database).create(); // in production, a migration creates the tables
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
@@ -40,8 +30,7 @@ public final class TradeService {
               + " (id varchar(100) primary key, user_name varchar(100), beans integer)");
     }
     // Key sequences keep each user's orders in the order of their commits.
-    this.outbox = JdbcOutbox.in(database, outboxName).keySequences(NAME);
-    this.toMessage = toMessage;
+    this.outbox = JdbcOutbox.in(database, "trades").keySequences(NAME);
   }
 
   /** Starts the relay, which sends committed orders until the connection is closed. */
@@ -60,7 +49,8 @@ public final class TradeService {
             insert.setInt(3, beans);
             insert.executeUpdate();
           }
-          return outbox.append(connection, toMessage.apply(new DeductBeans(id, user, beans)));
+          DeductBeans order = new DeductBeans(id, user, beans);
+          return outbox.append(connection, Message.of(order, DeductBeans.JSON));
         });
   }
 }

@@ -4,10 +4,11 @@ package io.bowline.examples.demo;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.examples.beans.BeanService;
-import io.bowline.examples.beans.DeductBeans;
 import io.bowline.examples.beans.TradeService;
 import io.bowline.examples.support.BeanDatabase;
 import io.bowline.examples.support.Order;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.outbox.OutboxRelay;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -15,18 +16,21 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The {@link TradeService} and the {@link BeanService} of the example, unchanged. */
+/**
+ * The {@link BeanService} of the example, unchanged, and a sender with the outbox and the topic of
+ * one run.
+ */
 final class SqlShop implements Shop {
   private final DemoRun run;
   private final HikariDataSource database;
-  private final TradeService trades;
+  private final JdbcOutbox outbox;
   private final BeanService beans;
 
   SqlShop(String address, DemoRun run) throws SQLException {
     this.run = run;
     database =
         BeanDatabase.newPool(address, Math.max(TradeService.CONNECTIONS, BeanService.CONNECTIONS));
-    trades = new TradeService(database, run.topic(), run::toMessage);
+    outbox = JdbcOutbox.in(database, run.topic()).keySequences(TradeService.NAME);
     beans = new BeanService(database);
   }
 
@@ -39,13 +43,13 @@ final class SqlShop implements Shop {
 
   @Override
   public void startTradeService(Bowline bowline) {
-    trades.start(bowline);
+    OutboxRelay.of(outbox, bowline.producer(TradeService.NAME)).start();
   }
 
   @Override
   public void placeTrade(Order order) throws Exception {
-    DeductBeans event = Shop.toEvent(order);
-    trades.placeTrade(event.trade(), event.user(), event.beans());
+    outbox.inTransaction(
+        connection -> outbox.append(connection, run.toMessage(Shop.toEvent(order))));
   }
 
   @Override
