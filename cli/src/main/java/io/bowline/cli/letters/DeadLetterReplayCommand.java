@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
       "Exit status 1 if a selected message was not replayed. It can be run again.",
       "",
       "  bowline dead-letters replay kafka://localhost:9092 beans.dead bean-service --all"
-          + " --dry-run",
+          + " --only-group --dry-run",
       "  bowline dead-letters replay kafka://localhost:9092 beans.dead bean-service --key u7"
           + " --only-group"
     })
