@@ -13,7 +13,7 @@ public interface HeldLock extends AutoCloseable {
 
   /**
    * The fencing token: above 0, and higher than that of every earlier holder of this name. Have it
-   * compared where you write.
+   * compared before you read, and where you write.
    */
   long token();
 
@@ -30,7 +30,10 @@ public interface HeldLock extends AutoCloseable {
    */
   void onLost(Runnable listener);
 
-  /** Releases the lock. Does nothing if it is lost or closed. Does not throw. */
+  /**
+   * Releases the lock, also on an interrupted thread. Does nothing if it is lost or closed. Does
+   * not throw.
+   */
   @Override
   void close();
 }

@@ -9,10 +9,11 @@ import java.util.Optional;
  *
  * <p>No such lock proves anything at the moment of a write: its holder may be paused, by garbage
  * collection or a sleeping machine, until another process has the lock. The fencing token does,
- * which increases with each holder of a name: have it compared where you write, and refuse writes
- * after a higher one was seen ({@code JdbcFence}, or a condition of your own). Use the lock to
- * avoid wasted work, and the token for correctness. Source: M. Kleppmann, "How to do distributed
- * locking", 2016.
+ * which increases with each holder of a name: record it in the protected data's store before you
+ * read, compare it again where you write, and refuse the write after a higher one was recorded
+ * ({@code JdbcFence}, or a condition of your own). A holder that reads first can miss the late
+ * write of its predecessor. Use the lock to avoid wasted work, and the token for correctness.
+ * Source: M. Kleppmann, "How to do distributed locking", 2016.
  *
  * <p>Thread-safe. Locks are not reentrant: a holder that takes the same name again waits like every
  * other. There is no queue: waiting threads may be overtaken. The kit {@code KeyLockConformance} of

@@ -88,8 +88,9 @@ final class LeasedLockHandle implements HeldLock {
       waiting = List.copyOf(lossListeners);
     }
     log.warn(
-        "The lock of {} with token {} was lost, because {}: stop the work under it. Writes that"
-            + " compare the token are refused from now on",
+        "The lock of {} with token {} was lost, because {}. Stop the work under it, take the lock"
+            + " again, and read again. A fence refuses this token only once a later holder has"
+            + " passed that fence",
         name(),
         token(),
         why);

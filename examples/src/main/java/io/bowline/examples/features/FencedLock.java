@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Pauses the holder of a lock beyond its lease (SIGSTOP), lets a second process take the lock and
- * write, and resumes the first (SIGCONT): its late write is refused, since its token is lower.
- * Argument: {@code [jdbc:postgresql://…]}; without it, an H2 is started. The exit status is 0 only
- * if the first write was refused and the second one is stored.
+ * read, and resumes the first (SIGCONT): its late write is refused, since the second has passed the
+ * fence with a higher token before its read. Argument: {@code [jdbc:postgresql://…]}; without it,
+ * an H2 is started. The exit status is 0 only if the first write was refused and the second one is
+ * stored.
  */
 public final class FencedLock {
   private final PrintStream out = System.out;
@@ -83,16 +84,16 @@ public final class FencedLock {
       try (LockHolderProcess second = new LockHolderProcess("second")) {
         long later = second.readFencingToken(LockHolder.LOCK_HELD_OUTPUT_PREFIX);
         out.printf("second holds the lock with token %d, since the lease ran out%n", later);
+        first.sendSignal("CONT");
+        first.allowWrite();
+        String said = first.readStatusLine();
+        out.println("first goes on, believes to hold the lock, and writes: " + said);
         second.allowWrite();
         out.printf(
             "second wrote with token %d%n",
             second.readFencingToken(LockHolder.WROTE_OUTPUT_PREFIX));
+        return said.startsWith(LockHolder.REFUSED_OUTPUT_PREFIX);
       }
-      first.sendSignal("CONT");
-      first.allowWrite();
-      String said = first.readStatusLine();
-      out.println("first goes on, believes to hold the lock, and writes: " + said);
-      return said.startsWith(LockHolder.REFUSED_OUTPUT_PREFIX);
     }
   }
 

@@ -16,13 +16,15 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 
 /**
- * Processes the beans of one user under a lock, in its own process: it takes the lock, waits for a
- * line of input, and writes. Its arguments are a database and a name for the output. It prints
- * {@code HOLDS <token>}, then {@code WROTE <token>} or {@code REFUSED <why>}.
+ * Processes the beans of one user under a lock, in its own process: it takes the lock, reads, waits
+ * for a line of input, and writes. Its arguments are a database and a name for the output. It
+ * prints {@code HOLDS <token>}, then {@code WROTE <token>} or {@code REFUSED <why>}.
  */
 public final class LockHolder {
   static final String LOCK_HELD_OUTPUT_PREFIX = "HOLDS ";
@@ -36,7 +38,7 @@ public final class LockHolder {
   private static final String REALM = "beans";
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(60);
   private static final String RECORD_WRITER_SQL =
-      "update settled set settler = ?, times = times + 1 where who = '" + USER + "'";
+      "update settled set settler = ?, times = ? where who = '" + USER + "'";
 
   private LockHolder() {}
 
@@ -47,9 +49,10 @@ public final class LockHolder {
     try (HikariDataSource database = BeanDatabase.newPool(args[0], 2);
         LeasedLocks locks = LeasedLocks.in(JdbcLockLeases.in(database, REALM), LEASE);
         HeldLock lock = locks.take(USER, LOCK_TIMEOUT).orElseThrow()) {
+      int times = readBehindFence(database, lock);
       out.println(LOCK_HELD_OUTPUT_PREFIX + lock.token());
       awaitPermissionToWrite(in);
-      out.println(writeBehindFence(database, lock, args[1]));
+      out.println(writeBehindFence(database, lock, args[1], times + 1));
     }
   }
 
@@ -63,8 +66,22 @@ public final class LockHolder {
     }
   }
 
+  /** Passes the fence first, so that no earlier holder can change what is read. */
+  private static int readBehindFence(HikariDataSource database, HeldLock lock) throws SQLException {
+    try (Connection connection = database.getConnection();
+        Statement select = connection.createStatement()) {
+      connection.setAutoCommit(false);
+      JdbcFence.of(REALM).pass(connection, lock);
+      try (ResultSet row = select.executeQuery("select times from settled")) {
+        int times = row.next() ? row.getInt(1) : 0;
+        connection.commit();
+        return times;
+      }
+    }
+  }
+
   private static String writeBehindFence(
-      HikariDataSource database, HeldLock lock, String writerName) throws SQLException {
+      HikariDataSource database, HeldLock lock, String writerName, int times) throws SQLException {
     try (Connection connection = database.getConnection()) {
       connection.setAutoCommit(false);
       try {
@@ -75,6 +92,7 @@ public final class LockHolder {
       }
       try (PreparedStatement settle = connection.prepareStatement(RECORD_WRITER_SQL)) {
         settle.setString(1, writerName);
+        settle.setInt(2, times);
         settle.executeUpdate();
       }
       connection.commit();

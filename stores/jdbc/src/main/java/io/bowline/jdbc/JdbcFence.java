@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * cannot write late, whatever the lock store has forgotten. Other writers of the same name wait
  * until the transaction ends. Thread-safe.
  *
+ * <p><b>Pass the fence before you read.</b> Until then, an earlier holder can still commit, and you
+ * would overwrite its change. If you read outside the writing transaction, pass the fence twice: in
+ * a committed transaction before the read, and in the one that writes.
+ *
  * <p>Locks of PostgreSQL, MariaDB, MySQL, H2, Redis and ZooKeeper can be used, but all locks of a
  * name must come from the same store, since tokens of different stores are not comparable. There is
  * one row for each name; {@code delete from bowline_fence where touched_at < …} removes those that
@@ -73,9 +77,11 @@ public final class JdbcFence {
   }
 
   /**
-   * Checks that no higher token was used for this name. Call it before the effect, and roll back if
-   * it throws. A deadlock undoes the check together with the rest of the transaction: code that
-   * catches SQL exceptions in a transaction of its own calls it again before the commit.
+   * Records the lock's token, unless a higher one has passed for this name, and waits for open
+   * transactions that have passed. Call it before the transaction's first read, since at REPEATABLE
+   * READ on MariaDB and MySQL that read fixes the snapshot. Roll back if it throws. A deadlock
+   * undoes the check together with the rest of the transaction: code that catches SQL exceptions in
+   * a transaction of its own calls it again before the commit.
    *
    * @param businessConnection the connection of the writing transaction, not in auto-commit mode
    * @throws FencedOff if a higher token was used
@@ -99,8 +105,9 @@ public final class JdbcFence {
     if (!lockWait.runWithLockTimeout(
         businessConnection, known, what, t -> tryRaiseFence(t, key, lock))) {
       throw new FencedOff(
-          ("Writing under lock %s with token %d is refused, because token %s was used since. The"
-                  + " holder has lost the lock without noticing: roll this transaction back")
+          ("Writing under lock %s with token %d is refused, because a later holder has passed the"
+               + " fence with token %s. Roll this transaction back, take the lock again, and read"
+               + " again")
               .formatted(
                   lock.name(),
                   lock.token(),
