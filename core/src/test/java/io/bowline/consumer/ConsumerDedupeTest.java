@@ -2,6 +2,7 @@
 package io.bowline.consumer;
 
 import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,7 +22,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A consumer that has a store remember what took effect. */
@@ -296,5 +300,21 @@ class ConsumerDedupeTest {
       awaitAccepted(member, "a1");
       assertEquals(0, unreachable.value());
     }
+  }
+
+  /** It is in the long tier because the handler must get the processor within a second. */
+  @Test
+  @Tag("long")
+  void closingWaitsUntilAnInterruptedHandlerHasReleasedItsClaim() throws InterruptedException {
+    fixture.hold("a1");
+    CountDownLatch closed = new CountDownLatch(1);
+    store.beforeRelease = () -> assertDoesNotThrow(() -> closed.await(200, TimeUnit.MILLISECONDS));
+    start().deliver("a", "a1");
+    fixture.awaitBegun("a1");
+
+    fixture.consumer().close(Duration.ZERO);
+
+    assertEquals(Map.of(), store.states);
+    closed.countDown();
   }
 }

@@ -31,6 +31,8 @@ public final class MemoryDedupe implements DedupeStore {
   /** The call that fails. */
   public volatile String fails = "";
 
+  volatile Runnable beforeRelease = () -> {};
+
   private void called(String what, DedupeKey message) {
     asked.incrementAndGet();
     if (fails.contains(what)) {
@@ -81,6 +83,7 @@ public final class MemoryDedupe implements DedupeStore {
     if (Thread.currentThread().isInterrupted()) {
       throw new IllegalStateException("the request was not sent");
     }
+    beforeRelease.run();
     called("release", claim.message());
     states.remove(claim.message().messageId(), claim.token());
   }

@@ -51,6 +51,13 @@ import org.slf4j.event.Level;
 public final class ReceiveEngine
     implements ReliableConsumer, RetryStoreAwareConsumer, TagFilteringConsumer {
   private static final Logger log = LoggerFactory.getLogger(ReceiveEngine.class);
+
+  /**
+   * How long interrupted handlers get to release their dedupe claims, before the application may
+   * close the store.
+   */
+  private static final Duration CLAIM_RELEASE_TIMEOUT = Duration.ofSeconds(1);
+
   private static final Retry REJOIN_BACKOFF =
       Retry.forever().backoff(Duration.ofMillis(500), Duration.ofSeconds(30));
 
@@ -363,6 +370,9 @@ public final class ReceiveEngine
       }
       gaps.close();
       parts.threads().stop();
+      if (settings.dedupeStore() != null && report.stillRunning() > 0) {
+        parts.threads().awaitStopped(CLAIM_RELEASE_TIMEOUT);
+      }
       parts.gate().close();
       deadLetterAndParkingSenders.forEach(DeadLetterSender::close);
       outOfTurnResender.close();

@@ -196,4 +196,13 @@ public final class HandlerThreadPool {
     timer.stop();
     handlerPool.shutdownNow();
   }
+
+  /** Waits after {@link #stop} until all handlers have ended, or the time is over. */
+  public void awaitStopped(Duration timeout) {
+    try {
+      var unused = handlerPool.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
 }
