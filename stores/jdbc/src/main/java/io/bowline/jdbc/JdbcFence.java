@@ -13,7 +13,6 @@ import io.bowline.lock.HeldLock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -113,10 +112,8 @@ public final class JdbcFence {
                   lock.token(),
                   readTokenText(new Transaction(businessConnection, known), SELECT_TOKEN, key)));
     }
-    // The database's settings are checked after the lock wait, since an earlier read could pin
-    // an older snapshot.
     if (!databaseSettingsChecked) {
-      UnsafeDatabase.checkSettings(businessConnection, known, List.of("bowline_fence"));
+      UnsafeDatabase.checkSettingsWithoutSnapshot(businessConnection, known, "bowline_fence");
       databaseSettingsChecked = true;
     }
   }

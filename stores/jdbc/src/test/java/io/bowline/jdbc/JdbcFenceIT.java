@@ -195,4 +195,22 @@ final class JdbcFenceIT {
       throw new AssertionError(failure);
     }
   }
+
+  @Test
+  void theFirstPassLeavesTheSnapshotToTheFirstRead() throws SQLException {
+    try (Connection transfer = business();
+        PreparedStatement select =
+            transfer.prepareStatement("select beans from fenced_beans where who = ?")) {
+      fence.pass(transfer, new Believed("anna", 1));
+      deduct(new Believed("ben", 1));
+      fence.pass(transfer, new Believed("ben", 2));
+
+      select.setString(1, user);
+      try (ResultSet row = select.executeQuery()) {
+        assertTrue(row.next());
+        assertEquals(99, row.getInt(1));
+      }
+      transfer.rollback();
+    }
+  }
 }

@@ -77,6 +77,15 @@ public abstract class Dialect {
 
   // Settings
 
+  /**
+   * What is unsafe about this session and one table. If that table is safe, this fixes no snapshot
+   * for later reads.
+   */
+  List<UnsafeDatabaseSetting> findUnsafeSettingsWithoutSnapshot(Connection connection, String table)
+      throws SQLException {
+    return findUnsafeSettings(connection);
+  }
+
   /** What is unsafe about the settings of this session, and about Bowline's tables in it. */
   List<UnsafeDatabaseSetting> findUnsafeSettings(Connection connection) throws SQLException {
     return List.of();

@@ -274,6 +274,18 @@ final class MysqlDialect extends Dialect {
     return script.replace(TABLE_OPTIONS, ") engine=InnoDB character set utf8mb4;");
   }
 
+  /** On MySQL a query of {@code information_schema} starts the transaction's snapshot. */
+  @Override
+  List<UnsafeDatabaseSetting> findUnsafeSettingsWithoutSnapshot(Connection connection, String table)
+      throws SQLException {
+    Transaction session = new Transaction(connection, this);
+    String definition =
+        session.queryFirst("show create table " + table, row -> row.getString(2)).orElse("");
+    return definition.contains(") ENGINE=InnoDB")
+        ? session.queryFirst(SELECT_SETTINGS, MysqlDialect::readUnsafeSettings).orElse(List.of())
+        : findUnsafeSettings(connection);
+  }
+
   @Override
   List<UnsafeDatabaseSetting> findUnsafeSettings(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);

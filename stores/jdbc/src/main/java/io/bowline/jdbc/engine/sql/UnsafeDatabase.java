@@ -29,7 +29,19 @@ public final class UnsafeDatabase extends IllegalStateException {
     if (tables.isEmpty()) {
       return List.of();
     }
-    List<UnsafeDatabaseSetting> all = dialect.findUnsafeSettings(connection);
+    return refuseOrLog(connection, dialect.findUnsafeSettings(connection), tables);
+  }
+
+  /** Checks like {@link #checkSettings}, in a caller's transaction that may not have read yet. */
+  public static void checkSettingsWithoutSnapshot(
+      Connection connection, Dialect dialect, String table) throws SQLException {
+    refuseOrLog(
+        connection, dialect.findUnsafeSettingsWithoutSnapshot(connection, table), List.of(table));
+  }
+
+  private static List<String> refuseOrLog(
+      Connection connection, List<UnsafeDatabaseSetting> all, List<String> tables)
+      throws SQLException {
     List<UnsafeDatabaseSetting> own =
         all.stream().filter(hazard -> hazard.affectsAny(tables)).toList();
     if (own.stream().anyMatch(UnsafeDatabaseSetting::isFatal)) {
