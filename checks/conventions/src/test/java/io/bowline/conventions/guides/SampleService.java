@@ -57,14 +57,14 @@ final class SampleService implements AutoCloseable {
 
   SampleService(String broker, SampleDatabase database) {
     dataSource = database.openPool(14);
-    sidePool = database.openPool(2);
+    sidePool = database.openPool(4);
     spring = BillingListener.start(broker, database);
     bowline = Patience.connect(broker);
     locks = new LockSamples(dataSource, sidePool, () -> {});
     producer = bowline.producer("till").open();
     snowflakeProducer = openWithSnowflakeIds();
     blockProducer = openWithBlockIds(sidePool);
-    numberingProducer = openWithKeySequences();
+    numberingProducer = openWithKeySequences(sidePool);
     outbox = startOutbox();
     startInbox(SALES);
     startGuard();
@@ -84,8 +84,8 @@ final class SampleService implements AutoCloseable {
     return bowline.producer("shop").ids(ids).open();
   }
 
-  private ReliableProducer openWithKeySequences() {
-    KeySequences sequences = JdbcKeySequences.in(dataSource);
+  private ReliableProducer openWithKeySequences(DataSource sequencePool) {
+    KeySequences sequences = JdbcKeySequences.in(sequencePool);
     ReliableProducer producer = bowline.producer("shop").keySequences(sequences).open();
     return producer;
   }

@@ -401,7 +401,7 @@ public final class ConsumerHealthMonitor {
     long recent =
         laneLossTimesNanos.stream().filter(at -> now - at <= LANE_LOSS_WINDOW_NANOS).count();
     LastFailure latest = lastFailure;
-    BlockReason postponed = postponement;
+
     HealthSnapshot snapshot =
         new HealthSnapshot(
             new HealthSnapshot.PollLoopState(
@@ -415,7 +415,7 @@ public final class ConsumerHealthMonitor {
                 consecutiveFailures.get(),
                 latest.failureClassName,
                 latest.failedStoreName,
-                postponed != null ? postponed : waitForContestedRow),
+                reportedPostponement()),
             gateState(),
             externalAndParkedKeyReasons(),
             deliveryObstacles,
@@ -437,6 +437,14 @@ public final class ConsumerHealthMonitor {
     return idle
         ? new CallAdmissionGate.State(state.pause(), null, state.admittingSinceNanos())
         : state;
+  }
+
+  private @Nullable BlockReason reportedPostponement() {
+    BlockReason latest = postponement;
+    BlockReason contested = waitForContestedRow;
+    return latest == null || (contested != null && contested.reason().equals(latest.reason()))
+        ? contested
+        : latest;
   }
 
   private boolean shouldLogStatusChange(Status status) {
