@@ -89,11 +89,13 @@ public final class DurableProducerBuilder {
 
   /**
    * Deletes the counter of a key of this topic that had no message for this time. The default is
-   * never. Counters are deleted in the background, once the broker has been reached.
+   * never. Deleting begins 10 minutes after the broker was reached, or after this time if it is
+   * shorter, so a process that ends earlier deletes nothing.
    *
    * <p>A forgotten key that is used again starts at number 1, and a {@link JdbcVersionGuard}
    * dead-letters messages with numbers that it has seen. So if a guard reads the topic, choose a
-   * time after which its keys are never used again, as those of finished orders.
+   * time after which its keys are never used again, as those of finished orders, and that is longer
+   * than {@link #keepSent}.
    *
    * @throws IllegalArgumentException unless the time is above 0
    */

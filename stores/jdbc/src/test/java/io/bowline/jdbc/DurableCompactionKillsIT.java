@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 @Tag("long")
 @ExtendWith(Seed.class)
 final class DurableCompactionKillsIT {
-  private static final int KILLS_PER_FILE = 25;
+  private static final int KILLS_PER_FILE = 20;
   private static final int SENDERS = 4;
   private static final int STEP_MICROS = 10_000;
   private static final String AWAY = "away";
@@ -60,7 +60,7 @@ final class DurableCompactionKillsIT {
   @TempDir private Path folder;
 
   @ParameterizedTest(name = "file {0}, forced {1}")
-  @CsvSource({"1, true", "2, false", "3, true", "4, true"})
+  @CsvSource({"1, true", "2, false", "3, true", "4, false", "5, true"})
   void everyAcceptedMessageArrivesInTheOrderOfItsKey(int file, boolean forced) throws Exception {
     Path database = folder.resolve("shop");
     if (!forced) { // a run would otherwise wait up to 45 s for its compaction
@@ -184,7 +184,9 @@ final class DurableCompactionKillsIT {
       PrintStream out = System.out;
       for (int number = 0; !out.checkError(); number++) {
         String id = "%s-%03d-%07d".formatted(key, run, number);
-        Message message = Message.to(topic).text("%-200s".formatted(UUID.randomUUID()));
+        byte[] body = new byte[600];
+        new Random(id.hashCode()).nextBytes(body);
+        Message message = Message.to(topic).body(body);
         producer.send(List.of(message.key(key).id(id), message.key(id).id(id + OWN_KEY)));
         out.print(ACCEPTED + id + ".\n");
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.consumer.Health;
 import io.bowline.jdbc.engine.durable.DurableWriter;
 import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.message.Message;
@@ -89,8 +90,19 @@ final class DurableFileTest {
     accepted.add(producer.send(message("order-" + accepted.size())));
   }
 
-  private void growFile(DurableProducer producer, int bytes) throws SQLException {
-    ObservedFile.setRetention(database, Duration.ofHours(1));
+  /** Changes H2's retention while no other thread uses the file. */
+  private void setRetention(DurableProducer producer, Duration retention) throws Exception {
+    producer
+        .outbox()
+        .inTransaction(
+            connection -> {
+              ObservedFile.setRetention(database, retention);
+              return true;
+            });
+  }
+
+  private void growFile(DurableProducer producer, int bytes) throws Exception {
+    setRetention(producer, Duration.ofHours(1));
     while (file.size() < bytes) {
       sendWithNewKey(producer);
     }
@@ -119,7 +131,7 @@ final class DurableFileTest {
   void theOpenFileShrinksAndKeepsWhatWaits() throws Exception {
     try (DurableProducer producer = openInOutage()) {
       growFile(producer, 4 * MIB);
-      ObservedFile.setRetention(database, Duration.ZERO);
+      setRetention(producer, Duration.ZERO);
       sendUntilFileHasShrunk(producer);
     }
     checkThatExactlyTheAcceptedArrive();
@@ -130,7 +142,7 @@ final class DurableFileTest {
   void theFileOfAnIdleProducerShrinks() throws Exception {
     try (DurableProducer producer = openInOutage()) {
       growFile(producer, 4 * MIB);
-      ObservedFile.setRetention(database, Duration.ZERO);
+      setRetention(producer, Duration.ZERO);
       Patience.until("the file has shrunk", () -> file.size() < 2 * MIB, file::size);
     }
     checkThatExactlyTheAcceptedArrive();
@@ -138,17 +150,24 @@ final class DurableFileTest {
 
   @Test
   void aDiskThatFillsUpDuringACompactionLosesNothing() throws Exception {
+    AtomicBoolean mayCompact = new AtomicBoolean();
     AtomicBoolean full = new AtomicBoolean();
     try (DurableProducer producer = openInOutage()) {
       growFile(producer, 3 * MIB);
       file.beforeWrite =
           (position, bytes) -> {
-            if (full.get() || (ObservedFile.isCompacting() && bytes.remaining() > 24_000)) {
+            if (full.get() || (mayCompact.get() && ObservedFile.isCompacting())) {
               full.set(true);
               throw new IOException(NO_SPACE);
             }
           };
-      ObservedFile.setRetention(database, Duration.ofSeconds(1));
+      producer
+          .outbox()
+          .inTransaction(
+              connection -> {
+                ObservedFile.setRetention(database, Duration.ZERO);
+                return mayCompact.getAndSet(true);
+              });
       Patience.until("a compaction has filled the disk", full::get);
       for (int i = 0; i < 3; i++) {
         String reported =
@@ -181,10 +200,77 @@ final class DurableFileTest {
     try (DurableProducer producer = openInOutage()) {
       growFile(producer, 3 * MIB);
       losses = recordLossesOfCrashes();
-      ObservedFile.setRetention(database, Duration.ZERO);
+      setRetention(producer, Duration.ZERO);
       sendUntilFileHasShrunk(producer);
     }
     assertEquals(List.of(), losses);
+  }
+
+  @Test
+  @Tag("long")
+  void aCrashWhileRecoveringOrClosingLosesNothing() throws Exception {
+    ObservedFile.setRetention(database, Duration.ZERO);
+    Path killed = database.resolveSibling("killed");
+    for (int round = 0; round < 8; round++) {
+      List<String> atClose;
+      file.beforeWrite = (position, bytes) -> {};
+      try (DurableProducer producer = openInOutage()) {
+        for (int i = 0; i < 30 + round; i++) {
+          sendWithNewKey(producer);
+        }
+        Files.copy(file.path, killed);
+        atClose = recordLossesOfCrashes();
+      }
+      Files.move(killed, file.path, StandardCopyOption.REPLACE_EXISTING);
+      List<String> atOpen = recordLossesOfCrashes();
+      try (DurableProducer producer = openInOutage()) {
+        sendWithNewKey(producer);
+        file.beforeWrite = (position, bytes) -> {};
+      }
+      assertEquals(List.of(), atClose);
+      assertEquals(List.of(), atOpen);
+    }
+  }
+
+  @Test
+  void anInterruptedThreadSendsAndClosesAndTheFileIsFree() throws Exception {
+    for (int round = 0; round < 3; round++) {
+      try (DurableProducer producer = DurableProducer.at(database, "shop").open(this::connect)) {
+        Patience.until("the relay runs", () -> producer.relay().isPresent());
+        Thread.currentThread().interrupt();
+        sendWithNewKey(producer);
+      }
+      assertTrue(Thread.interrupted(), "the interrupt is kept for the caller");
+      try (FileChannel channel = FileChannel.open(file.path, StandardOpenOption.WRITE)) {
+        assertTrue(channel.lock().isValid()); // throws if this process still has the file
+      }
+    }
+    try (DurableProducer producer = DurableProducer.at(database, "shop").open(this::connect)) {
+      Patience.until("nothing waits", () -> producer.pending().rows() == 0);
+    }
+    assertTrue(
+        broker.stored(TOPIC).stream().map(Outgoing::messageId).toList().containsAll(accepted));
+  }
+
+  @Test
+  void aConnectionThatOpensAfterAnInterruptedCloseIsClosed() {
+    CompletableFuture<Boolean> connecting = new CompletableFuture<>();
+    CompletableFuture<Bowline> connection = new CompletableFuture<>();
+    DurableProducer producer =
+        DurableProducer.at(database, "shop")
+            .open(
+                () -> {
+                  connecting.complete(true);
+                  return connection.join();
+                });
+    Patience.until("it connects", connecting::isDone);
+    Thread.currentThread().interrupt();
+    producer.close();
+    assertTrue(Thread.interrupted());
+    connection.complete(connect());
+    Patience.until(
+        "the connection is closed",
+        () -> connection.join().health().status() == Health.Status.CLOSED);
   }
 
   /** From now on, opens a copy of the file as a crash in each write would leave it. */

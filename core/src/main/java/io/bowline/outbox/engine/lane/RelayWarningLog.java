@@ -86,7 +86,8 @@ public final class RelayWarningLog {
     if (!expected) {
       throttledLog.warn(
           "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
-              + " that or a higher one: the database went back, as after a restore or a failover."
+              + " that or a higher one: the database went back, as after a restore or a failover,"
+              + " or forgetKeys has deleted the key's counter."
               + " It is sent all the same; a version guard dead-letters it unless it is a"
               + " duplicate. Logged at most once a minute",
           LogSafeText.escape(OutboxRowAccessors.messageId(row)),

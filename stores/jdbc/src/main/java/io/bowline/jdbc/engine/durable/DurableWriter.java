@@ -55,9 +55,12 @@ public final class DurableWriter implements AutoCloseable {
 
   public DurableWriter(H2FileDataSource file, JdbcOutbox outbox, boolean syncsToDisk) {
     this.file = file;
-    this.compactor = new FileCompactor(file, syncsToDisk);
+    this.compactor = new FileCompactor(file);
     this.outbox = outbox;
     this.syncsToDisk = syncsToDisk;
+    if (syncsToDisk) {
+      file.forceRegularly();
+    }
     this.writerTask =
         CompletableFuture.runAsync(
             this::runWriteLoop, task -> Threads.start("bowline-durable-writer", task));
@@ -178,7 +181,7 @@ public final class DurableWriter implements AutoCloseable {
     try {
       connection.commit();
       connection.setAutoCommit(true);
-      H2FileDataSource.checkpoint(connection, syncsToDisk);
+      file.checkpoint(connection, syncsToDisk);
       concurrentCalls = group.size() + pendingWrites.size();
       int from = 0;
       for (WriteRequest call : group) {

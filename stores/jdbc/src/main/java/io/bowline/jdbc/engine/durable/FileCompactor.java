@@ -9,20 +9,16 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Makes the space in a durable producer's file reusable, in short steps. Not thread-safe.
  *
- * <p>H2 writes each commit as a chunk of pages, and reuses a chunk only when it is old and none of
- * its pages is live. One key's counter can thus hold a chunk for ever. A step copies such pages
- * into an ordinary new commit. H2 puts that into the first gap that fits, and cuts off the free end
- * of the file.
- *
- * <p>A chunk is old after 45 s, when H2 assumes that it is on disk. If sends are forced to disk,
- * each step forces the relay's writes too, so that the time of a few steps is enough.
+ * <p>H2 writes each commit as a chunk of pages, and reuses a chunk only when its retention is over
+ * and none of its pages is live. One key's counter can thus hold a chunk for ever. A step copies
+ * such pages into an ordinary new commit. H2 puts that into the first gap that fits, and cuts off
+ * the free end of the file.
  */
 final class FileCompactor {
   private static final Logger log = LoggerFactory.getLogger(FileCompactor.class);
@@ -35,30 +31,31 @@ final class FileCompactor {
   /** Sends wait during a step, so steps take at most a fifth of the time. */
   private static final int PAUSE_PER_STEP_TIME = 4;
 
-  private static final int PAUSES_PER_RETENTION = 5;
   private static final long MIN_FILE_BYTES = 2 << 20;
   private static final int MIN_FILL_PERCENT = 50;
 
   /** Below this fill of all chunks, some are obsolete and wait to be freed. */
   private static final int OBSOLETE_CHUNKS_FILL_PERCENT = 40;
 
-  private static final int STEP_BYTES = 2 << 20;
+  /**
+   * H2 counts compressed bytes, which say little about the work. So a step's size doubles while
+   * copying takes less than half of this time, and is halved if it takes more than this.
+   */
+  private static final Duration MAX_COPY_TIME = Duration.ofMillis(300);
 
-  /** H2 copies a chunk whole or not at all, so an occasional step is large. */
-  private static final int LARGE_STEP_BYTES = 16 << 20;
+  private static final int MIN_STEP_BYTES = 64 << 10;
 
-  private static final int STEPS_PER_LARGE_STEP = 30;
+  /** H2 copies a chunk whole or not at all, so a step has to be able to hold a large one. */
+  private static final int MAX_STEP_BYTES = 16 << 20;
 
   private static final String SELECT_FILL_RATES =
       "select setting_name, setting_value from information_schema.settings"
           + " where setting_name like 'info.%FILL_RATE%'";
 
   private final H2FileDataSource file;
-  private final boolean syncsToDisk;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
   private long nextStepNanos = System.nanoTime();
-  private long copyingSteps;
-  private long lastSyncedCommit;
+  private int stepBytes = MIN_STEP_BYTES;
 
   /**
    * How full the file is, in percent.
@@ -69,8 +66,7 @@ final class FileCompactor {
    */
   private record FillRates(int ofFile, int ofAllChunks, int ofOldChunks) {}
 
-  FileCompactor(H2FileDataSource file, boolean syncsToDisk) {
-    this.syncsToDisk = syncsToDisk;
+  FileCompactor(H2FileDataSource file) {
     this.file = file;
   }
 
@@ -84,50 +80,48 @@ final class FileCompactor {
       return;
     }
     long pauseNanos = MIN_PAUSE.toNanos();
-    try (Connection connection = file.getConnection()) {
-      H2Store store = file.store().orElse(null);
-      if (store != null) {
+    if (file.sizeBytes() >= MIN_FILE_BYTES) {
+      try (Connection connection = file.getConnection()) {
         long begun = System.nanoTime();
-        if (file.sizeBytes() >= MIN_FILE_BYTES) {
-          compact(connection, store);
-        }
+        runStep(connection);
         pauseNanos = Math.max(pauseNanos, (System.nanoTime() - begun) * PAUSE_PER_STEP_TIME);
-        if (syncsToDisk) {
-          syncNewCommits(connection, store);
-          store.shortenRetention(TimeUnit.NANOSECONDS.toMillis(pauseNanos) * PAUSES_PER_RETENTION);
-        }
+      } catch (SQLException | RuntimeException | Error failure) {
+        pauseNanos = PAUSE_AFTER_FAILURE.toNanos();
+        throttledLog.warn(
+            "Compacting {}.mv.db failed, and is repeated in {} s: is there room on the disk? H2"
+                + " says: {}. Logged at most once a minute",
+            file.path(),
+            PAUSE_AFTER_FAILURE.toSeconds(),
+            H2FileDataSource.describeFailure(failure));
       }
-    } catch (SQLException | RuntimeException | Error failure) {
-      pauseNanos = PAUSE_AFTER_FAILURE.toNanos();
-      throttledLog.warn(
-          "Compacting {}.mv.db failed, and is repeated in {} s: is there room on the disk? H2"
-              + " says: {}. Logged at most once a minute",
-          file.path(),
-          PAUSE_AFTER_FAILURE.toSeconds(),
-          H2FileDataSource.describeFailure(failure));
     }
     nextStepNanos = System.nanoTime() + pauseNanos;
   }
 
-  private void syncNewCommits(Connection connection, H2Store store) throws SQLException {
-    if (store.lastCommitNumber() != lastSyncedCommit) {
-      H2FileDataSource.checkpoint(connection, true);
-      lastSyncedCommit = store.lastCommitNumber();
+  private void runStep(Connection connection) throws SQLException {
+    H2Store store = file.store().orElse(null);
+    if (store == null) {
+      return;
     }
-  }
-
-  private void compact(Connection connection, H2Store store) throws SQLException {
     FillRates fill = readFillRates(connection);
-    if (Math.min(fill.ofFile, fill.ofOldChunks) < MIN_FILL_PERCENT
-        && store.copyLivePages(
-            ++copyingSteps % STEPS_PER_LARGE_STEP == 0 ? LARGE_STEP_BYTES : STEP_BYTES)) {
+    boolean isSparse = Math.min(fill.ofFile, fill.ofOldChunks) < MIN_FILL_PERCENT;
+    long begun = System.nanoTime();
+    long copyNanos = 0;
+    if (isSparse && store.copyLivePages(stepBytes)) {
       log.debug("Compacting {}.mv.db at {}", file.path(), fill);
+      file.checkpoint(connection, false);
+      copyNanos = System.nanoTime() - begun;
       // Even if sends are not forced, the copies must be on disk before H2 overwrites old messages.
-      H2FileDataSource.checkpoint(connection, true);
+      file.checkpoint(connection, true);
       log.debug("Compacted {}.mv.db, which has {} bytes", file.path(), file.sizeBytes());
     } else if (fill.ofFile < MIN_FILL_PERCENT || fill.ofAllChunks < OBSOLETE_CHUNKS_FILL_PERCENT) {
       store.markChanged(); // H2 frees chunks only during a commit, and the producer may be idle
-      H2FileDataSource.checkpoint(connection, false);
+      file.checkpoint(connection, false);
+    }
+    if (!isSparse || copyNanos > MAX_COPY_TIME.toNanos()) {
+      stepBytes = Math.max(MIN_STEP_BYTES, stepBytes / 2);
+    } else if (copyNanos < MAX_COPY_TIME.toNanos() / 2) {
+      stepBytes = Math.min(MAX_STEP_BYTES, stepBytes * 2);
     }
   }
 

@@ -71,6 +71,7 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
   private boolean closed;
   private boolean lacksStoreAccess;
   private volatile @Nullable H2Store store;
+  private volatile boolean forcesRegularly;
 
   /** The last connection, kept for its parsed statements; null while it is in use. */
   private @Nullable Connection idleConnection;
@@ -295,6 +296,7 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
             && idleConnection == null
             && !connection.isClosed()
             && connection.getAutoCommit()) {
+          forceIfDue(connection);
           idleConnection = connection;
         } else {
           connection.close();
@@ -302,6 +304,21 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
       }
     } finally {
       exclusiveConnectionLock.unlock();
+    }
+  }
+
+  /** Forces the file to disk after every few commits, so that H2 can reuse its space sooner. */
+  void forceRegularly() {
+    forcesRegularly = true;
+  }
+
+  private void forceIfDue(Connection connection) {
+    try {
+      if (forcesRegularly && store != null && store.isForceDue()) {
+        checkpoint(connection, true);
+      }
+    } catch (SQLException failure) { // the next send reports a disk that fails
+      log.debug("The file {}.mv.db could not be forced to disk", path, failure);
     }
   }
 
@@ -335,9 +352,13 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
    *
    * @param syncsToDisk whether to write to the disk itself, and not only to the operating system
    */
-  static void checkpoint(Connection connection, boolean syncsToDisk) throws SQLException {
+  void checkpoint(Connection connection, boolean syncsToDisk) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute(syncsToDisk ? "checkpoint sync" : "checkpoint");
+    }
+    if (syncsToDisk && forcesRegularly && store != null) {
+      store.recordForce();
+      store.shortenRetention();
     }
   }
 

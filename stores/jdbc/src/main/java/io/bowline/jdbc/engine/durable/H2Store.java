@@ -12,15 +12,21 @@ import java.util.List;
  * by reflection, and only by the thread that has the file's connection.
  */
 final class H2Store {
+  /** If sends are forced to disk, the other commits are forced once there are this many. */
+  private static final int MAX_UNFORCED_COMMITS = 8;
+
   /**
    * For how many commits H2 leaves an obsolete one in the file. After a crash, H2 follows a chain
    * of up to 22 commits from the file's header to the last one. By default it overwrites a link of
-   * that chain before it updates the header, and a crash in between loses all later commits.
+   * that chain before it updates the header, and a crash in between loses all later commits. After
+   * a power failure, the chain ends at the last forced commit.
    */
-  private static final int COMMITS_KEPT_FOR_RECOVERY = 24;
+  private static final int COMMITS_KEPT_FOR_RECOVERY = 24 + MAX_UNFORCED_COMMITS;
 
   /** How long H2 assumes that a write needs to reach the disk, and keeps a commit at least. */
   private static final int DEFAULT_RETENTION_MILLIS = 45_000;
+
+  private static final int FORCED_RETENTION_MILLIS = 5_000;
 
   private final Object store;
   private final Method compact;
@@ -30,7 +36,7 @@ final class H2Store {
   private final Method getCurrentVersion;
   private final Method getRetentionTime;
   private final Method setRetentionTime;
-  private int retentionMillis = DEFAULT_RETENTION_MILLIS;
+  private long lastForcedCommit;
 
   /**
    * Finds the store of a connection.
@@ -52,18 +58,21 @@ final class H2Store {
     this.setRetentionTime = found.getClass().getMethod("setRetentionTime", int.class);
   }
 
-  long lastCommitNumber() throws SQLException {
-    return (Long) invoke(getCurrentVersion);
+  boolean isForceDue() throws SQLException {
+    return (Long) invoke(getCurrentVersion) - lastForcedCommit >= MAX_UNFORCED_COMMITS;
+  }
+
+  void recordForce() throws SQLException {
+    lastForcedCommit = (Long) invoke(getCurrentVersion);
   }
 
   /**
-   * Lets H2 reuse commits of this age, unless a user has set the time. SQL would store the setting
-   * in the file, where it would also apply to a program that does not force its writes.
+   * Lets H2 reuse space sooner, unless a user has set the time. SQL would store the setting in the
+   * file, where it would also apply to a program that does not force its writes.
    */
-  void shortenRetention(long millis) throws SQLException {
-    if (invoke(getRetentionTime).equals(retentionMillis)) {
-      retentionMillis = (int) Math.min(millis, DEFAULT_RETENTION_MILLIS);
-      invoke(setRetentionTime, retentionMillis);
+  void shortenRetention() throws SQLException {
+    if (invoke(getRetentionTime).equals(DEFAULT_RETENTION_MILLIS)) {
+      invoke(setRetentionTime, FORCED_RETENTION_MILLIS);
     }
   }
 
