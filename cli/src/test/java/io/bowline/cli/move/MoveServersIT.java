@@ -3,6 +3,7 @@ package io.bowline.cli.move;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
@@ -19,6 +20,8 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
@@ -29,6 +32,7 @@ import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.testkit.servers.LocalRabbitSetup;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +41,8 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
@@ -150,6 +156,62 @@ final class MoveServersIT {
 
       rabbit.control("set_permissions", "-p", "other", "guest", ".*", ".*", ".*");
       aGroupMoves(rabbit.address(), to, store, gapsIn(store));
+    }
+  }
+
+  /** The procedure of "More lanes" in {@code docs/operation/rabbitmq.md}. */
+  @Test
+  void aRabbitMqTopicGetsMoreLanesInAnotherVirtualHostAndKeepsItsOrder() throws Exception {
+    String store = "jdbc:h2:mem:" + topic;
+    JdbcConnectionPool database = JdbcConnectionPool.create(store, "", "");
+    List<Received> handled = new CopyOnWriteArrayList<>();
+    try (LocalRabbit rabbit = LocalRabbit.startNewest();
+        Bowline old = Patience.connect(rabbit.address())) {
+      String to = rabbit.address().replace("?", "/wide?");
+      rabbit.control("add_vhost", "wide");
+      rabbit.control("set_permissions", "-p", "wide", "guest", ".*", ".*", ".*");
+      old.admin().ensure(spec);
+      JdbcSchema.of(database).create();
+      JdbcOutbox outbox = JdbcOutbox.in(database, "shop").keySequences("shop");
+      old.consumer(spec, "billing").gapStore(JdbcGapStore.in(database)).start(handled::add);
+      OutboxRelay oldRelay = OutboxRelay.of(outbox, old.producer("shop")).start();
+      try (oldRelay) {
+        appendOrders(outbox, 0);
+        Patience.until("the old lanes deliver", () -> !handled.isEmpty());
+        assertSays(
+            ExitStatus.OK,
+            "Moved",
+            move(rabbit.address(), to, topic, "--lanes=4", "--store", store));
+        appendOrders(outbox, 200);
+      }
+      try (Bowline wide = Patience.connect(to)) {
+        assertThrows(TransportException.class, () -> wide.admin().ensure(spec));
+        wide.admin().ensure(spec.lanes(4));
+        wide.consumer(spec.lanes(4), "billing")
+            .gapStore(JdbcGapStore.in(database))
+            .start(handled::add);
+        try (OutboxRelay relay =
+            OutboxRelay.of(
+                    JdbcOutbox.in(database, "shop").keySequences("shop"), wide.producer("shop"))
+                .start()) {
+          Patience.until("all are handled", () -> handled.size() >= 400, relay::health);
+        }
+      }
+    } finally {
+      database.dispose();
+    }
+    assertEquals(4, handled.stream().map(order -> order.origin().lane()).distinct().count());
+    assertEquals(
+        IntStream.range(0, 400).boxed().collect(Collectors.groupingBy(n -> n % 50)),
+        handled.stream()
+            .map(order -> Integer.valueOf(order.text()))
+            .collect(Collectors.groupingBy(n -> n % 50)));
+  }
+
+  private void appendOrders(JdbcOutbox outbox, int first) throws Exception {
+    for (int n = first; n < first + 200; n++) {
+      Message order = Message.to(topic).key("customer" + n % 50).text(Integer.toString(n));
+      outbox.inTransaction(connection -> outbox.append(connection, order));
     }
   }
 
