@@ -2,6 +2,7 @@
 package io.bowline.benchmarks;
 
 import io.bowline.benchmarks.consume.ConsumerBenchmarkRunner;
+import io.bowline.benchmarks.consume.ScalingScenario;
 import io.bowline.benchmarks.effects.ExactlyOnceBenchmarkRunner;
 import io.bowline.benchmarks.headline.BenchmarkResultsUpdater;
 import io.bowline.benchmarks.letters.SummaryScenario;
@@ -69,6 +70,9 @@ public final class Benchmarks {
         if (broker.equals("kafka")) {
           new IdleConsumerScenario(options, out).run();
         }
+      }
+      if (options.benchmarkKinds().contains(BenchmarkKind.SCALING) && !broker.equals("none")) {
+        new ScalingScenario(options, out, broker).run();
       }
       if (options.benchmarkKinds().contains(BenchmarkKind.RETRIES)
           && List.of("kafka", "rabbitmq").contains(broker)) {

@@ -44,6 +44,8 @@ public record BenchmarkOptions(
     UNEVEN,
     /** Measures idle consumers, and bursts of sends after an idle period. */
     QUIET,
+    /** More members during a backlog, and changes of their limits. */
+    SCALING,
     /** Consumers with a retry store. */
     RETRIES,
     /** Measures the inbox and the dedupe store, which make effects happen exactly once. */
@@ -63,7 +65,7 @@ public record BenchmarkOptions(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|uneven|quiet|retries|effects|outbox|spring|letters|search] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|uneven|quiet|scaling|retries|effects|outbox|spring|letters|search] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n]
       benchmarks/run jmh [what JMH takes]\
@@ -94,6 +96,7 @@ public record BenchmarkOptions(
             "consume",
             "uneven",
             "quiet",
+            "scaling",
             "retries",
             "effects",
             "outbox",
