@@ -6,7 +6,7 @@ if defined JAVA_HOME set "PATH=%JAVA_HOME%\bin;%PATH%"
 set "root=%~dp0"
 set "options="
 pushd "%root%"
-for /f %%f in ('java scripts\Build.java --for demo "%~1"') do set "options=%%f"
+for /f "tokens=1,2" %%e in ('java "-Dcmd=true" scripts\Build.java --for demo "%~1"') do if "%%e"=="options:" set "options=%%f"
 popd
 if not defined options echo Nothing was started. This script needs a JDK 17 to 25, and Maven. 1>&2
 if not defined options exit /b 2

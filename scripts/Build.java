@@ -18,7 +18,8 @@ import java.util.List;
  * <ul>
  *   <li>{@code FILE MODULE[,MODULE...] SOURCE...} builds the modules that make the file.
  *   <li>{@code --for demo|bowline COMMAND} builds the program for a launcher's first argument, and
- *       prints the name of the argument file with which {@code java} starts it.
+ *       prints the options with which {@code java} starts it: quoted for a shell, or with {@code
+ *       -Dcmd=true} as the name of an argument file.
  * </ul>
  *
  * <p>It is one class in ASCII: scripts/build keeps one class file, and Windows compiles it with the
@@ -44,9 +45,10 @@ final class Build {
         fail("Usage: scripts/build FILE MODULE[,MODULE...] SOURCE...");
       } else if (arguments[0].equals("--for")) {
         String command = arguments.length > 2 ? arguments[2] : "";
-        System.out.print(
-            arguments[1].equals("demo") ? prepareDemo(command) : prepareBowline(command));
-        System.out.print('\n');
+        String options =
+            arguments[1].equals("demo") ? prepareDemo(command) : prepareBowline(command);
+        System.out.write(("options: " + options + "\n").getBytes(PATH_ENCODING));
+        System.out.flush();
       } else {
         build(arguments[0], arguments[1], Arrays.copyOfRange(arguments, 2, arguments.length));
       }
@@ -60,7 +62,7 @@ final class Build {
       String module = "examples/spring-boot";
       String sources = TRANSPORTS + " testing/transport-memory codecs stores/jdbc spring-boot ";
       Path jars = build(module + "/target/demo.classpath", module, (sources + module).split(" "));
-      return writeOptions("spring", "-cp", classPath(jars), "io.bowline.examples.spring.BeanShop");
+      return exportOptions("spring", "-cp", classPath(jars), "io.bowline.examples.spring.BeanShop");
     }
     String sources = TRANSPORTS + " " + TEST_KIT + " codecs stores examples";
     Path jars = build("examples/target/demo.classpath", "examples," + SERVERS, sources.split(" "));
@@ -68,9 +70,9 @@ final class Build {
     if (List.of("console", "move", "faults").contains(command)) {
       buildCommandLine();
       // The warnings of the services would hide the output.
-      return writeOptions("operator", "-Dbowline.own.log=ERROR", "-cp", classPath(jars), main);
+      return exportOptions("operator", "-Dbowline.own.log=ERROR", "-cp", classPath(jars), main);
     }
-    return writeOptions("demo", QUICK_START, "-cp", classPath(jars), main);
+    return exportOptions("demo", QUICK_START, "-cp", classPath(jars), main);
   }
 
   private static String prepareBowline(String command) throws IOException, InterruptedException {
@@ -78,9 +80,9 @@ final class Build {
       String file = "testing/testkit/target/run.classpath";
       Path jars = build(file, "testing/testkit," + SERVERS, TEST_KIT.split(" "));
       String main = "io.bowline.testkit.servers.ServerProgram";
-      return writeOptions("server", QUICK_START, "-cp", classPath(jars), main);
+      return exportOptions("server", QUICK_START, "-cp", classPath(jars), main);
     }
-    return writeOptions("cli", QUICK_START, "-jar", buildCommandLine().toString());
+    return exportOptions("cli", QUICK_START, "-jar", buildCommandLine().toString());
   }
 
   private static Path buildCommandLine() throws IOException, InterruptedException {
@@ -92,10 +94,22 @@ final class Build {
     return jars.resolveSibling("classes") + File.pathSeparator + Files.readString(jars).strip();
   }
 
-  /** Writes an argument file, since a class path is too long for a command line of Windows. */
-  private static String writeOptions(String program, String... options) throws IOException {
+  private static String exportOptions(String program, String... options) throws IOException {
     List<String> words = new ArrayList<>(List.of("-XX:+UseSerialGC", "-Dbowline.root=" + ROOT));
     words.addAll(List.of(options));
+    return Boolean.getBoolean("cmd") ? writeArgumentFile(program, words) : quoteForShell(words);
+  }
+
+  private static String quoteForShell(List<String> words) {
+    StringBuilder text = new StringBuilder();
+    for (String word : words) {
+      text.append('\'').append(word.replace("'", "'\\''")).append("' ");
+    }
+    return text.toString();
+  }
+
+  /** Writes an argument file, since a class path is too long for a command line of Windows. */
+  private static String writeArgumentFile(String program, List<String> words) throws IOException {
     StringBuilder text = new StringBuilder();
     for (String word : words) {
       text.append('"').append(word.replace("\\", "\\\\").replace("\"", "\\\"")).append("\"\n");
