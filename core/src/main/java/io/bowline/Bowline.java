@@ -16,6 +16,7 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.RecentEpochs;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.telemetry.Telemetry;
+import io.bowline.telemetry.engine.MicrometerJarCheck;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
@@ -434,6 +435,7 @@ public final class Bowline implements AutoCloseable {
      * @throws AuditRefused if an audit is enforced and confirmed messages may be lost
      */
     public Bowline connect() {
+      MicrometerJarCheck.requireObservations();
       MissingLoggerWarning.warnOnceIfNoProvider(LoggerFactory.getILoggerFactory());
       Bowline connected = new Bowline(this, null);
       try {

@@ -34,6 +34,17 @@ final class StrictMapperFactory {
       try {
         shared = build();
       } catch (LinkageError unfit) {
+        // A second attempt reports only the class that could not be initialized.
+        if (!unfit
+            .toString()
+            .matches("(?s).*(fasterxml.jackson.annotation|Could not initialize).*")) {
+          throw new IllegalStateException(
+              "The JSON codec cannot start: "
+                  + unfit
+                  + ". Import tools.jackson:jackson-bom 3.1 or later, so that Jackson's jars fit"
+                  + " together",
+              unfit);
+        }
         throw new IllegalStateException(
             "The JSON codec cannot start: Jackson %s needs com.fasterxml.jackson.core:jackson-annotations 2.%d or later, and the class path has %s. Declare that version in your build; an older Jackson 2 works with it too"
                 .formatted(

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine.containers;
 
+import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.command.PullImageResultCallback;
+import com.github.dockerjava.api.exception.NotFoundException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -8,8 +11,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.testcontainers.DockerClientFactory;
-import org.testcontainers.images.RemoteDockerImage;
 import org.testcontainers.utility.DockerImageName;
+import org.testcontainers.utility.ImageNameSubstitutor;
 
 /**
  * Lets Testcontainers find the engine and an image, so that all its settings apply, and limits the
@@ -35,10 +38,21 @@ public final class DockerImagePuller {
   public static String ensureImageAndGetHost(String image) {
     runWithin(ENGINE_TIMEOUT, "finding Docker", () -> DockerClientFactory.instance().client());
     runWithin(
-        Duration.ofSeconds(PULL_TIMEOUT_SECONDS),
-        "pulling the image",
-        () -> new RemoteDockerImage(DockerImageName.parse(image)).get());
+        Duration.ofSeconds(PULL_TIMEOUT_SECONDS), "pulling the image", () -> pullIfMissing(image));
     return DockerClientFactory.instance().dockerHostIpAddress();
+  }
+
+  /** Pulls once: without a network, Testcontainers itself would retry for two minutes. */
+  private static String pullIfMissing(String image) throws InterruptedException {
+    String name =
+        ImageNameSubstitutor.instance().apply(DockerImageName.parse(image)).asCanonicalNameString();
+    DockerClient client = DockerClientFactory.instance().client();
+    try {
+      client.inspectImageCmd(name).exec();
+    } catch (NotFoundException notLocal) {
+      client.pullImageCmd(name).exec(new PullImageResultCallback()).awaitCompletion();
+    }
+    return name;
   }
 
   static void runWithin(Duration timeout, String activity, Callable<?> work) {

@@ -38,6 +38,7 @@ final class DockerImagePullerTest {
 
     public static void main(String[] arguments) {
       System.out.println(Containers.redis());
+      System.out.println(Containers.postgres());
       Runtime.getRuntime().halt(0);
     }
   }
@@ -70,6 +71,8 @@ final class DockerImagePullerTest {
           output.matches(
               "(?s).*no container of redis:8.*refused /containers/create.*Optional.empty.*"),
           output);
+      assertTrue(
+          output.matches("(?s).*no container of postgres.*refused /images/create.*"), output);
     } finally {
       engine.stop(0);
     }
