@@ -842,6 +842,7 @@
         <!-- Only here, so that no other tier downloads or builds Quarkus and ShardingSphere. -->
         <module>examples/quarkus</module>
         <module>checks/mybatis</module>
+        <module>checks/containers</module>
       </modules>
       <properties>
         <bowline.excluded />

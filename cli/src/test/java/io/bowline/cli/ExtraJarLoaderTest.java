@@ -16,9 +16,12 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The jars are compiled here, so that their classes are not on the class path of the test. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "it cannot delete a jar that a JVM has loaded")
 final class ExtraJarLoaderTest {
   private static final String TRANSPORT =
       """

@@ -25,6 +25,12 @@ public final class Shell {
 
   /** What a command said, and how it ended. */
   public record Result(int status, String out, String err) {
+    /** Gives the texts the same line ends on every system. */
+    public Result {
+      out = out.replace(System.lineSeparator(), "\n");
+      err = err.replace(System.lineSeparator(), "\n");
+    }
+
     public JsonNode json() {
       try {
         return new ObjectMapper().readTree(out);

@@ -59,7 +59,7 @@ final class TesterIdleWaiter {
       Duration waited = Duration.ofNanos(System.nanoTime() - start);
       if (waited.compareTo(timeout) >= 0 || Thread.currentThread().isInterrupted()) {
         throw new AssertionError(
-            "The application is not idle after %d ms:%n- %s"
+            "The application is not idle after %d ms:\n- %s"
                 .formatted(waited.toMillis(), String.join("\n- ", waiting)));
       }
       LockSupport.parkNanos(POLL_INTERVAL.toNanos());

@@ -35,11 +35,15 @@ final class StoringProcess {
   /**
    * Starts one.
    *
-   * @param limit a command that the shell runs first, such as {@code ulimit -f 2048}
+   * @param limit a command that the shell runs first, such as {@code ulimit -f 2048}; {@code true}
+   *     needs no shell
    * @param arguments file, broker, topic, and the number of the first message
    */
   static StoringProcess start(File log, String limit, String... arguments) {
-    List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", limit + "; exec \"$@\"", "sh"));
+    List<String> command = new ArrayList<>();
+    if (!limit.equals("true")) {
+      command.addAll(List.of("/bin/sh", "-c", limit + "; exec \"$@\"", "sh"));
+    }
     command.addAll(JavaCommand.of(StoringProcess.class, arguments).maxHeap("128m").toList());
     ProcessBuilder builder = new ProcessBuilder(command);
     try {

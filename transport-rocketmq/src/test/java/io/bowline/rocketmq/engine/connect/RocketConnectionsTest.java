@@ -42,6 +42,8 @@ import org.apache.rocketmq.client.java.rpc.Signature;
 import org.apache.rocketmq.shaded.io.grpc.Status;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -176,6 +178,7 @@ final class RocketConnectionsTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.MAC, disabledReason = "its only loopback address is 127.0.0.1")
   void theProxyOfAMasterMayHaveTheCertificateOfTheConfiguredName() throws IOException {
     TestCertificates certificates = TestCertificates.get();
     Map<String, String> tls = SecuredRocket.trusting(certificates.trustStore());
@@ -198,6 +201,7 @@ final class RocketConnectionsTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.MAC, disabledReason = "its only loopback address is 127.0.0.1")
   void theProxyOfAMasterMustHaveATrustedCertificate() throws IOException {
     TestCertificates certificates = TestCertificates.get();
     Map<String, String> tls = SecuredRocket.trusting(certificates.trustStore());

@@ -1,18 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.testkit.servers;
+package io.bowline.containers;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.Bowline;
+import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.RabbitHealthProbe;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.Containers;
+import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +90,22 @@ class ContainersIT {
 
     assertTrue(server.origin().startsWith("container of "), server.origin());
     assertTrue(connects(server));
+  }
+
+  @Test
+  void aBrokerDeliversAMessage() {
+    assumeTrue(
+        Set.of(Broker.KAFKA, Broker.RABBITMQ, Broker.ROCKETMQ).contains(broker), "no broker");
+    Set<String> received = ConcurrentHashMap.newKeySet();
+    try (Bowline bowline = Patience.connect(started.orElseThrow().address())) {
+      TopicSpec topic = TopicSpec.of("orders").groups("billing");
+      bowline.admin().ensure(topic);
+      bowline.consumer(topic, "billing").start(message -> received.add(message.text()));
+
+      bowline.producer("shop").open().send(Message.to("orders").key("anna").text("17")).join();
+
+      Patience.until("the message has arrived", () -> received.contains("17"));
+    }
   }
 
   @Test
