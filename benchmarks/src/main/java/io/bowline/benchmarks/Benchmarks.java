@@ -8,6 +8,7 @@ import io.bowline.benchmarks.headline.BenchmarkResultsUpdater;
 import io.bowline.benchmarks.letters.SummaryScenario;
 import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.measure.BenchmarkOptions.BenchmarkKind;
+import io.bowline.benchmarks.outbox.DurableFileScenario;
 import io.bowline.benchmarks.outbox.OutboxBenchmarkRunner;
 import io.bowline.benchmarks.quiet.IdleConsumerScenario;
 import io.bowline.benchmarks.search.TextSearchScenario;
@@ -84,6 +85,9 @@ public final class Benchmarks {
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.OUTBOX)) {
       OutboxBenchmarkRunner.run(options, out);
+    }
+    if (options.benchmarkKinds().contains(BenchmarkKind.FILE)) {
+      DurableFileScenario.run(out);
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.SPRING)) {
       ShopScenario.run(options, out);

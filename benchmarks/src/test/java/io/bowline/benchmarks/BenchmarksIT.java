@@ -149,8 +149,12 @@ final class BenchmarksIT {
             "Bowline, 1 instance",
             "Bowline, 3 instances",
             "Bowline, 10 instances",
-            "forced to disk",
-            "not forced"),
+            "Bowline",
+            "Bowline, not forced",
+            "bare H2, no relay",
+            "Bowline",
+            "Bowline, not forced",
+            "bare H2, no relay"),
         ways.subList(43, ways.size()),
         printed);
   }

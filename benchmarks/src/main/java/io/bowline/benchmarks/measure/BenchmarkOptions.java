@@ -52,6 +52,8 @@ public record BenchmarkOptions(
     EFFECTS,
     /** A database's outbox, and its delivery to Kafka. */
     OUTBOX,
+    /** The size of a durable producer's file. */
+    FILE,
     /** Whole Spring Boot services, on PostgreSQL and Kafka. */
     SPRING,
     /** The summary of many dead letters on Kafka. */
@@ -65,7 +67,7 @@ public record BenchmarkOptions(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|uneven|quiet|scaling|retries|effects|outbox|spring|letters|search] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|uneven|quiet|scaling|retries|effects|outbox|file|spring|letters|search] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n]
       benchmarks/run jmh [what JMH takes]\
@@ -100,6 +102,7 @@ public record BenchmarkOptions(
             "retries",
             "effects",
             "outbox",
+            "file",
             "spring",
             "letters",
             "search" ->

@@ -1,79 +1,118 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.outbox;
 
-import io.bowline.benchmarks.harness.BenchmarkMessages;
 import io.bowline.benchmarks.harness.BenchmarkScenario;
 import io.bowline.benchmarks.measure.MeasurementResult;
 import io.bowline.benchmarks.measure.NamedContestant;
 import io.bowline.benchmarks.measure.ResourceUsageMeter;
 import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
-import io.bowline.jdbc.DurableProducer;
-import io.bowline.message.Message;
-import io.bowline.testkit.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** One thread gives single messages to a durable producer, which forwards them to Kafka. */
+/** Threads give single messages to a durable producer, which forwards them to Kafka. */
 final class DurableProducerScenario implements BenchmarkScenario {
-  private static final String FORCED_LABEL = "forced to disk";
-  private static final String UNFORCED_LABEL = "not forced";
-  private static final byte[] BODY = BenchmarkMessages.body(200);
-
   private final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
-  private final Map<String, Long> fileBytesPerMessage = new TreeMap<>();
+  private final List<DurableVersion> versions;
+  private final int threads;
+
+  DurableProducerScenario(List<DurableVersion> versions, int threads) {
+    this.versions = versions;
+    this.threads = threads;
+  }
 
   @Override
   public String title() {
-    return "A durable producer, 200 B, one thread";
+    return "A durable producer, 200 B, " + (threads == 1 ? "one thread" : threads + " threads");
   }
 
   @Override
   public List<NamedContestant<BenchmarkScenario.Measurer>> contestants() {
-    return List.of(
-        NamedContestant.baseline(FORCED_LABEL, time -> measureOnce(true, time)),
-        new NamedContestant<>(UNFORCED_LABEL, FORCED_LABEL, time -> measureOnce(false, time)));
+    String baseline = versions.get(0).name();
+    List<NamedContestant<BenchmarkScenario.Measurer>> all = new ArrayList<>();
+    for (DurableVersion version : versions) {
+      all.add(
+          new NamedContestant<>(
+              version.name(), baseline, time -> measureProducer(version, true, time)));
+    }
+    all.add(
+        new NamedContestant<>(
+            "Bowline, not forced",
+            baseline,
+            time -> measureProducer(DurableVersion.CURRENT, false, time)));
+    all.add(new NamedContestant<>("bare H2, no relay", baseline, this::measureBareH2));
+    return all;
   }
 
-  private MeasurementResult measureOnce(boolean forceToDisk, Duration time) throws Exception {
+  private MeasurementResult measureProducer(DurableVersion version, boolean forced, Duration time)
+      throws Exception {
     String topic = kafka.replaceTopic(OutboxFixture.LANES);
-    Path folder = Files.createTempDirectory("durable");
-    Path file = folder.resolve("outbox.mv.db");
-    try (DurableProducer producer =
-        DurableProducer.at(folder.resolve("outbox"), topic)
-            .forced(forceToDisk)
-            .open(() -> Patience.connect(kafka.address))) {
-      Patience.until(
-          "it has its lanes",
-          () -> producer.relay().filter(relay -> relay.lanes() > 0).isPresent());
-      long size = Files.size(file);
+    try (var producer = version.open(topic, forced, () -> Optional.of(kafka.address))) {
+      AtomicInteger sent = new AtomicInteger();
       long end = System.nanoTime() + time.toNanos();
       ResourceUsageMeter meter = new ResourceUsageMeter();
-      int sent = 0;
-      do {
-        producer.send(Message.to(topic).key(OutboxBenchmarkMessages.key(sent++)).body(BODY));
-      } while (System.nanoTime() - end < 0);
-      Patience.until("all are forwarded", () -> producer.pending().rows() == 0);
-      MeasurementResult turn = new MeasurementResult(sent, meter.read());
-      fileBytesPerMessage.put(
-          forceToDisk ? FORCED_LABEL : UNFORCED_LABEL, (Files.size(file) - size) / sent);
-      return turn;
-    } finally {
-      Files.deleteIfExists(file);
-      Files.delete(folder);
+      Callable<Boolean> sender =
+          () -> {
+            do {
+              producer.send(OutboxBenchmarkMessages.key(sent.getAndIncrement()));
+            } while (System.nanoTime() - end < 0);
+            return true;
+          };
+      ExecutorService senders = Executors.newFixedThreadPool(threads);
+      try {
+        for (Future<Boolean> result : senders.invokeAll(Collections.nCopies(threads, sender))) {
+          result.get();
+        }
+        producer.awaitDrained();
+        return new MeasurementResult(sent.get(), meter.read());
+      } finally {
+        senders.shutdown();
+      }
     }
   }
 
-  @Override
-  public String tableFootnote() {
-    return fileBytesPerMessage.entrySet().stream()
-        .map(one -> String.format(Locale.ROOT, "%,d bytes (%s)", one.getValue(), one.getKey()))
-        .collect(Collectors.joining(" and ", "\nFor each message, the file grew by ", ".\n"));
+  /** The upper limit: one thread inserts a row for each sender, commits, and waits for the disk. */
+  private MeasurementResult measureBareH2(Duration time) throws Exception {
+    Path folder = Files.createTempDirectory("durable");
+    try (Connection connection =
+            DriverManager.getConnection(
+                "jdbc:h2:async:" + folder.resolve("bare") + ";WRITE_DELAY=0");
+        Statement statement = connection.createStatement()) {
+      statement.execute("create table message (id bigint primary key, body varbinary)");
+      connection.setAutoCommit(false);
+      long end = System.nanoTime() + time.toNanos();
+      ResourceUsageMeter meter = new ResourceUsageMeter();
+      int rows = 0;
+      try (PreparedStatement insert =
+          connection.prepareStatement("insert into message values (?, ?)")) {
+        do {
+          for (int i = 0; i < threads; i++) {
+            insert.setLong(1, rows++);
+            insert.setBytes(2, DurableSender.newBody());
+            insert.executeUpdate();
+          }
+          connection.commit();
+          statement.execute("checkpoint sync");
+        } while (System.nanoTime() - end < 0);
+      }
+      return new MeasurementResult(rows, meter.read());
+    } finally {
+      Files.deleteIfExists(folder.resolve("bare.mv.db"));
+      Files.delete(folder);
+    }
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.bowline.benchmarks.harness.ScenarioRunner;
 import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.testkit.servers.LocalMongo;
 import java.io.PrintStream;
+import java.util.List;
 
 /** Measures the outbox on PostgreSQL and Kafka, and prints its tables as Markdown. */
 public final class OutboxBenchmarkRunner {
@@ -41,6 +42,8 @@ public final class OutboxBenchmarkRunner {
         () -> new RemoteOutboxDrainScenario(20, OutboxDrainScenario.FAST_BACKLOG_PER_SECOND / 2));
     new ScenarioRunner(options, out, "orders/s").runScenario(OrderToInvoiceScenario::new);
     new LowTrafficOutboxScenario(options, out).run();
-    messages.runScenario(DurableProducerScenario::new);
+    List<DurableVersion> versions = DurableVersion.loadAll();
+    messages.runScenario(() -> new DurableProducerScenario(versions, 1));
+    messages.runScenario(() -> new DurableProducerScenario(versions, 16));
   }
 }
