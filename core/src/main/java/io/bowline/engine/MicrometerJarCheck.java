@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.telemetry.engine;
+package io.bowline.engine;
 
-import io.bowline.engine.LibraryJars;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationConvention;
 
