@@ -10,7 +10,6 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.ReceiveEngine;
-import io.bowline.engine.MicrometerJarCheck;
 import io.bowline.engine.MissingLoggerWarning;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.producer.ProducerBuilder;

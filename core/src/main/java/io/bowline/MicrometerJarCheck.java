@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.engine;
+package io.bowline;
 
+import io.bowline.engine.LibraryJars;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationConvention;
 
 /** Detects a Micrometer from before observations, with which nothing can be sent or received. */
-public final class MicrometerJarCheck {
+final class MicrometerJarCheck {
   private MicrometerJarCheck() {}
 
   /** Throws {@link IllegalStateException} if Micrometer is too old. */
-  public static void requireObservations() {
+  static void requireObservations() {
     try {
       var unused = ObservationConvention.class;
     } catch (NoClassDefFoundError old) {
