@@ -25,8 +25,7 @@ final class StatementCountIT {
               connection, Dialects.POSTGRESQL, List.of(), Duration.ofSeconds(7));
       transaction.requireDurableCommit();
       List<String> sent = new ArrayList<>();
-      transaction.queryWithNextStatement(
-          "select current_query()", row -> sent.add(row.getString(1)));
+      transaction.selectWithNextStatement("current_query()", row -> sent.add(row.getString(1)));
       transaction.forceIndexes();
       String settings =
           transaction

@@ -362,12 +362,12 @@ public abstract class Dialect {
   /**
    * A setting that ends with its transaction, and whose changes the server reports by itself.
    *
-   * @param raiseFlagSql the statement that sets it
+   * @param raiseFlagStatement the statement that sets it
    * @param evidence exists only if the transaction that has set it goes on; it may be missing even
    *     then
    */
   record TransactionAliveFlag(
-      String raiseFlagSql, TransactionIntegrityCheck.NoRollbackEvidence evidence) {}
+      SetupStatement raiseFlagStatement, TransactionIntegrityCheck.NoRollbackEvidence evidence) {}
 
   /**
    * Returns a flag that a transaction can raise to show later, without a round trip, that it is
@@ -388,7 +388,7 @@ public abstract class Dialect {
    * A statement that has the commit of this transaction wait for the disk although the server is
    * set not to. Empty if the database cannot do so.
    */
-  Optional<String> durableCommitSql() {
+  Optional<SetupStatement> durableCommitStatement() {
     return Optional.empty();
   }
 
@@ -396,7 +396,7 @@ public abstract class Dialect {
    * A statement that has this transaction use indexes even if the statistics describe a table that
    * is almost empty. Empty if the database does so by itself.
    */
-  Optional<String> forceIndexesSql() {
+  Optional<SetupStatement> forceIndexesStatement() {
     return Optional.empty();
   }
 
@@ -412,14 +412,6 @@ public abstract class Dialect {
   /** Whether the driver can send several statements that return rows in one round trip. */
   boolean canSendQueriesInOneRoundTrip(Connection connection) {
     return false;
-  }
-
-  /**
-   * One statement that does the work of a waiting statement, and then applies a setting; empty if
-   * they must stay two. The columns of the waiting statement keep their positions.
-   */
-  Optional<String> withSetting(String waitingStatement, String setting) {
-    return Optional.empty();
   }
 
   /** Whether a commit can follow a query in its round trip, and the driver then sends no other. */

@@ -31,9 +31,10 @@ public final class PostgresqlDialect extends Dialect {
   /**
    * Turns {@code synchronous_commit} on for this transaction if it is off. Stricter settings stay.
    */
-  private static final String ENABLE_SYNCHRONOUS_COMMIT =
-      "select case when current_setting('synchronous_commit') = 'off'"
-          + " then set_config('synchronous_commit', 'on', true) end";
+  private static final SetupStatement ENABLE_SYNCHRONOUS_COMMIT =
+      SetupStatement.select(
+          "case when current_setting('synchronous_commit') = 'off'"
+              + " then set_config('synchronous_commit', 'on', true) end");
 
   private static final String SELECT_UNLOGGED_TABLES =
       "select relname from pg_catalog.pg_class where relname like 'bowline%' and relkind = 'r'"
@@ -51,8 +52,10 @@ public final class PostgresqlDialect extends Dialect {
   private static final String SELECT_SETTINGS =
       "select current_setting('synchronous_commit'), current_setting('server_encoding')";
 
-  private static final String SELECT = "select ";
-  private static final String SET_IDLE_TIMEOUT = "set local idle_in_transaction_session_timeout = ";
+  private static final SetupStatement FORCE_INDEXES =
+      SetupStatement.select(
+          "set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
+              + " set_config('jit', 'off', true)");
 
   /**
    * The SQL states for a prepared statement that exists already, or does not exist. Both show that
@@ -125,15 +128,16 @@ public final class PostgresqlDialect extends Dialect {
    * default application name. The server compares the name, since the driver may not know it behind
    * PgBouncer.
    */
-  private static final String RAISE_TRANSACTION_ALIVE_FLAG =
-      ("select set_config('%s', 'on', true),"
-              + " case current_setting('%s') when '%s' then set_config('%s', '%s', true) end")
-          .formatted(
-              TRANSACTION_ALIVE_FLAG_SETTING,
-              APPLICATION_NAME_SETTING,
-              DEFAULT_APPLICATION_NAME,
-              APPLICATION_NAME_SETTING,
-              APPLICATION_NAME_IN_INBOX_TRANSACTION);
+  private static final SetupStatement RAISE_TRANSACTION_ALIVE_FLAG =
+      SetupStatement.select(
+          ("set_config('%s', 'on', true),"
+                  + " case current_setting('%s') when '%s' then set_config('%s', '%s', true) end")
+              .formatted(
+                  TRANSACTION_ALIVE_FLAG_SETTING,
+                  APPLICATION_NAME_SETTING,
+                  DEFAULT_APPLICATION_NAME,
+                  APPLICATION_NAME_SETTING,
+                  APPLICATION_NAME_IN_INBOX_TRANSACTION));
 
   /** How often the creation of an index asks for the lock of its table, about every 2 s. */
   private static final int MAX_TABLE_LOCK_ATTEMPTS = 30;
@@ -475,7 +479,7 @@ public final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  Optional<String> durableCommitSql() {
+  Optional<SetupStatement> durableCommitStatement() {
     return Optional.of(ENABLE_SYNCHRONOUS_COMMIT);
   }
 
@@ -490,12 +494,19 @@ public final class PostgresqlDialect extends Dialect {
       return setIdleTimeout(connection, idle);
     }
     return TransactionSettings.ofOwnTransaction(
-        SET_READ_COMMITTED, SET_IDLE_TIMEOUT + idle.toMillis());
+        SetupStatement.command(SET_READ_COMMITTED), idleTimeoutSetting(idle));
   }
 
   @Override
   TransactionSettings setIdleTimeout(Connection connection, Duration idleTimeout) {
-    return TransactionSettings.transactionScoped(SET_IDLE_TIMEOUT + idleTimeout.toMillis());
+    return TransactionSettings.transactionScoped(idleTimeoutSetting(idleTimeout));
+  }
+
+  private static SetupStatement idleTimeoutSetting(Duration timeout) {
+    long millis = timeout.toMillis();
+    return new SetupStatement(
+        "set local idle_in_transaction_session_timeout = " + millis,
+        "set_config('idle_in_transaction_session_timeout', '" + millis + "', true)");
   }
 
   /**
@@ -541,10 +552,8 @@ public final class PostgresqlDialect extends Dialect {
    * large table the planner overestimates a limited query, and would compile the query each time.
    */
   @Override
-  Optional<String> forceIndexesSql() {
-    return Optional.of(
-        "select set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off',"
-            + " true), set_config('jit', 'off', true)");
+  Optional<SetupStatement> forceIndexesStatement() {
+    return Optional.of(FORCE_INDEXES);
   }
 
   /**
@@ -568,20 +577,6 @@ public final class PostgresqlDialect extends Dialect {
   @Override
   boolean canSendQueriesInOneRoundTrip(Connection connection) {
     return !readDriverProperty(connection, GET_PREPARE_THRESHOLD).equals(Optional.of("-1"));
-  }
-
-  /** A setting is a query without a table, so its columns can join those of another one. */
-  @Override
-  Optional<String> withSetting(String waitingStatement, String setting) {
-    String query =
-        waitingStatement.startsWith(SET_IDLE_TIMEOUT)
-            ? "select set_config('idle_in_transaction_session_timeout', '"
-                + waitingStatement.substring(SET_IDLE_TIMEOUT.length())
-                + "', true)"
-            : waitingStatement;
-    return query.startsWith(SELECT) && setting.startsWith(SELECT)
-        ? Optional.of(query + ", " + setting.substring(SELECT.length()))
-        : Optional.empty();
   }
 
   /**

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,7 +28,7 @@ public final class Transaction {
   private final int statementTimeoutSeconds;
   private final Dialect.SettingRestorer sessionSettingsRestorer;
   private boolean canCommitEarlyAndRestart;
-  private List<String> statementsToSendWithNext;
+  private List<SetupStatement> statementsToSendWithNext;
 
   /**
    * The query that waits to be sent together with the next statement, and whose rows must be read;
@@ -38,7 +39,7 @@ public final class Transaction {
   /** The isolation level; null while it is unknown. */
   private @Nullable Integer isolationLevel;
 
-  private record DeferredQuery(String sql, RowConsumer consumer) {}
+  private record DeferredQuery(SetupStatement statement, RowConsumer consumer) {}
 
   /**
    * A transaction whose statements may take {@link
@@ -81,15 +82,23 @@ public final class Transaction {
             dialect,
             JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS,
             dialect.setIdleTimeout(connection, idleTimeout));
-    transaction.statementsToSendWithNext =
-        concatLists(setupStatements, transaction.statementsToSendWithNext);
+    List<SetupStatement> all = new ArrayList<>();
+    setupStatements.forEach(sql -> all.add(SetupStatement.command(sql)));
+    all.addAll(transaction.statementsToSendWithNext);
+    transaction.statementsToSendWithNext = all;
     return transaction;
   }
 
-  private static List<String> concatLists(List<String> first, List<String> second) {
-    List<String> all = new ArrayList<>(first.size() + second.size());
+  private static List<SetupStatement> withLast(List<SetupStatement> first, SetupStatement last) {
+    List<SetupStatement> all = new ArrayList<>(first.size() + 1);
     all.addAll(first);
-    all.addAll(second);
+    all.add(last);
+    return all;
+  }
+
+  private static StringJoiner joinSql(List<SetupStatement> statements) {
+    StringJoiner all = new StringJoiner("; ");
+    statements.forEach(statement -> all.add(statement.sql()));
     return all;
   }
 
@@ -181,7 +190,7 @@ public final class Transaction {
     if (queryToSendWithNext != null && !statementsToSendWithNext.isEmpty()) {
       execute("select 1"); // takes the deferred statements along, and reads their results
     } else if (!statementsToSendWithNext.isEmpty()) {
-      Dialect.execute(connection, String.join("; ", statementsToSendWithNext));
+      Dialect.execute(connection, joinSql(statementsToSendWithNext).toString());
       statementsToSendWithNext = List.of();
     }
   }
@@ -199,8 +208,8 @@ public final class Transaction {
   private <T> T runStatement(
       String sql, Object[] values, boolean alsoCommits, ResultReader<T> resultReader)
       throws SQLException {
-    List<String> settings = statementsToSendWithNext;
-    String all = settings.isEmpty() ? sql : String.join("; ", concatLists(settings, List.of(sql)));
+    List<SetupStatement> settings = statementsToSendWithNext;
+    String all = settings.isEmpty() ? sql : joinSql(settings).add(sql).toString();
     statementsToSendWithNext = List.of();
     try (PreparedStatement statement = prepare(alsoCommits ? all + "; commit" : all, values)) {
       if (alsoCommits) {
@@ -208,8 +217,8 @@ public final class Transaction {
         statementsToSendWithNext = settings;
       }
       statement.execute();
-      for (String setting : settings) {
-        if (queryToSendWithNext != null && queryToSendWithNext.sql.equals(setting)) {
+      for (SetupStatement setting : settings) {
+        if (queryToSendWithNext != null && queryToSendWithNext.statement.equals(setting)) {
           consumeRows(statement.getResultSet(), queryToSendWithNext.consumer);
           queryToSendWithNext = null;
         }
@@ -395,7 +404,7 @@ public final class Transaction {
    * generated from must survive a crash.
    */
   public void requireDurableCommit() throws SQLException {
-    Optional<String> set = dialect.durableCommitSql();
+    Optional<SetupStatement> set = dialect.durableCommitStatement();
     if (set.isPresent()) {
       applyOrDeferSetting(set.get());
     }
@@ -412,7 +421,7 @@ public final class Transaction {
     if (flag.isEmpty()) {
       return TransactionIntegrityCheck.NoRollbackEvidence.NONE;
     }
-    applyOrDeferSetting(flag.get().raiseFlagSql());
+    applyOrDeferSetting(flag.get().raiseFlagStatement());
     return flag.get().evidence();
   }
 
@@ -421,7 +430,7 @@ public final class Transaction {
    * almost empty for long, and then fill within moments.
    */
   public void forceIndexes() throws SQLException {
-    Optional<String> set = dialect.forceIndexesSql();
+    Optional<SetupStatement> set = dialect.forceIndexesStatement();
     if (set.isPresent()) {
       sendSettingWithNextStatement(set.get());
     }
@@ -431,59 +440,58 @@ public final class Transaction {
    * Applies a setting. If other settings wait for the first statement, it is sent with them, which
    * saves a round trip.
    */
-  private void applyOrDeferSetting(String sql) throws SQLException {
+  private void applyOrDeferSetting(SetupStatement setting) throws SQLException {
     if (statementsToSendWithNext.isEmpty()) {
-      execute(sql);
+      execute(setting.sql());
     } else {
-      sendSettingWithNextStatement(sql);
+      sendSettingWithNextStatement(setting);
     }
   }
 
   /**
    * Applies a setting ahead of the next statement, in the same round trip if the driver can do
-   * that. It becomes part of the last statement that waits, if the dialect can combine them.
+   * that. It becomes part of the last statement that waits, if the two can be merged.
    */
-  private void sendSettingWithNextStatement(String setting) throws SQLException {
+  private void sendSettingWithNextStatement(SetupStatement setting) throws SQLException {
     if (!dialect.canSendQueriesInOneRoundTrip(connection)) {
-      execute(setting);
-    } else if (statementsToSendWithNext.isEmpty() || !tryCombineWithLastDeferred(setting)) {
+      execute(setting.sql());
+    } else if (statementsToSendWithNext.isEmpty() || !tryMergeWithLastDeferred(setting)) {
       deferStatement(setting);
     }
   }
 
-  private boolean tryCombineWithLastDeferred(String setting) {
+  private boolean tryMergeWithLastDeferred(SetupStatement setting) {
     int lastIndex = statementsToSendWithNext.size() - 1;
-    String last = statementsToSendWithNext.get(lastIndex);
-    String combined = dialect.withSetting(last, setting).orElse(null);
-    if (combined == null) {
+    SetupStatement last = statementsToSendWithNext.get(lastIndex);
+    SetupStatement merged = last.mergedWith(setting).orElse(null);
+    if (merged == null) {
       return false;
     }
-    statementsToSendWithNext =
-        concatLists(statementsToSendWithNext.subList(0, lastIndex), List.of(combined));
-    if (queryToSendWithNext != null && queryToSendWithNext.sql.equals(last)) {
-      queryToSendWithNext = new DeferredQuery(combined, queryToSendWithNext.consumer);
+    statementsToSendWithNext = withLast(statementsToSendWithNext.subList(0, lastIndex), merged);
+    if (queryToSendWithNext != null && queryToSendWithNext.statement.equals(last)) {
+      queryToSendWithNext = new DeferredQuery(merged, queryToSendWithNext.consumer);
     }
     return true;
   }
 
   /**
-   * Runs a query ahead of the next statement, in the same round trip if the driver can do that.
-   *
-   * @param query nothing but {@code select} and its columns, since settings may add further ones
+   * Selects columns that need no table ahead of the next statement, in the same round trip if the
+   * driver can do that. Settings may add further columns to the row.
    */
-  public void queryWithNextStatement(String query, RowConsumer consumer) throws SQLException {
+  public void selectWithNextStatement(String columns, RowConsumer consumer) throws SQLException {
+    SetupStatement query = SetupStatement.select(columns);
     if (dialect.canSendQueriesInOneRoundTrip(connection)) {
       deferStatement(query);
       queryToSendWithNext = new DeferredQuery(query, consumer);
     } else {
-      forEachRow(query, consumer);
+      forEachRow(query.sql(), consumer);
     }
   }
 
-  private void deferStatement(String sql) {
+  private void deferStatement(SetupStatement statement) {
     // If no setting waits any more, a statement has run, which an early commit would commit too.
     canCommitEarlyAndRestart &= !statementsToSendWithNext.isEmpty();
-    statementsToSendWithNext = concatLists(statementsToSendWithNext, List.of(sql));
+    statementsToSendWithNext = withLast(statementsToSendWithNext, statement);
   }
 
   /** Restores the settings of the session. If that fails, nobody may use the connection again. */

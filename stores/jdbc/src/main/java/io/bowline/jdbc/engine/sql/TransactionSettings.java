@@ -13,18 +13,18 @@ import java.util.List;
  *     statements are all that another one like it needs
  */
 record TransactionSettings(
-    List<String> deferredStatements,
+    List<SetupStatement> deferredStatements,
     Dialect.SettingRestorer sessionSettingsRestorer,
     boolean canCommitEarlyAndRestart) {
   static final TransactionSettings NONE = new TransactionSettings(List.of(), () -> {}, false);
 
   /** All settings of a transaction of Bowline's own; they end with it. */
-  static TransactionSettings ofOwnTransaction(String... statements) {
+  static TransactionSettings ofOwnTransaction(SetupStatement... statements) {
     return new TransactionSettings(List.of(statements), () -> {}, true);
   }
 
   /** Settings that end with the transaction. */
-  static TransactionSettings transactionScoped(String... statements) {
+  static TransactionSettings transactionScoped(SetupStatement... statements) {
     return new TransactionSettings(List.of(statements), () -> {}, false);
   }
 

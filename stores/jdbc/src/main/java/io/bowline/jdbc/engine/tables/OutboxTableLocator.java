@@ -13,8 +13,8 @@ import java.util.function.Supplier;
  * Finds out which outbox table a transaction writes to, usually without a round trip. Thread-safe.
  */
 final class OutboxTableLocator {
-  private static final String POSTGRESQL_TABLE_ID_QUERY =
-      "select cast(to_regclass('bowline_outbox') as oid)";
+  private static final String POSTGRESQL_TABLE_ID_COLUMN =
+      "cast(to_regclass('bowline_outbox') as oid)";
 
   private static final String MYSQL_OUTBOX_TABLE_COUNT_QUERY =
       "select count(*) from information_schema.tables where table_name = 'bowline_outbox'";
@@ -48,8 +48,8 @@ final class OutboxTableLocator {
     DatabaseAddress address = findAddress(transaction);
     AtomicLong tableId = new AtomicLong();
     if (transaction.dialect().equals(Dialects.POSTGRESQL)) {
-      transaction.queryWithNextStatement(
-          POSTGRESQL_TABLE_ID_QUERY, row -> tableId.set(row.getLong(1)));
+      transaction.selectWithNextStatement(
+          POSTGRESQL_TABLE_ID_COLUMN, row -> tableId.set(row.getLong(1)));
     }
     return () -> new TableLocation(address, tableId.get());
   }
