@@ -19,6 +19,7 @@ import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
 import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
 import io.bowline.outbox.engine.lane.OutboxMeters;
 import io.bowline.outbox.engine.lane.RelayLane;
+import io.bowline.outbox.engine.lane.RelayLaneContext;
 import io.bowline.outbox.engine.lane.RelayLaneExecutors;
 import io.bowline.outbox.engine.lane.RelayLeaseValidity;
 import io.bowline.outbox.engine.lane.RelayMemoryLimit;
@@ -172,23 +173,23 @@ public final class RelayEngine implements AutoCloseable {
             ? separate
             : new RelayLaneExecutors(
                 shared.withFallback(lanePool), shared.withFallback(senderPool));
+    RelayLaneContext context =
+        new RelayLaneContext(
+            relayStore,
+            term,
+            readScheduler,
+            memory,
+            destinations,
+            attempts,
+            deletes,
+            meters,
+            relayLog,
+            steady,
+            separate,
+            clock::nanos,
+            this::wakeReader);
     for (int lane = 0; lane < store.lanes(); lane++) {
-      lanes.add(
-          new RelayLane(
-              lane,
-              relayStore,
-              term,
-              readScheduler,
-              memory,
-              destinations,
-              attempts,
-              deletes,
-              meters,
-              relayLog,
-              steady,
-              separate,
-              clock::nanos,
-              this::wakeReader));
+      lanes.add(new RelayLane(lane, context));
     }
     this.leases =
         new RelayLeaseCoordinator(

@@ -7,15 +7,12 @@ import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
 import io.bowline.outbox.engine.deleting.ConfirmedRowTracker;
 import io.bowline.outbox.engine.reading.OutboxLaneReadPlanner;
 import io.bowline.outbox.engine.reading.OutboxReadRequest;
-import io.bowline.outbox.engine.reading.OutboxReadScheduler;
 import io.bowline.outbox.engine.reading.RelayLaneReadCallbacks;
 import io.bowline.outbox.engine.sending.OutboxLaneQueue;
 import io.bowline.outbox.engine.sending.OutboxLaneQueue.RefusedRow;
 import io.bowline.outbox.engine.sending.OutboxLaneQueue.StallSummary;
 import io.bowline.outbox.engine.sending.RelayDestination;
-import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
 import io.bowline.outbox.engine.sending.RelaySendStall;
-import io.bowline.outbox.engine.store.RelayStore;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -25,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,18 +34,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   private static final long STALL_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final int lane;
-  private final RelayStore store;
-  private final RelayLeaseValidity leaseValidity;
-  private final RelayMemoryLimit memory;
-  private final RelayDestinationRegistry destinations;
-  private final RowSendDispatcher sendDispatcher;
-  private final ConfirmedRowDeleter rowDeleter;
-  private final OutboxMeters meters;
-  private final RelayWarningLog log;
-  private final RelayLaneExecutors steadyTrafficThreads;
-  private final RelayLaneExecutors backlogThreads;
-  private final LongSupplier nanoClock;
-  private final Runnable wakeReader;
+  private final RelayLaneContext relay;
   private final Queue<Consumer<OutboxLaneQueue>> pendingQueueUpdates =
       new ConcurrentLinkedQueue<>();
   private final AtomicInteger pendingTaskRequests = new AtomicInteger();
@@ -77,45 +62,18 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   private volatile boolean hasOverdueKeys;
   private volatile List<RelaySendStall> stalls = List.of();
 
-  /**
-   * All lanes of a relay share these collaborators, which are thread-safe.
-   *
-   * @param steadyTrafficThreads serve the lane while its reads return few rows
-   * @param backlogThreads serve it while it is behind, when work in parallel pays
-   * @param wakeReader notifies the reader of a request that should not wait for its next poll
-   */
-  public RelayLane(
-      int lane,
-      RelayStore store,
-      RelayLeaseValidity leaseValidity,
-      OutboxReadScheduler pace,
-      RelayMemoryLimit memory,
-      RelayDestinationRegistry destinations,
-      RowSendDispatcher sendDispatcher,
-      ConfirmedRowDeleter rowDeleter,
-      OutboxMeters meters,
-      RelayWarningLog log,
-      RelayLaneExecutors steadyTrafficThreads,
-      RelayLaneExecutors backlogThreads,
-      LongSupplier nanoClock,
-      Runnable wakeReader) {
+  public RelayLane(int lane, RelayLaneContext relay) {
     this.lane = lane;
-    this.store = store;
-    this.leaseValidity = leaseValidity;
-    this.memory = memory;
-    this.destinations = destinations;
-    this.sendDispatcher = sendDispatcher;
-    this.rowDeleter = rowDeleter;
-    this.meters = meters;
-    this.log = log;
-    this.steadyTrafficThreads = steadyTrafficThreads;
-    this.backlogThreads = backlogThreads;
-    this.nanoClock = nanoClock;
-    this.wakeReader = wakeReader;
-    this.stallsCheckedAtNanos = nanoClock.getAsLong();
-    this.queue = new OutboxLaneQueue(destinations::destinationOf);
+    this.relay = relay;
+    this.stallsCheckedAtNanos = relay.nowNanos();
+    this.queue = new OutboxLaneQueue(relay.destinations()::destinationOf);
     this.readPlanner =
-        new OutboxLaneReadPlanner(queue, destinations, pace, store.canSeek(), stallsCheckedAtNanos);
+        new OutboxLaneReadPlanner(
+            queue,
+            relay.destinations(),
+            relay.readScheduler(),
+            relay.store().canSeek(),
+            stallsCheckedAtNanos);
   }
 
   public @Nullable LaneLease lease() {
@@ -193,8 +151,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   @Override
   public void deliverReadResult(OutboxReadRequest request, OutboxReadRequest.ReadResult answer) {
     readPlanner.markAnswered();
-    postQueueUpdate(
-        same -> readPlanner.acceptReadResult(request, answer, lease, nanoClock.getAsLong()));
+    postQueueUpdate(same -> readPlanner.acceptReadResult(request, answer, lease, relay.nowNanos()));
   }
 
   /** Marks the lane as behind, so that it asks the store for unread rows. */
@@ -227,7 +184,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
 
   @Override
   public boolean canSend(LaneLease readLease) {
-    return leaseValidity.isValid() && readLease.equals(lease) && !releasingLease;
+    return relay.leaseValidity().isValid() && readLease.equals(lease) && !releasingLease;
   }
 
   @Override
@@ -249,7 +206,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   }
 
   private RelayLaneExecutors threadsForCurrentLoad() {
-    return readPlanner.isBehind() ? backlogThreads : steadyTrafficThreads;
+    return readPlanner.isBehind() ? relay.backlogThreads() : relay.steadyTrafficThreads();
   }
 
   private void runTask() {
@@ -257,14 +214,14 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
     try {
       processEventsAndRows();
     } catch (RuntimeException | Error failure) {
-      log.logLaneFailure(lane, failure);
+      relay.log().logLaneFailure(lane, failure);
     }
     hasUnfinishedRows =
         queue.unconfirmedCount() > 0 || queue.confirmedRows().hasRowsAwaitingDeletion();
     hasOverdueKeys = queue.hasOverdueConfirms();
     stalls = hasUnfinishedRows ? stalls : List.of();
     hasUnfinishedRows |= readPlanner.isSkippingStalledRows();
-    memory.add(queue.unconfirmedBytes() - bytesInMemory);
+    relay.memory().add(queue.unconfirmedBytes() - bytesInMemory);
     bytesInMemory = queue.unconfirmedBytes();
     if (!pendingTaskRequests.compareAndSet(seen, 0)) {
       pendingTaskRequests.set(1);
@@ -282,7 +239,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
       }
     }
     LaneLease mine = lease;
-    if (mine == null || !leaseValidity.isValid()) {
+    if (mine == null || !relay.leaseValidity().isValid()) {
       dropUnsentRowsFromMemory();
       finishReleaseIfIdle(null);
       return;
@@ -302,8 +259,8 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
     sendReadyRows(mine);
     parkRefusedAndDeleteConfirmed(mine);
     if (mine.equals(lease)
-        && readPlanner.requestRows(mine, memory.isFull(), nanoClock.getAsLong())) {
-      wakeReader.run();
+        && readPlanner.requestRows(mine, relay.memory().isFull(), relay.nowNanos())) {
+      relay.wakeReader().run();
     }
   }
 
@@ -324,7 +281,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
 
   /** Finds stalled destinations and keys, and lets reads skip their rows. */
   private void checkStalls() {
-    long now = nanoClock.getAsLong();
+    long now = relay.nowNanos();
     if (now - stallsCheckedAtNanos < STALL_CHECK_INTERVAL_NANOS) {
       return;
     }
@@ -336,18 +293,18 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
         stall.destination().sendQueue().returnCancelledSends();
       }
     }
-    readPlanner.skipStalledGroups(found, memory.isFull(), now);
+    readPlanner.skipStalledGroups(found, relay.memory().isFull(), now);
   }
 
   private void finishReleaseIfIdle(@Nullable LaneLease heldLease) {
     if (releasingLease && queue.confirmedRows().isDeleting()) {
-      rowDeleter.deleteWithoutDelay();
+      relay.rowDeleter().deleteWithoutDelay();
     } else if (releasingLease && queue.keysInFlight() == 0) {
       dropUnsentRowsFromMemory();
       try {
         if (heldLease != null) {
           lease = null;
-          store.releaseLane(heldLease);
+          relay.store().releaseLane(heldLease);
         }
       } finally {
         if (relayClosing) {
@@ -359,22 +316,26 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   }
 
   private void sendReadyRows(LaneLease heldLease) {
-    long now = nanoClock.getAsLong();
+    long now = relay.nowNanos();
     for (RelayDestination unknown : queue.destinationsAwaitingLookup()) {
-      destinations.startLaneCountLookup(
-          unknown, now, failure -> log.logNotSent(lane, unknown, failure));
+      relay
+          .destinations()
+          .startLaneCountLookup(
+              unknown, now, failure -> relay.log().logNotSent(lane, unknown, failure));
     }
-    while (leaseValidity.isValid() && heldLease.equals(lease)) {
+    while (relay.leaseValidity().isValid() && heldLease.equals(lease)) {
       List<OutboxRow> run = queue.takeRowsOfNextKey(now);
       if (run.isEmpty()) {
         return;
       }
-      sendDispatcher.queueRowsForSending(
-          this,
-          heldLease,
-          run,
-          queue.destinationOfRow(run.get(0).id()),
-          threadsForCurrentLoad().batchSendExecutor());
+      relay
+          .sendDispatcher()
+          .queueRowsForSending(
+              this,
+              heldLease,
+              run,
+              queue.destinationOfRow(run.get(0).id()),
+              threadsForCurrentLoad().batchSendExecutor());
     }
   }
 
@@ -391,7 +352,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
           readPlanner.recordConfirmTime(nowNanos);
           queue.recordConfirm(rowId);
           confirmCount.lazySet(confirmCount.get() + 1);
-          meters.countSent();
+          relay.meters().countSent();
         });
   }
 
@@ -399,23 +360,23 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   private void parkRefusedAndDeleteConfirmed(LaneLease heldLease) {
     for (RefusedRow one : queue.refusedRows()) {
       readPlanner.withdrawRequest(); // an earlier read could return later rows of the parked key
-      if (!store.park(heldLease, one.row(), one.reason())) {
+      if (!relay.store().park(heldLease, one.row(), one.reason())) {
         loseToOtherRelay(heldLease);
         return;
       }
       queue.removeParked(one);
-      meters.countParked();
-      log.logParked(lane, one);
+      relay.meters().countParked();
+      relay.log().logParked(lane, one);
     }
     ConfirmedRowTracker confirmed = queue.confirmedRows();
     if (confirmed.hasRowsAwaitingDeletion()) {
       Map<Long, String> rows = confirmed.beginDeletion();
       ConfirmedRowDeleter.DeletionListener listener =
           (held, failure) -> onDeletionEnded(heldLease, rows, held, failure);
-      rowDeleter.add(new ConfirmedRowDeleter.LaneDeletion(heldLease, rows, listener));
+      relay.rowDeleter().add(new ConfirmedRowDeleter.LaneDeletion(heldLease, rows, listener));
     }
     if (confirmed.isDeleting() && readPlanner.needsImmediateDeletion()) {
-      rowDeleter.deleteWithoutDelay();
+      relay.rowDeleter().deleteWithoutDelay();
     }
   }
 
@@ -433,7 +394,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
           }
         });
     if (failure != null) {
-      log.logLaneFailure(lane, failure);
+      relay.log().logLaneFailure(lane, failure);
     }
     scheduleTask();
   }
@@ -446,7 +407,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
     if (heldLease.equals(lease)) {
       lease = null;
       dropUnsentRowsFromMemory();
-      log.logLanesLostToOtherRelay(List.of(lane));
+      relay.log().logLanesLostToOtherRelay(List.of(lane));
     }
   }
 }

@@ -124,21 +124,22 @@ public final class SteppedRelay implements AutoCloseable {
 
   private RelayLane createLane(int number) {
     OutboxMeters meters = new OutboxMeters(null, outbox.name());
-    return new RelayLane(
-        number,
-        store,
-        term,
-        pace,
-        memory,
-        destinations,
-        attempts,
-        deletes,
-        meters,
-        log,
-        new RelayLaneExecutors(tasks::add, handOvers::add),
-        new RelayLaneExecutors(tasks::add, handOvers::add),
-        nanos::get,
-        () -> {});
+    RelayLaneContext context =
+        new RelayLaneContext(
+            store,
+            term,
+            pace,
+            memory,
+            destinations,
+            attempts,
+            deletes,
+            meters,
+            log,
+            new RelayLaneExecutors(tasks::add, handOvers::add),
+            new RelayLaneExecutors(tasks::add, handOvers::add),
+            nanos::get,
+            () -> {});
+    return new RelayLane(number, context);
   }
 
   private void lookedUp() {
