@@ -89,98 +89,127 @@ final class BrokerMoveRunner {
   long reportPlanAndCountLetters() {
     List<TopicBrokerPlacement> recorded = movePlacements.placementsOfMovingTopics();
     for (TopicSpec topic : plan.topics()) {
-      progress.accept(
-          "Topic %s: %s on %s, %s on %s"
-              .formatted(
-                  topic.topic(),
-                  Plural.of(oldBroker.transport().lanes(topic.topic()), "lane"),
-                  oldBroker,
-                  topic.lanes(),
-                  newBroker));
-      if (topic.lanes() == 1
-          && request.lanes().isEmpty()
-          && newBroker.laneCount(topic.topic()).isEmpty()) {
-        progress.accept(
-            "  a single lane is one partition on Kafka and one queue on RabbitMQ, so only one"
-                + " instance of each group works: choose more with --lanes");
-      }
-      long limit = newBrokerMaxMessageBytes(topic.topic());
-      if (limit == Long.MAX_VALUE && !alreadyMoved) {
-        findings.add(
-            Check.notice("message-size", "topic " + topic.topic() + " on " + newBroker)
-                .unverifiable(
-                    "the broker does not report its limit",
-                    "Compare it with your largest messages yourself"));
-      }
-      if (limit < oldBroker.admin().maxMessageBytes(topic.topic()).orElse(0)) {
-        progress.accept(
-            "  the new broker takes messages only up to %s bytes, which is less than before"
-                .formatted(limit));
-      }
+      reportLanes(topic);
+      compareSizeLimits(topic.topic());
       for (String group : topic.groups()) {
-        boolean stored =
-            recorded.stream()
-                .map(TopicBrokerPlacement::owner)
-                .anyMatch(TopicBrokerPlacement.GroupOrOutbox.group(group, topic.topic())::equals);
-        if (!stored && request.deadLetterTopics().isEmpty()) {
-          findings.add(
-              new Finding(
-                  Check.warning("dead-letters", "group " + group + " of " + topic.topic()),
-                  Finding.Status.UNVERIFIABLE,
-                  "no --store knows the group",
-                  "Dead letters that it has stay on the old broker.",
-                  "Name its --store or its --dead-letters"));
-        }
-        progress.accept(
-            "  group %s: a backlog of %s%s"
-                .formatted(
-                    group,
-                    oldBroker.admin().backlog(topic.topic(), group).messages(),
-                    stored
-                        ? ""
-                        : ". No --store knows it: keep its consumers off the new broker until the"
-                            + " end, and name its --dead-letters"));
+        reportGroup(topic.topic(), group, recorded);
       }
     }
     long letters = 0;
     for (DeadLetterTransfer transfer : deadLetterTransfers) {
-      long limit = newBrokerMaxMessageBytes(transfer.deadLetterTopic());
-      DeadLetterSummary found =
-          transfer.readFromOldBroker(
-              letter -> {
-                if (letter.body().length > limit) {
-                  throw tooLargeFailure(
-                      "Dead letter " + letter.id() + " in " + transfer.deadLetterTopic(),
-                      limit,
-                      "replay or discard it");
-                }
-              });
-      progress.accept(
-          (found.complete() ? "" : "At least ")
-              + Plural.of(found.letters(), "dead letter")
-              + " of "
-              + transfer);
-      if (!transfer.unmovedOriginTopics().isEmpty()) {
-        progress.accept(
-            "  those of %s stay with their topics".formatted(transfer.unmovedOriginTopics()));
-      }
-      if (found.letters() > 0 || !found.complete()) {
-        groupsWithLetters.add(transfer.group());
-      }
-      if (!found.complete()) {
-        incompleteReadFindings.add(
-            new Finding(
-                Check.warning("dead-letters", transfer.toString()),
-                Finding.Status.UNVERIFIABLE,
-                Objects.toString(found.trouble(), found.end().name()),
-                "Not all were counted and measured; the real run fails unless it can move all.",
-                ""));
-      }
+      DeadLetterSummary found = readLettersAndCheckSizes(transfer);
+      reportLetters(transfer, found);
+      recordLettersForLaterChecks(transfer, found);
       letters += found.letters();
     }
     progress.accept(
         "Outboxes to hold: "
             + (plan.outboxes().isEmpty() ? "none" : String.join(", ", plan.outboxes())));
+    reportStayingTopics(recorded);
+    requireOutboxMessagesWithinSizeLimit();
+    return letters;
+  }
+
+  private void reportLanes(TopicSpec topic) {
+    progress.accept(
+        "Topic %s: %s on %s, %s on %s"
+            .formatted(
+                topic.topic(),
+                Plural.of(oldBroker.transport().lanes(topic.topic()), "lane"),
+                oldBroker,
+                topic.lanes(),
+                newBroker));
+    if (topic.lanes() == 1
+        && request.lanes().isEmpty()
+        && newBroker.laneCount(topic.topic()).isEmpty()) {
+      progress.accept(
+          "  a single lane is one partition on Kafka and one queue on RabbitMQ, so only one"
+              + " instance of each group works: choose more with --lanes");
+    }
+  }
+
+  private void compareSizeLimits(String topic) {
+    long limit = newBrokerMaxMessageBytes(topic);
+    if (limit == Long.MAX_VALUE && !alreadyMoved) {
+      findings.add(
+          Check.notice("message-size", "topic " + topic + " on " + newBroker)
+              .unverifiable(
+                  "the broker does not report its limit",
+                  "Compare it with your largest messages yourself"));
+    }
+    if (limit < oldBroker.admin().maxMessageBytes(topic).orElse(0)) {
+      progress.accept(
+          "  the new broker takes messages only up to %s bytes, which is less than before"
+              .formatted(limit));
+    }
+  }
+
+  private void reportGroup(String topic, String group, List<TopicBrokerPlacement> recorded) {
+    boolean stored =
+        recorded.stream()
+            .map(TopicBrokerPlacement::owner)
+            .anyMatch(GroupOrOutbox.group(group, topic)::equals);
+    if (!stored && request.deadLetterTopics().isEmpty()) {
+      findings.add(
+          new Finding(
+              Check.warning("dead-letters", "group " + group + " of " + topic),
+              Finding.Status.UNVERIFIABLE,
+              "no --store knows the group",
+              "Dead letters that it has stay on the old broker.",
+              "Name its --store or its --dead-letters"));
+    }
+    progress.accept(
+        "  group %s: a backlog of %s%s"
+            .formatted(
+                group,
+                oldBroker.admin().backlog(topic, group).messages(),
+                stored
+                    ? ""
+                    : ". No --store knows it: keep its consumers off the new broker until the"
+                        + " end, and name its --dead-letters"));
+  }
+
+  private DeadLetterSummary readLettersAndCheckSizes(DeadLetterTransfer transfer) {
+    long limit = newBrokerMaxMessageBytes(transfer.deadLetterTopic());
+    return transfer.readFromOldBroker(
+        letter -> {
+          if (letter.body().length > limit) {
+            throw tooLargeFailure(
+                "Dead letter " + letter.id() + " in " + transfer.deadLetterTopic(),
+                limit,
+                "replay or discard it");
+          }
+        });
+  }
+
+  private void reportLetters(DeadLetterTransfer transfer, DeadLetterSummary found) {
+    progress.accept(
+        (found.complete() ? "" : "At least ")
+            + Plural.of(found.letters(), "dead letter")
+            + " of "
+            + transfer);
+    if (!transfer.unmovedOriginTopics().isEmpty()) {
+      progress.accept(
+          "  those of %s stay with their topics".formatted(transfer.unmovedOriginTopics()));
+    }
+  }
+
+  private void recordLettersForLaterChecks(DeadLetterTransfer transfer, DeadLetterSummary found) {
+    if (found.letters() > 0 || !found.complete()) {
+      groupsWithLetters.add(transfer.group());
+    }
+    if (!found.complete()) {
+      incompleteReadFindings.add(
+          new Finding(
+              Check.warning("dead-letters", transfer.toString()),
+              Finding.Status.UNVERIFIABLE,
+              Objects.toString(found.trouble(), found.end().name()),
+              "Not all were counted and measured; the real run fails unless it can move all.",
+              ""));
+    }
+  }
+
+  private void reportStayingTopics(List<TopicBrokerPlacement> recorded) {
     movePlacements.placementsOnOldBroker().stream()
         .filter(one -> !recorded.contains(one))
         .forEach(
@@ -188,8 +217,6 @@ final class BrokerMoveRunner {
                 progress.accept(
                     "Topic %s stays on the old broker, where %s uses it"
                         .formatted(one.topic(), one.owner())));
-    requireOutboxMessagesWithinSizeLimit();
-    return letters;
   }
 
   private long newBrokerMaxMessageBytes(String topic) {

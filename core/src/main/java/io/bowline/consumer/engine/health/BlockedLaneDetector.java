@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
@@ -73,6 +74,24 @@ final class BlockedLaneDetector {
     }
   }
 
+  /**
+   * Why a lane takes no more messages; several reasons can apply.
+   *
+   * @param full whether its share of memory was full since the last check
+   * @param transportLimit the transport's limit that it has reached
+   * @param paced whether the broker's prefetch may hold its messages back while handlers are idle
+   */
+  private record Congestion(boolean full, @Nullable String transportLimit, boolean paced) {
+    boolean isAtLimit() {
+      return full || transportLimit != null;
+    }
+
+    /** The limit that health names; null stands for the lane's share of memory. */
+    @Nullable String limitText() {
+      return full ? null : Objects.requireNonNullElse(transportLimit, PREFETCH_LIMIT_TEXT);
+    }
+  }
+
   BlockedLaneDetector(IntSupplier concurrency, StuckMessageScanner scan) {
     this.scan = scan;
     this.concurrency = concurrency;
@@ -92,52 +111,83 @@ final class BlockedLaneDetector {
       long nowNanos) {
     Map<AssignedLaneState, LaneSaturation> before = lanesFilledByOneKey;
     lanesFilledByOneKey = new HashMap<>();
-    boolean idle =
-        held.allLanes().stream().mapToInt(AssignedLaneState::runningCount).sum()
-            < concurrency.getAsInt();
-    List<BlockedLane> waiting = new ArrayList<>();
+    boolean hasIdleHandlers =
+        AssignedLaneState.runningCount(held.allLanes()) < concurrency.getAsInt();
+    List<BlockedLane> blocked = new ArrayList<>();
     for (AssignedLaneState lane : held.allLanes()) {
-      boolean full = lane.wasFullSinceHealthCheck;
+      Congestion congestion =
+          findCongestion(lane, reachedLimitOfLane, prefetches && hasIdleHandlers);
       lane.wasFullSinceHealthCheck = false;
-      String limit =
-          lane.messageCount == 0 ? null : reachedLimitOfLane.apply(lane.lane).orElse(null);
-      boolean limited = full || limit != null;
-      boolean paced = prefetches && idle && lane.messageCount >= MIN_MESSAGES_UNDER_PREFETCH;
-      if (lane.messageCount == 0 || !(limited || paced)) {
+      if (congestion == null) {
         continue;
       }
       lane.lastCongestedNanos = nowNanos;
-      List<KeyMessageCount> runs = groupByKeyLargestFirst(lane);
-      KeyMessageCount longest = runs.get(0);
-      LaneSaturation crowd = null;
-      if (idle && (full || paced) && longest.fillsMostOfLane(lane)) {
-        crowd = updateFilledByOneKey(before.get(lane), longest.firstMessage, nowNanos);
-        lanesFilledByOneKey.put(lane, crowd);
+      List<KeyMessageCount> keys = groupByKeyLargestFirst(lane);
+      KeyMessageCount largest = keys.get(0);
+      if (hasIdleHandlers
+          && (congestion.full || congestion.paced)
+          && largest.fillsMostOfLane(lane)) {
+        lanesFilledByOneKey.put(
+            lane, updateFilledByOneKey(before.get(lane), largest.firstMessage, nowNanos));
       }
-      KeyMessageCount blocked =
-          runs.stream().filter(run -> isBlocked(run, idle, nowNanos)).findFirst().orElse(null);
-      if (limited
-          && blocked != null
-          && (lane.waitingKeyCount() == 0 || 2 * blocked.messageCount > lane.messageCount)) {
-        waiting.add(diagnoseBlockingKey(blocked, full ? null : limit, nowNanos));
-      } else if (crowd != null
-          && nowNanos - crowd.sinceNanos >= SLOW_THRESHOLD_NANOS
-          && (limited || lane.arrivalCount() > crowd.arrivalsAtStart)) {
-        boolean fails =
-            crowd.lastFailureClass != null
-                && nowNanos - crowd.failedAtNanos < FAILING_THRESHOLD_NANOS;
-        BlockedLane.Cause cause = fails ? BlockedLane.Cause.ALL_FAILING : BlockedLane.Cause.BUSY;
-        waiting.add(
-            newBlockedLane(
-                longest,
-                full ? null : limit == null ? PREFETCH_LIMIT_TEXT : limit,
-                cause,
-                crowd.lastFailureClass,
-                crowd.sinceNanos));
-      }
+      findBlockingKey(lane, keys, congestion, hasIdleHandlers, nowNanos)
+          .or(() -> findFillingKey(lane, largest, congestion, nowNanos))
+          .ifPresent(blocked::add);
     }
-    waiting.sort(Comparator.comparingInt(BlockedLane::lane));
-    return waiting;
+    blocked.sort(Comparator.comparingInt(BlockedLane::lane));
+    return blocked;
+  }
+
+  /** Returns null if the lane can take more messages. */
+  private static @Nullable Congestion findCongestion(
+      AssignedLaneState lane,
+      IntFunction<Optional<String>> reachedLimitOfLane,
+      boolean mayBePaced) {
+    if (lane.messageCount == 0) {
+      return null;
+    }
+    Congestion found =
+        new Congestion(
+            lane.wasFullSinceHealthCheck,
+            reachedLimitOfLane.apply(lane.lane).orElse(null),
+            mayBePaced && lane.messageCount >= MIN_MESSAGES_UNDER_PREFETCH);
+    return found.isAtLimit() || found.paced ? found : null;
+  }
+
+  /** Finds a key whose first message fails or hangs, and so keeps the lane at a limit. */
+  private Optional<BlockedLane> findBlockingKey(
+      AssignedLaneState lane,
+      List<KeyMessageCount> keys,
+      Congestion congestion,
+      boolean hasIdleHandlers,
+      long nowNanos) {
+    if (!congestion.isAtLimit()) {
+      return Optional.empty();
+    }
+    return keys.stream()
+        .filter(key -> isBlocked(key, hasIdleHandlers, nowNanos))
+        .findFirst()
+        .filter(key -> lane.waitingKeyCount() == 0 || 2 * key.messageCount > lane.messageCount)
+        .map(key -> diagnoseBlockingKey(key, congestion.limitText(), nowNanos));
+  }
+
+  /** Reports the largest key if it has filled the lane for long, even if it makes progress. */
+  private Optional<BlockedLane> findFillingKey(
+      AssignedLaneState lane, KeyMessageCount largest, Congestion congestion, long nowNanos) {
+    LaneSaturation filled = lanesFilledByOneKey.get(lane);
+    if (filled == null || nowNanos - filled.sinceNanos < SLOW_THRESHOLD_NANOS) {
+      return Optional.empty();
+    }
+    if (!congestion.isAtLimit() && lane.arrivalCount() <= filled.arrivalsAtStart) {
+      return Optional.empty(); // nothing shows that the broker has more for this lane
+    }
+    boolean fails =
+        filled.lastFailureClass != null
+            && nowNanos - filled.failedAtNanos < FAILING_THRESHOLD_NANOS;
+    BlockedLane.Cause cause = fails ? BlockedLane.Cause.ALL_FAILING : BlockedLane.Cause.BUSY;
+    return Optional.of(
+        newBlockedLane(
+            largest, congestion.limitText(), cause, filled.lastFailureClass, filled.sinceNanos));
   }
 
   private static LaneSaturation updateFilledByOneKey(
