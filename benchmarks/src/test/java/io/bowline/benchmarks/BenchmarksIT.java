@@ -165,20 +165,20 @@ final class BenchmarksIT {
     List<String> orders =
         List.of(
             "hand-written",
-            "hand-written, in order",
-            "Bowline in plain Java",
             "Bowline's starter",
-            "Bowline's starter, as recommended",
             "Bowline's starter, immediate appends",
-            "Bowline's starter, JPA",
             "gruelbox",
-            "Spring Modulith");
+            "Spring Modulith",
+            "Bowline's starter, JPA",
+            "Bowline in plain Java");
     List<String> backlogs =
         List.of(
             "hand-written", "Bowline's starter", "Bowline's starter, 16 messages in a transaction");
-    // Each table of rates is followed by one of requests.
+    // Each table of rates is followed by one of requests, and one of the first minute.
     assertEquals(
-        Stream.of(orders, orders, backlogs, backlogs).flatMap(List::stream).toList(),
+        Stream.of(orders, orders, orders, backlogs, backlogs, backlogs)
+            .flatMap(List::stream)
+            .toList(),
         ways(printed),
         printed);
   }

@@ -26,12 +26,13 @@ public record MeasurementResult(long messages, ResourceUsageMeter.Usage usage) {
   /** Prints a line during the run, and the costliest threads if the options ask for them. */
   public MeasurementResult printProgress(BenchmarkOptions options, int round, String name) {
     System.err.printf(
-        "  %-9s %-28s %,11.0f msg/s %8.3f us %,8.0f B%n",
+        "  %-9s %-28s %,11.0f msg/s %8.3f us %,8.0f B, compiler %3.0f %%%n",
         round < 0 ? "warm-up" : "round " + (round + 1),
         name,
         messagesPerSecond(),
         cpuMicrosPerMessage(),
-        allocatedBytesPerMessage());
+        allocatedBytesPerMessage(),
+        100.0 * usage.compilerNanos() / usage.elapsedNanos());
     if (options.printsThreadCosts()) {
       System.err.print(usage.costs().describeCostliestThreads(messages));
     }

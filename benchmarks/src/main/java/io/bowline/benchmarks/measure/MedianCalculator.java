@@ -21,15 +21,20 @@ public final class MedianCalculator {
    */
   public static String formatRateRatios(
       List<MeasurementResult> contestantResults, List<MeasurementResult> baselineResults) {
+    return formatRateRatios(
+        contestantResults, baselineResults, MeasurementResult::messagesPerSecond);
+  }
+
+  /** Formats the same ratios for results of any type, whose rates this function returns. */
+  public static <T> String formatRateRatios(
+      List<T> contestantResults, List<T> baselineResults, ToDoubleFunction<T> rate) {
     double[] ratios = new double[contestantResults.size()];
     for (int i = 0; i < ratios.length; i++) {
       ratios[i] =
-          contestantResults.get(i).messagesPerSecond() / baselineResults.get(i).messagesPerSecond();
+          rate.applyAsDouble(contestantResults.get(i)) / rate.applyAsDouble(baselineResults.get(i));
     }
     Arrays.sort(ratios);
-    double ofMedians =
-        of(contestantResults, MeasurementResult::messagesPerSecond)
-            / of(baselineResults, MeasurementResult::messagesPerSecond);
+    double ofMedians = of(contestantResults, rate) / of(baselineResults, rate);
     return String.format(
         Locale.ROOT, "%.2f (%.2f to %.2f)", ofMedians, ratios[0], ratios[ratios.length - 1]);
   }

@@ -2,9 +2,11 @@
 package io.bowline.benchmarks.measure;
 
 import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Measures the resources of this process: processor time of all its threads, including garbage
@@ -14,6 +16,7 @@ import java.util.Map;
 public final class ResourceUsageMeter {
   private static final OperatingSystemMXBean SYSTEM =
       (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+  private static final CompilationMXBean COMPILER = ManagementFactory.getCompilationMXBean();
   private static final com.sun.management.ThreadMXBean THREADS =
       (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -24,6 +27,7 @@ public final class ResourceUsageMeter {
   private final ThreadCpuMeter costs = new ThreadCpuMeter();
 
   private final Map<Long, Long> startBytesByThread = allocatedByThread();
+  private final long startCompilerMillis = COMPILER.getTotalCompilationTime();
   private final long startCpuNanos = SYSTEM.getProcessCpuTime();
   private final long startNanos = System.nanoTime();
 
@@ -33,20 +37,27 @@ public final class ResourceUsageMeter {
   /**
    * The resources used since a meter was created.
    *
+   * @param compilerNanos how long the JIT compilers were at work
    * @param costs the resources by thread, which are still being counted
    */
   public record Usage(
-      long elapsedNanos, long cpuNanos, long allocatedBytes, ThreadCpuMeter costs) {}
+      long elapsedNanos,
+      long cpuNanos,
+      long compilerNanos,
+      long allocatedBytes,
+      ThreadCpuMeter costs) {}
 
   /** The resources used until now. */
   public Usage read() {
     long nanos = System.nanoTime() - startNanos;
     long cpuNanos = SYSTEM.getProcessCpuTime() - startCpuNanos;
+    long compilerNanos =
+        TimeUnit.MILLISECONDS.toNanos(COMPILER.getTotalCompilationTime() - startCompilerMillis);
     long bytes = 0;
     for (Map.Entry<Long, Long> thread : allocatedByThread().entrySet()) {
       bytes += thread.getValue() - startBytesByThread.getOrDefault(thread.getKey(), 0L);
     }
-    return new Usage(nanos, cpuNanos - costs.compilerAndProxyNanos(), bytes, costs);
+    return new Usage(nanos, cpuNanos - costs.compilerAndProxyNanos(), compilerNanos, bytes, costs);
   }
 
   private static Map<Long, Long> allocatedByThread() {

@@ -11,18 +11,17 @@ import javax.management.ObjectName;
 final class KafkaRequestCounter {
   private KafkaRequestCounter() {}
 
-  /** The requests so far of the open producers and consumers whose client ids begin like this. */
-  static double count(String clientIdPrefix) throws JMException {
+  /** The requests so far of the open producers and consumers. */
+  static long count() throws JMException {
     MBeanServer beans = ManagementFactory.getPlatformMBeanServer();
     double requests = 0;
     for (String kind : List.of("producer", "consumer")) {
       ObjectName clients =
-          new ObjectName(
-              "kafka.%1$s:type=%1$s-metrics,client-id=%2$s*".formatted(kind, clientIdPrefix));
+          new ObjectName("kafka.%1$s:type=%1$s-metrics,client-id=*".formatted(kind));
       for (ObjectName client : beans.queryNames(clients, null)) {
         requests += (Double) beans.getAttribute(client, "request-total");
       }
     }
-    return requests;
+    return (long) requests;
   }
 }

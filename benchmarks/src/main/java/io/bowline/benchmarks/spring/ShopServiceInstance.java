@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.spring;
 
-import io.bowline.benchmarks.measure.IsolatedModuleLoader;
-import io.bowline.benchmarks.measure.PreciseWaiter;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.benchmarks.measure.BenchmarkJvm;
+import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.servers.BenchmarkDatabase;
 import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
 import io.bowline.benchmarks.servers.LatencyProxy;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
-import java.lang.reflect.Method;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import javax.management.JMException;
 
-/** A service with a schema and a topic of its own, 2 ms from its database. */
+/** A running service with a JVM, a schema and a topic of its own, 2 ms from its database. */
 final class ShopServiceInstance implements AutoCloseable {
   /**
    * The number of handlers is half of the default pool, which is what the starter gives to a
@@ -24,39 +25,49 @@ final class ShopServiceInstance implements AutoCloseable {
   private static final int HANDLERS = 5;
 
   private static final int LANES = 2 * HANDLERS;
-  private static final Duration CHECK_INTERVAL = Duration.ofMillis(2);
   private static final String CREATE_TABLES_SQL =
       """
       create schema %1$s;
       create table %1$s.orders (id uuid primary key, customer text, cents bigint);
       create table %1$s.invoices (order_id uuid, cents bigint);
       create table %1$s.unsent (id bigserial primary key, key_name text not null, body bytea not null);
-      create table %1$s.key_locks (key_name text primary key, messages bigint not null);
       create table %1$s.seen (id uuid primary key, at timestamptz default now());
       create index on %1$s.seen (at)
       """;
 
   private final String schemaAndTopicName = "shop" + Long.toString(System.nanoTime(), 36);
-  private final IsolatedModuleLoader module;
   private final BenchmarkDatabase database;
   private final LatencyProxy databaseProxy;
-  private final Object shop;
-  private final Method placeMethod;
-  private final Method sendMethod;
-  private final Method billedMethod;
+  private final Process process;
+  private long orders;
 
   /**
+   * One way to write or configure the service.
+   *
    * @param kind as the class {@code Shop} takes it
-   * @param extraProperties properties, each as {@code name=value}
+   * @param properties further properties, each as {@code name=value}
    */
+  record Variant(String name, String kind, List<String> properties) {
+    Variant(String name, String kind, String... properties) {
+      this(name, kind, List.of(properties));
+    }
+
+    boolean usesStarter() {
+      return kind.startsWith("starter");
+    }
+
+    boolean usesBowline() {
+      return usesStarter() || kind.equals("plain-java");
+    }
+  }
+
   ShopServiceInstance(
-      IsolatedModuleLoader module,
       BenchmarkDatabase database,
       KafkaBenchmarkBroker kafka,
-      String kind,
-      List<String> extraProperties)
+      Variant variant,
+      ShopProcess.Workload workload,
+      BenchmarkOptions options)
       throws Exception {
-    this.module = module;
     this.database = database;
     database.execute(CREATE_TABLES_SQL.formatted(schemaAndTopicName));
     kafka
@@ -68,7 +79,23 @@ final class ShopServiceInstance implements AutoCloseable {
                 .groups(schemaAndTopicName)
                 .deadLetters(schemaAndTopicName + ".dead"));
     databaseProxy = new LatencyProxy(database.address(), Duration.ofMillis(2));
-    List<String> properties = new ArrayList<>(extraProperties);
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                workload.name(),
+                options.measurementDuration().toString(),
+                String.valueOf(options.printsThreadCosts()),
+                variant.kind));
+    arguments.addAll(propertiesOf(variant, kafka));
+    process = BenchmarkJvm.of(ShopProcess.class, arguments).start();
+    int members = variant.usesBowline() ? 1 : HANDLERS;
+    Patience.until(
+        "all consumers have partitions",
+        () -> !process.isAlive() || countAssignedMembers(kafka) == members);
+  }
+
+  private List<String> propertiesOf(Variant variant, KafkaBenchmarkBroker kafka) {
+    List<String> properties = new ArrayList<>(variant.properties);
     properties.add("spring.application.name=shop");
     properties.add(
         "spring.datasource.url="
@@ -77,30 +104,16 @@ final class ShopServiceInstance implements AutoCloseable {
             + schemaAndTopicName);
     properties.add("shop.topic=" + schemaAndTopicName);
     properties.add("shop.handlers=" + HANDLERS);
-    boolean starter = kind.startsWith("starter");
-    boolean plainJava = kind.equals("plain-java");
-    // The client id says whose requests are counted.
-    String address = kafka.address + "?client.id=" + schemaAndTopicName;
-    if (starter) {
-      properties.add("bowline.address=" + address);
+    if (variant.usesStarter()) {
+      properties.add("bowline.address=" + kafka.address);
       properties.add("bowline.outbox.name=shop");
       properties.add("bowline.create-tables=always");
-    } else if (plainJava) {
-      properties.add("shop.address=" + address);
+    } else if (variant.usesBowline()) {
+      properties.add("shop.address=" + kafka.address);
     } else {
       properties.add("spring.kafka.bootstrap-servers=" + kafka.bootstrapServers);
-      properties.add("spring.kafka.client-id=" + schemaAndTopicName);
     }
-    Class<?> type = module.load("io.bowline.benchmarks.shop.Shop");
-    shop =
-        module.callWithContextClassLoader(
-            () -> type.getConstructor(String.class, List.class).newInstance(kind, properties));
-    placeMethod = type.getMethod("place");
-    sendMethod = type.getMethod("send", int.class);
-    billedMethod = type.getMethod("billed");
-    Patience.until(
-        "all consumers have partitions",
-        () -> countAssignedMembers(kafka) == (starter || plainJava ? 1 : HANDLERS));
+    return properties;
   }
 
   private long countAssignedMembers(KafkaBenchmarkBroker kafka) {
@@ -120,35 +133,22 @@ final class ShopServiceInstance implements AutoCloseable {
         .join();
   }
 
-  void placeOrder() throws Exception {
-    module.callWithContextClassLoader(() -> placeMethod.invoke(shop));
-  }
-
-  /** Sends orders to the topic, without the outbox. */
-  void send(int orders) throws Exception {
-    module.callWithContextClassLoader(() -> sendMethod.invoke(shop, orders));
-  }
-
-  long billedCount() {
-    try {
-      return (Long) billedMethod.invoke(shop);
-    } catch (ReflectiveOperationException failure) {
-      throw new IllegalStateException("The service cannot be asked for its invoices", failure);
-    }
-  }
-
-  void awaitBilled(long orders) {
-    if (!PreciseWaiter.awaitCondition(
-        () -> billedCount() >= orders, CHECK_INTERVAL, Patience.limit())) {
-      throw new IllegalStateException(
-          "Of " + orders + " orders only " + billedCount() + " were billed");
-    }
-  }
-
-  /** Fails unless exactly this many invoices are committed. */
-  void requireInvoices(long orders) {
+  /** Runs one turn, and fails unless there are then as many invoices as orders. */
+  ShopTurn runTurn() throws IOException {
+    process.getOutputStream().write('\n');
+    process.getOutputStream().flush();
+    ShopTurn turn =
+        process
+            .inputReader(UTF_8)
+            .lines()
+            .filter(line -> line.startsWith(ShopTurn.LINE_PREFIX))
+            .findFirst()
+            .map(ShopTurn::parse)
+            .orElseThrow(() -> new IllegalStateException("The service has ended; see above why"));
+    orders += turn.orders();
     Patience.until(
         orders + " invoices are committed", () -> countInvoices() == orders, this::countInvoices);
+    return turn;
   }
 
   private long countInvoices() {
@@ -159,30 +159,24 @@ final class ShopServiceInstance implements AutoCloseable {
     }
   }
 
-  /** What a service has asked of its servers. */
-  record Requests(double databaseRoundTrips, double sqlStatements, double kafkaRequests) {
-    /** What each of these orders has added to an earlier count. */
-    Requests perOrderSince(Requests earlier, long orders) {
-      return new Requests(
-          (databaseRoundTrips - earlier.databaseRoundTrips) / orders,
-          (sqlStatements - earlier.sqlStatements) / orders,
-          (kafkaRequests - earlier.kafkaRequests) / orders);
-    }
+  long databaseRoundTrips() {
+    return databaseProxy.roundTrips();
   }
 
-  Requests countRequests() throws JMException {
-    return new Requests(
-        (double) databaseProxy.roundTrips(),
-        (double) databaseProxy.statements(),
-        KafkaRequestCounter.count(schemaAndTopicName));
+  long sqlStatements() {
+    return databaseProxy.statements();
   }
 
+  /** Ends the JVM, and drops the tables, whose maintenance would slow down the next service. */
   @Override
-  public void close() {
+  public void close() throws IOException, SQLException {
     try (databaseProxy) {
-      ((AutoCloseable) shop).close();
-    } catch (Exception failure) {
-      throw new IllegalStateException("The service did not stop", failure);
+      process.getOutputStream().close();
+      Patience.until("the service has stopped", () -> !process.isAlive());
+    } finally {
+      process.destroyForcibly();
     }
+    database.execute("drop schema " + schemaAndTopicName + " cascade");
+    database.vacuumAndCheckpoint();
   }
 }

@@ -8,15 +8,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * An outbox table with a poller. Unless {@code shop.in-order} is set, messages of a key can
- * overtake each other: in concurrent transactions, and with a second instance.
+ * An outbox table with a poller. Messages of a key can overtake each other: in concurrent
+ * transactions, and with a second instance.
  */
 class HandWrittenOrderService implements ShopOrderService, AutoCloseable {
   private static final int BATCH_SIZE = 500;
@@ -27,21 +26,6 @@ class HandWrittenOrderService implements ShopOrderService, AutoCloseable {
           + BATCH_SIZE
           + " for update skip locked) returning key_name, body";
 
-  /** The row gets its id once its key is locked, so the ids of a key follow the commits. */
-  private static final String APPEND_IN_ORDER_SQL =
-      "with locked as (insert into key_locks as k values (?, 1) on conflict (key_name)"
-          + " do update set messages = k.messages + 1 returning key_name)"
-          + " insert into unsent (key_name, body) select key_name, ? from locked";
-
-  /** Only one poller sends at a time, and Kafka's idempotent producer keeps its order. */
-  private static final String TAKE_BATCH_IN_ORDER_SQL =
-      "with taken as (delete from unsent where id in (select id from unsent"
-          + " where (select pg_try_advisory_xact_lock(1)) order by id limit "
-          + BATCH_SIZE
-          + ") returning *) select key_name, body from taken order by id";
-
-  private final String appendSql;
-  private final String takeBatchSql;
   private final JdbcTemplate jdbc;
   private final JsonMapper json;
   private final SpringKafkaOrderSender kafka;
@@ -53,10 +37,7 @@ class HandWrittenOrderService implements ShopOrderService, AutoCloseable {
       JdbcTemplate jdbc,
       JsonMapper json,
       SpringKafkaOrderSender kafka,
-      TransactionTemplate transactions,
-      @Value("${shop.in-order:false}") boolean inOrder) {
-    this.appendSql = inOrder ? APPEND_IN_ORDER_SQL : APPEND_SQL;
-    this.takeBatchSql = inOrder ? TAKE_BATCH_IN_ORDER_SQL : TAKE_BATCH_SQL;
+      TransactionTemplate transactions) {
     this.jdbc = jdbc;
     this.json = json;
     this.kafka = kafka;
@@ -70,7 +51,7 @@ class HandWrittenOrderService implements ShopOrderService, AutoCloseable {
   @Transactional
   public void place(PlacedOrder order) {
     order.insert(jdbc);
-    jdbc.update(appendSql, order.customer(), json.writeValueAsBytes(order));
+    jdbc.update(APPEND_SQL, order.customer(), json.writeValueAsBytes(order));
   }
 
   private void drainOutbox() {
@@ -82,7 +63,7 @@ class HandWrittenOrderService implements ShopOrderService, AutoCloseable {
 
   private int sendBatch() {
     List<CompletableFuture<?>> sends =
-        jdbc.query(takeBatchSql, (row, at) -> kafka.send(row.getString(1), row.getBytes(2)));
+        jdbc.query(TAKE_BATCH_SQL, (row, at) -> kafka.send(row.getString(1), row.getBytes(2)));
     sends.forEach(CompletableFuture::join);
     return sends.size();
   }

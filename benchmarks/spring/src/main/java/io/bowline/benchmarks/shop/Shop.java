@@ -41,7 +41,7 @@ public final class Shop implements AutoCloseable {
    * Starts a service.
    *
    * @param kind {@code starter}, {@code starter-jpa}, {@code plain-java}, {@code hand-written},
-   *     {@code hand-written-in-order}, {@code gruelbox} or {@code modulith}
+   *     {@code gruelbox} or {@code modulith}
    * @param givenProperties properties, each as {@code name=value}
    */
   public Shop(String kind, List<String> givenProperties) {
@@ -57,10 +57,6 @@ public final class Shop implements AutoCloseable {
       case "starter-jpa" -> application.sources(JpaOrderService.class);
       case "plain-java" -> application.sources(PlainJavaOrderService.class);
       case "hand-written" -> application.sources(HandWrittenOrderService.class);
-      case "hand-written-in-order" -> {
-        application.sources(HandWrittenOrderService.class);
-        properties.add("shop.in-order=true");
-      }
       case "gruelbox" -> {
         application.sources(GruelboxOrders.class);
         properties.add(NO_LINGER);
