@@ -26,7 +26,7 @@ final class TopicUsageOptions {
   @Option(
       names = "--parking",
       paramLabel = "TOPIC",
-      description = "The topic for parked messages, which must be as safe.")
+      description = "The topic for shed messages, which must be as safe.")
   private @Nullable String parkingTopic;
 
   @Option(

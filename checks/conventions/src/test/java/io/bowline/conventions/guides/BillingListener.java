@@ -21,7 +21,12 @@ final class BillingListener {
   }
 
   static ConfigurableApplicationContext start(String broker, SampleDatabase database) {
-    return new SpringApplicationBuilder(BillingListener.class)
+    return application(BillingListener.class, broker, database).run();
+  }
+
+  static SpringApplicationBuilder application(
+      Class<?> listener, String broker, SampleDatabase database) {
+    return new SpringApplicationBuilder(listener)
         .bannerMode(Banner.Mode.OFF)
         .properties(
             "spring.application.name=billing",
@@ -29,8 +34,7 @@ final class BillingListener {
             "bowline.connect-timeout=" + Patience.connect(),
             "spring.datasource.url=" + database.address(),
             "spring.datasource.hikari.minimum-idle=1",
-            "spring.autoconfigure.exclude=" + MongoAutoConfiguration.class.getName())
-        .run();
+            "spring.autoconfigure.exclude=" + MongoAutoConfiguration.class.getName());
   }
 
   @BowlineEvent(topic = "orders", key = "customer", type = "order.placed")
