@@ -80,6 +80,7 @@ module io.bowline.core {
       io.bowline.kafka,
       io.bowline.rabbitmq,
       io.bowline.rocketmq,
+      io.bowline.spring,
       io.bowline.testkit,
       io.bowline.testkit.memory;
 

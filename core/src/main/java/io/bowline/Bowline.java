@@ -44,6 +44,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -239,21 +240,29 @@ public final class Bowline implements AutoCloseable {
    *     answer within the connect timeout
    */
   public AuditReport audit(List<Audited> topicUses) {
-    List<TopicAudit> topics =
-        topicUses.stream().map(use -> TopicAuditor.audit(admin(), use)).toList();
+    return auditEach(topicUses, TopicAuditor::audit);
+  }
+
+  private AuditReport auditEach(
+      List<Audited> topicUses, BiFunction<BrokerAdmin, Audited, TopicAudit> auditor) {
+    List<TopicAudit> topics = topicUses.stream().map(use -> auditor.apply(admin(), use)).toList();
     topics.forEach(broker.retentions()::read);
     return new AuditReport(broker.config().address().toString(), topics);
   }
 
   /**
-   * Audits topics and their use as {@link #audit(List)} does, and logs all findings.
+   * Audits topics and their use as {@link #audit(List)} does, and logs all findings. With WARN, a
+   * missing topic or a failed request is an UNVERIFIABLE finding.
    *
    * @throws AuditRefused if the mode is ENFORCE and confirmed messages may be lost
-   * @throws TransportException REFUSED if a topic does not exist; UNKNOWN if the broker did not
-   *     answer within the connect timeout
+   * @throws TransportException as {@link #audit(List)}; with WARN only if a lazy connection cannot
+   *     be made, or the thread is interrupted
    */
   public AuditReport audit(AuditMode mode, List<Audited> topicUses) {
-    AuditReport report = audit(topicUses);
+    AuditReport report =
+        mode == AuditMode.WARN
+            ? auditEach(topicUses, TopicAuditor::auditDespiteFailures)
+            : audit(topicUses);
     TopicAuditor.logAndEnforce(mode, report);
     return report;
   }
@@ -403,7 +412,7 @@ public final class Bowline implements AutoCloseable {
 
     /**
      * Checks at {@link #connect} whether the broker's settings for these topics can lose messages.
-     * The topics must exist. The default is no audit.
+     * With ENFORCE, the topics must exist. The default is no audit.
      *
      * @throws IllegalArgumentException if no topic is named, unless the mode is OFF
      */
@@ -413,7 +422,8 @@ public final class Bowline implements AutoCloseable {
 
     /**
      * Checks at {@link #connect} whether the broker's settings can lose messages of these topics,
-     * their groups and their dead letters. The topics must exist. The default is no audit.
+     * their groups and their dead letters. With ENFORCE, the topics must exist. The default is no
+     * audit.
      *
      * @throws IllegalArgumentException if no topic is named, unless the mode is OFF
      */

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
+import io.bowline.engine.WordPatterns;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -129,40 +130,11 @@ public final class TagFilter {
     }
     String[] given = splitWords(tag);
     for (String[] pattern : patternWords) {
-      if (matches(pattern, given)) {
+      if (WordPatterns.matches(pattern, given)) {
         return true;
       }
     }
     return false;
-  }
-
-  /**
-   * Whether the words of a tag match those of a pattern. Only the last {@code #} is retried with
-   * more words, so the time is at most quadratic.
-   */
-  private static boolean matches(String[] pattern, String[] tag) {
-    int at = 0;
-    int afterAny = -1;
-    int anyUpTo = 0;
-    for (int word = 0; word < tag.length; ) {
-      if (at < pattern.length && pattern[at].equals("#")) {
-        afterAny = ++at;
-        anyUpTo = word;
-      } else if (at < pattern.length
-          && (pattern[at].equals("*") || pattern[at].equals(tag[word]))) {
-        at++;
-        word++;
-      } else if (afterAny >= 0) {
-        at = afterAny;
-        word = ++anyUpTo;
-      } else {
-        return false;
-      }
-    }
-    while (at < pattern.length && pattern[at].equals("#")) {
-      at++;
-    }
-    return at == pattern.length;
   }
 
   @Override

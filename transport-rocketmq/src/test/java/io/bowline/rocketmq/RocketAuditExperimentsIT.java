@@ -37,7 +37,8 @@ import org.junit.jupiter.api.TestInstance;
 
 /**
  * The audit's verdicts, each compared with what real brokers do. A row asks the audit and provokes
- * the harm. Where the check fails, it applies the report's remedy and repeats both.
+ * the harm. Where the check fails, it applies the report's remedy and repeats both. After a remedy
+ * for replication, it also stops single brokers.
  */
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -62,6 +63,7 @@ final class RocketAuditExperimentsIT {
   private static final List<String> READ_AT_START =
       List.of("duplicationEnable", "enableSlaveActingMaster", "transientStorePoolEnable");
 
+  private static final String AVAILABILITY = "min-insync-below-replicas";
   private static final String WAITING = "brokerRole=SYNC_MASTER inSyncReplicas=2";
   private static final String REPLICA = "brokerId=1 brokerRole=SLAVE";
   private static final String AUTOMATIC = WAITING + " enableAutoInSyncReplicas=true";
@@ -74,6 +76,11 @@ final class RocketAuditExperimentsIT {
   private final LocalRocket server =
       LocalRocket.startNew(LocalRocketSetup.plain().cluster().controller());
   private final Operator operator = new Operator(server.address());
+  private final String controlledMember =
+      "brokerId=-1 enableControllerMode=true haMaxTimeSlaveNotCatchup=4000"
+          + " haSendHeartbeatInterval=500 checkSyncStateSetPeriod=500 slaveTimeout=1000"
+          + " controllerHeartBeatTimeoutMills=60000 controllerAddr="
+          + server.controller();
 
   private interface Experiment {
     /** Provokes a harm, and returns whether it occurred within this time. */
@@ -107,17 +114,10 @@ final class RocketAuditExperimentsIT {
 
   @TestFactory
   Stream<DynamicTest> withAController() {
-    String member =
-        "brokerId=-1 enableControllerMode=true haMaxTimeSlaveNotCatchup=4000"
-            + " haSendHeartbeatInterval=500 checkSyncStateSetPeriod=500 slaveTimeout=1000"
-            + " controllerHeartBeatTimeoutMills=60000 controllerAddr="
-            + server.controller();
-    RocketBrokerGroup group = startGroup("controlled", member, member);
+    RocketBrokerGroup group = startGroup("controlled", controlledMember, controlledMember);
     String all = "allAckInSyncStateSet=true ";
     Experiment freeze = this::confirmsOneCopy;
     return Stream.of(
-            harmful(group, "replication", "allAckInSyncStateSet=false", freeze),
-            harmful(group, "replication", all + "inSyncReplicas=2", freeze),
             harmless(group, all + "minInSyncReplicas=2", freeze),
             harmless(group, "inSyncReplicas=2", freeze),
             dynamicTest(
@@ -125,7 +125,9 @@ final class RocketAuditExperimentsIT {
                 () -> {
                   configureController("enableElectUncleanMaster", "true");
                   compareAndRemedy(group, "unclean-election", all, this::electsLaggingReplica);
-                }))
+                }),
+            harmful(group, "replication", "allAckInSyncStateSet=false", freeze), // adds a replica
+            harmful(group, "replication", all + "inSyncReplicas=2", freeze))
         .onClose(group::close);
   }
 
@@ -211,13 +213,18 @@ final class RocketAuditExperimentsIT {
 
   private DynamicTest harmless(RocketBrokerGroup group, String settings, Experiment experiment) {
     return dynamicTest(
-        "fine: " + settings,
+        "two copies: " + settings,
         () -> {
           configure(group, DEFAULTS + settings);
           TopicAudit audit = group.audit();
-          assertTrue(audit.isFine(), audit::toString);
+          assertEquals(
+              List.of(audit.finding(AVAILABILITY)),
+              audit.findings().stream().filter(one -> !one.isFine()).toList());
           assertEquals(Durability.REPLICATED_SYNC, audit.durability());
           assertFalse(experiment.harms(group, OBSERVATION));
+          if (group.size() == 2) {
+            assertPairStopsWithoutItsReplica(group);
+          }
         });
   }
 
@@ -233,6 +240,50 @@ final class RocketAuditExperimentsIT {
     Finding remedied = group.audit().finding(check);
     assertEquals(Status.PASS, remedied.status(), remedied::toString);
     assertFalse(experiment.harms(group, OBSERVATION), "harm after " + finding.remedy());
+    if (finding.remedy().contains("minInSyncReplicas=2")) {
+      assertSendsContinueUnlessWarned(group);
+    }
+  }
+
+  /** Stops the master, or a replica where the report warns that the master has no failover. */
+  private void assertSendsContinueUnlessWarned(RocketBrokerGroup group) {
+    awaitAllInSync(group);
+    Finding finding = group.audit().finding(AVAILABILITY);
+    if (group.hasController()) {
+      assertEquals(Status.PASS, finding.status(), finding::toString);
+      group.awaitTopicOnAllMembers();
+      runWithout(group, group.master(), group::awaitConfirm);
+    } else {
+      assertEquals("While the master is down, no send is confirmed.", finding.meaning());
+      runWithout(group, group.replicas().get(0), group::awaitConfirm);
+    }
+  }
+
+  private void assertPairStopsWithoutItsReplica(RocketBrokerGroup group) {
+    runWithout(
+        group,
+        group.replicas().get(0),
+        () -> {
+          assertEquals(List.of(), group.audit().critical());
+          assertFalse(Patience.holdsWithin(OBSERVATION, () -> group.send(1)));
+        });
+  }
+
+  private void runWithout(RocketBrokerGroup group, Member member, Runnable assertions) {
+    group.kill(member);
+    try {
+      assertions.run();
+    } finally {
+      member.process().start();
+      awaitAllInSync(group);
+    }
+  }
+
+  private void awaitAllInSync(RocketBrokerGroup group) {
+    group.awaitAllMembers();
+    if (group.hasController()) {
+      awaitInSyncCount(group, group.size());
+    }
   }
 
   /** Does what a remedy says, and fails if it is worded in another way. */
@@ -244,9 +295,10 @@ final class RocketAuditExperimentsIT {
       return;
     }
     assertTrue(remedy.endsWith(BY_FILE_AND_RESTART), remedy);
-    if (remedy.startsWith("start a replica")) {
-      group.startMember(REPLICA);
-      group.awaitAllMembers();
+    while (remedy.startsWith("give the master two replicas") && group.size() < 3) {
+      group.startMember(
+          group.hasController() ? controlledMember : REPLICA + " brokerId=" + group.size());
+      awaitAllInSync(group);
     }
     List<Member> members = group.possibleMasters();
     for (Member member : members) {
@@ -282,9 +334,7 @@ final class RocketAuditExperimentsIT {
 
   private boolean confirmsOneCopy(RocketBrokerGroup group, Duration limit) {
     boolean controlled = group.hasController();
-    if (controlled) {
-      awaitInSyncCount(group, 2);
-    }
+    awaitAllInSync(group);
     group.awaitConfirm();
     List<Member> replicas = group.replicas();
     replicas.forEach(replica -> replica.process().pause());

@@ -67,6 +67,23 @@ final class RocketBrokerGroup implements AutoCloseable {
             LocalRocketReplica.another(server, name, parseSettings(all)), "127.0.0.1:" + port));
   }
 
+  int size() {
+    return members.size();
+  }
+
+  /** Waits until each member knows the topic, which a replica copies only every few seconds. */
+  void awaitTopicOnAllMembers() {
+    for (Member member : members) {
+      Patience.until(
+          member.address() + " has the topic",
+          () ->
+              unchecked(
+                      () -> tools.getAllTopicConfig(member.address(), Patience.limit().toMillis()))
+                  .getTopicConfigTable()
+                  .containsKey(topic));
+    }
+  }
+
   /** Creates the topic, once all members are registered. */
   void ensureTopic() {
     awaitAllMembers();

@@ -2,6 +2,8 @@
 package io.bowline.transport.engine;
 
 import io.bowline.audit.Finding;
+import io.bowline.audit.TopicAudit;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -14,4 +16,7 @@ public interface GroupRoutingCheck {
    * exist. Changes nothing.
    */
   Optional<Finding> findRoutingProblem(Finding.Check check, String topic, String group);
+
+  /** Audits a topic for a service with these groups, so that the queues of others only warn. */
+  TopicAudit auditForGroups(String topic, List<String> groups);
 }

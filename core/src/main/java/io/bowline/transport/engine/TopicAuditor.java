@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,12 +52,15 @@ public final class TopicAuditor {
 
   private final BrokerAdmin admin;
   private final Audited topicUse;
+  private final boolean reportsFailedRequests;
   private final TopicAudit brokerAudit;
+  private final List<Finding> findings = new ArrayList<>();
 
-  private TopicAuditor(BrokerAdmin admin, Audited topicUse) {
+  private TopicAuditor(BrokerAdmin admin, Audited topicUse, boolean reportsFailedRequests) {
     this.admin = admin;
     this.topicUse = topicUse;
-    this.brokerAudit = admin.audit(topicUse.topic());
+    this.reportsFailedRequests = reportsFailedRequests;
+    this.brokerAudit = auditSettings(admin, topicUse.topic(), topicUse.groups());
   }
 
   /**
@@ -65,7 +69,41 @@ public final class TopicAuditor {
    * @throws TransportException REFUSED if there is no such topic; UNKNOWN if no answer came
    */
   public static TopicAudit audit(BrokerAdmin admin, Audited use) {
-    return new TopicAuditor(admin, use).runAllChecks();
+    return new TopicAuditor(admin, use, false).runAllChecks();
+  }
+
+  /**
+   * Audits a topic as {@link #audit} does, but a request that fails is an UNVERIFIABLE finding.
+   * Throws only if the thread is interrupted.
+   */
+  public static TopicAudit auditDespiteFailures(BrokerAdmin admin, Audited use) {
+    try {
+      return new TopicAuditor(admin, use, true).runAllChecks();
+    } catch (RuntimeException failure) {
+      Check check = Check.critical("settings", "topic " + use.topic());
+      return new TopicAudit(use.topic(), Durability.UNVERIFIED, List.of(toFinding(check, failure)));
+    }
+  }
+
+  private static Finding toFinding(Check check, RuntimeException failure) {
+    if (Thread.currentThread().isInterrupted()) {
+      throw failure;
+    }
+    // The message of a client's exception may quote the address, and a secret in it.
+    boolean isOurs =
+        failure instanceof TransportException
+            || (failure instanceof IllegalArgumentException && failure.getCause() == null);
+    String why =
+        isOurs
+            ? String.valueOf(failure.getMessage())
+            : "asking the broker ended with " + failure.getClass().getName();
+    return check.unverifiable(why, "correct that, and repeat the audit");
+  }
+
+  private static TopicAudit auditSettings(BrokerAdmin admin, String topic, List<String> groups) {
+    return admin instanceof GroupRoutingCheck routing
+        ? routing.auditForGroups(topic, groups)
+        : admin.audit(topic);
   }
 
   /**
@@ -82,37 +120,40 @@ public final class TopicAuditor {
   }
 
   private TopicAudit runAllChecks() {
-    List<Finding> findings = new ArrayList<>(brokerAudit.findings());
+    findings.addAll(brokerAudit.findings());
     for (String group : topicUse.groups()) {
-      findings.add(checkMessagesAreKept(group));
-      findings.add(checkGroupSettings(group));
-      findings.add(checkBacklogAge(group));
+      String where = "group %s of topic %s".formatted(group, topicUse.topic());
+      runCheck(Check.critical("group", where), check -> checkMessagesAreKept(check, group));
+      runCheck(Check.warning("group-settings", where), check -> checkGroupSettings(check, group));
+      runCheck(Check.warning("backlog-age", where), check -> checkBacklogAge(check, group));
     }
     topicUse
         .deadLetters()
-        .ifPresent(
-            topic ->
-                findings.addAll(
-                    checkDeadLetterOrParkingTopic("dead-letters", "dead-letter-retention", topic)));
-    topicUse
-        .parking()
-        .ifPresent(
-            topic ->
-                findings.addAll(
-                    checkDeadLetterOrParkingTopic("parking", "parking-retention", topic)));
+        .ifPresent(topic -> checkRelatedTopic("dead-letters", "dead-letter-retention", topic));
+    topicUse.parking().ifPresent(topic -> checkRelatedTopic("parking", "parking-retention", topic));
     topicUse.dedupeWindow().ifPresent(window -> findings.add(checkDedupeWindow(window)));
     topicUse.keepsSent().ifPresent(kept -> findings.add(checkOutboxRetention(kept)));
     return new TopicAudit(
         brokerAudit.topic(), brokerAudit.durability(), brokerAudit.retention(), findings);
   }
 
-  private String describeGroup(String group) {
-    return "group %s of topic %s".formatted(group, topicUse.topic());
+  private void runCheck(Check check, Function<Check, Finding> judgement) {
+    try {
+      findings.add(judgement.apply(check));
+    } catch (RuntimeException failure) {
+      reportOrRethrow(check, failure);
+    }
+  }
+
+  private void reportOrRethrow(Check check, RuntimeException failure) {
+    if (!reportsFailedRequests) {
+      throw failure;
+    }
+    findings.add(toFinding(check, failure));
   }
 
   /** Whether the broker keeps what is sent now for a group. */
-  private Finding checkMessagesAreKept(String group) {
-    Check check = Check.critical("group", describeGroup(group));
+  private Finding checkMessagesAreKept(Check check, String group) {
     try {
       Backlog left = admin.backlog(topicUse.topic(), group);
       String read = "backlog: %d (%s)".formatted(left.messages(), left.quality());
@@ -134,8 +175,7 @@ public final class TopicAuditor {
   }
 
   /** Checks whether the broker's settings for a group are those that Bowline would create. */
-  private Finding checkGroupSettings(String group) {
-    Check check = Check.warning("group-settings", describeGroup(group));
+  private Finding checkGroupSettings(Check check, String group) {
     List<Part> parts;
     try {
       Provisioning topic = planWithActualLanes(TopicSpec.of(topicUse.topic()));
@@ -178,8 +218,7 @@ public final class TopicAuditor {
     return String.valueOf(e.getMessage());
   }
 
-  private Finding checkBacklogAge(String group) {
-    Check check = Check.warning("backlog-age", describeGroup(group));
+  private Finding checkBacklogAge(Check check, String group) {
     return brokerAudit
         .retention()
         .judge(
@@ -219,21 +258,27 @@ public final class TopicAuditor {
   }
 
   /** Checks that a dead-letter or parking topic is at least as safe as the audited one. */
-  private List<Finding> checkDeadLetterOrParkingTopic(
-      String safetyCheckName, String retentionCheckName, String topic) {
+  private void checkRelatedTopic(String safetyCheckName, String retentionCheckName, String topic) {
     Check check = Check.critical(safetyCheckName, "topic " + topic);
     TopicAudit other;
     try {
-      other = admin.audit(topic);
-    } catch (TransportException e) {
-      return List.of(
-          check.fail(
-              refusalReasonOrRethrow(e),
-              "A consumer that needs it does not start.",
-              "create it: TopicSpec.deadLetters and ensure"));
+      other =
+          auditSettings(
+              admin, topic, topicUse.groups().stream().map(TopicSpec::replayGroup).toList());
+    } catch (RuntimeException failure) {
+      if (failure instanceof TransportException e && e.verdict() == Verdict.REFUSED) {
+        findings.add(
+            check.fail(
+                String.valueOf(e.getMessage()),
+                "A consumer that needs it does not start.",
+                "create it: TopicSpec.deadLetters and ensure"));
+      } else {
+        reportOrRethrow(check, failure);
+      }
+      return;
     }
-    return List.of(
-        compareSafetyWithAuditedTopic(check, other),
+    findings.add(compareSafetyWithAuditedTopic(check, other));
+    findings.add(
         compareRetentionWithAuditedTopic(Check.warning(retentionCheckName, check.where()), other));
   }
 
@@ -285,12 +330,8 @@ public final class TopicAuditor {
   private Finding compareSafetyWithAuditedTopic(Check check, TopicAudit relatedTopic) {
     String read =
         "%s, its source %s".formatted(relatedTopic.durability(), brokerAudit.durability());
-    if (relatedTopic.durability() == Durability.UNVERIFIED
-        || brokerAudit.durability() == Durability.UNVERIFIED) {
-      return check.unverifiable(read, "audit both topics");
-    }
     List<String> deleting =
-        failedCriticalChecks(relatedTopic).stream()
+        criticalChecks(relatedTopic, Status.FAIL).stream()
             .filter(UNREAD_DELETION_CHECK_NAMES::contains)
             .toList();
     if (!deleting.isEmpty()) {
@@ -300,28 +341,51 @@ public final class TopicAuditor {
           "follow the audit of topic " + relatedTopic.topic());
     }
     List<String> worse = checksWorseThanAuditedTopic(relatedTopic);
-    return worse.isEmpty()
-        ? check.pass(read, "Messages survive the same failures there as before.")
-        : check.fail(
-            "%s; worse than its source: %s".formatted(read, String.join(", ", worse)),
-            "Messages are less safe there than before.",
-            "follow the audit of topic " + relatedTopic.topic());
+    if (!worse.isEmpty()) {
+      return check.fail(
+          "%s; worse than its source: %s".formatted(read, String.join(", ", worse)),
+          "Messages are less safe there than before.",
+          "follow the audit of topic " + relatedTopic.topic());
+    }
+    if (isUnread(relatedTopic) || isUnread(brokerAudit)) {
+      return check.unverifiable(read, "audit both topics");
+    }
+    List<String> unknown = new ArrayList<>(UnknownValues.undecidedCriticalChecks(relatedTopic));
+    if (brokerAudit.durability() == Durability.UNVERIFIED) {
+      unknown.add("the durability of its source");
+    }
+    return UnknownValues.applyTo(
+        check.pass(read, "Messages survive the same failures there as before."), unknown);
+  }
+
+  /**
+   * Whether a topic's safety is open for another reason than an unknown value, such as a missing
+   * right or queue.
+   */
+  private static boolean isUnread(TopicAudit audit) {
+    return !criticalChecks(audit, Status.UNVERIFIABLE).isEmpty()
+        || (audit.durability() == Durability.UNVERIFIED
+            && UnknownValues.undecidedCriticalChecks(audit).isEmpty());
   }
 
   private List<String> checksWorseThanAuditedTopic(TopicAudit relatedTopic) {
-    List<String> ours = failedCriticalChecks(brokerAudit);
-    List<String> worse =
-        failedCriticalChecks(relatedTopic).stream()
-            .filter(check -> !ours.contains(check))
-            .collect(Collectors.toCollection(ArrayList::new));
-    if (!relatedTopic.durability().isAsGoodAs(brokerAudit.durability())) {
+    List<String> worse = new ArrayList<>(criticalChecks(relatedTopic, Status.FAIL));
+    worse.removeAll(brokerAudit.critical().stream().map(one -> one.check().name()).toList());
+    Durability ours = brokerAudit.durability();
+    Durability theirs = relatedTopic.durability();
+    if (ours != Durability.UNVERIFIED
+        && theirs != Durability.UNVERIFIED
+        && !theirs.isAsGoodAs(ours)) {
       worse.add("durability");
     }
     return worse;
   }
 
-  private static List<String> failedCriticalChecks(TopicAudit audit) {
-    return audit.critical().stream().map(finding -> finding.check().name()).toList();
+  private static List<String> criticalChecks(TopicAudit audit, Status status) {
+    return audit.critical().stream()
+        .filter(finding -> finding.status() == status)
+        .map(finding -> finding.check().name())
+        .toList();
   }
 
   /**

@@ -243,4 +243,40 @@ final class TopicAuditorTest {
   void aTopicThatIsNotThereIsRefused() {
     assertThrows(TransportException.class, () -> TopicAuditor.audit(broker, BEANS));
   }
+
+  @Test
+  void aFailedRequestCanBeAFindingThatHidesNoOther() {
+    broker.has("beans", Durability.LOCAL, Duration.ofDays(7), LOSES);
+    broker.verdict = Verdict.UNKNOWN;
+    TopicAudit audit =
+        TopicAuditor.auditDespiteFailures(broker, BEANS.groups("service").deadLetters("dead"));
+    assertEquals(List.of(LOSES), audit.findings(Status.FAIL));
+    assertEquals(
+        List.of("group", "dead-letters", "backlog-age"),
+        audit.findings(Status.UNVERIFIABLE).stream().map(one -> one.check().name()).toList());
+    TopicAudit missing = TopicAuditor.auditDespiteFailures(broker, Audited.topic("peas"));
+    assertEquals("no topic peas", missing.finding("settings").read());
+  }
+
+  @Test
+  void anUnknownValueOfDeadLettersWarnsAndHidesNoFailure() {
+    Check copies = Check.critical("copies", "topic");
+    Finding hidden = UnknownValues.unverifiable(copies, "the copies");
+    broker.has("beans", Durability.UNVERIFIED, TopicAudit.FOR_EVER, hidden);
+    assertEquals("UNVERIFIABLE WARNING", judgeDeadLetters(Durability.UNVERIFIED, hidden));
+    assertEquals("UNVERIFIABLE WARNING", judgeDeadLetters(Durability.REPLICATED));
+    assertEquals("FAIL CRITICAL", judgeDeadLetters(Durability.UNVERIFIED, hidden, LOSES));
+    beans(TopicAudit.FOR_EVER);
+    assertEquals("UNVERIFIABLE WARNING", judgeDeadLetters(Durability.REPLICATED, hidden));
+    Finding forbidden = copies.unverifiable("no right", "grant it");
+    assertEquals(
+        "UNVERIFIABLE CRITICAL", judgeDeadLetters(Durability.UNVERIFIED, hidden, forbidden));
+    assertEquals("UNVERIFIABLE CRITICAL", judgeDeadLetters(Durability.UNVERIFIED));
+  }
+
+  private String judgeDeadLetters(Durability durability, Finding... findings) {
+    broker.has("dead", durability, TopicAudit.FOR_EVER, findings);
+    Finding finding = finding(BEANS.deadLetters("dead"), "dead-letters");
+    return finding.status() + " " + finding.check().severity();
+  }
 }

@@ -24,6 +24,8 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
@@ -64,13 +66,14 @@ public final class KafkaAudit {
     Fact<TopicDescription> described =
         KafkaAdminCalls.retryWhileTopicUnknown(TOPIC_PROPAGATION_TIME, () -> describeTopic(topic));
     Fact<TopicOrBrokerConfig> settings = readTopicSettings(topic);
-    Fact<Collection<Node>> nodes =
-        awaitFact("the brokers", "DESCRIBE on the cluster", admin.get().describeCluster().nodes());
+    Fact<Collection<Node>> nodes = readIfOffered("the brokers", this::listBrokers);
     KafkaTopicChecks ofTopic = new KafkaTopicChecks(topic, described, settings);
     List<Finding> findings = new ArrayList<>(ofTopic.checkAll(maxRequestBytes.getAsInt()));
     findings.addAll(
-        new KafkaClusterChecks(readBrokerSettings(nodes), readFeatureLevels())
-            .checkAll(describeOffsetsTopic()));
+        new KafkaClusterChecks(
+                readIfOffered("its settings", () -> readBrokerSettings(nodes)),
+                readIfOffered("the features", this::readFeatureLevels))
+            .checkAll(readIfOffered("topic " + OFFSETS_TOPIC, this::describeOffsetsTopic)));
     findings.add(ofTopic.checkRacks(nodes));
     Durability durability =
         described
@@ -79,6 +82,29 @@ public final class KafkaAudit {
             .orElse(Durability.UNVERIFIED);
     return new TopicAudit(
         topic, durability, settings.then(KafkaTopicChecks::retentionOf), findings);
+  }
+
+  /**
+   * Reads a fact about the cluster, which no critical check needs. Managed brokers refuse such
+   * requests, each with another error.
+   */
+  private static <T> Fact<T> readIfOffered(String subject, Supplier<Fact<T>> request) {
+    try {
+      return request.get();
+    } catch (TransportException e) {
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      if (cause instanceof InterruptedException) {
+        throw e;
+      }
+      return Fact.unknown(
+          "this broker did not report %s (%s)".formatted(subject, cause.getClass().getSimpleName()),
+          "ask the operator of the broker");
+    }
+  }
+
+  private Fact<Collection<Node>> listBrokers() {
+    return awaitFact(
+        "the brokers", "DESCRIBE on the cluster", admin.get().describeCluster().nodes());
   }
 
   private Fact<TopicDescription> describeTopic(String topic) {
@@ -111,10 +137,19 @@ public final class KafkaAudit {
                 : readSettings(ConfigResource.Type.BROKER, all.iterator().next().idString()));
   }
 
-  /** The settings of a topic that exists. */
+  /** The settings of a topic that exists. A broker that does not offer the request hides all. */
   public Fact<TopicOrBrokerConfig> readTopicSettings(String topic) {
-    return KafkaAdminCalls.retryWhileTopicUnknown(
-        requestTimeout, () -> readSettings(ConfigResource.Type.TOPIC, topic));
+    try {
+      return KafkaAdminCalls.retryWhileTopicUnknown(
+          requestTimeout, () -> readSettings(ConfigResource.Type.TOPIC, topic));
+    } catch (TransportException e) {
+      if (e.getCause() instanceof InvalidRequestException
+          || e.getCause() instanceof PolicyViolationException
+          || e.getCause() instanceof UnsupportedVersionException) {
+        return Fact.of(new TopicOrBrokerConfig(null));
+      }
+      throw e;
+    }
   }
 
   private Fact<TopicOrBrokerConfig> readSettings(ConfigResource.Type type, String name) {
@@ -145,9 +180,6 @@ public final class KafkaAudit {
     } catch (TransportException e) {
       if (e.getCause() instanceof AuthorizationException) {
         return Fact.unknown("this user may not read " + subject, "grant it " + permission);
-      }
-      if (e.getCause() instanceof UnsupportedVersionException) {
-        return Fact.unknown("this broker does not report " + subject, "use a newer broker");
       }
       throw e;
     }

@@ -30,6 +30,7 @@ public final class KafkaTopicChecks {
   public static final String UNCLEAN_ELECTION_SETTING = "unclean.leader.election.enable";
   private static final String CLEANUP_POLICY_SETTING = "cleanup.policy";
   private static final String RETENTION_SETTING = "retention.ms";
+  private static final String ONE_COPY_MEANING = "There is one copy, whatever the setting says.";
   private static final Duration MIN_SAFE_RETENTION = Duration.ofDays(1);
 
   private final String topic;
@@ -49,22 +50,17 @@ public final class KafkaTopicChecks {
   static Durability durability(TopicDescription described, TopicOrBrokerConfig settings) {
     boolean onDisk = settings.number("flush.messages").orElse(Long.MAX_VALUE) <= 1;
     Durability local = onDisk ? Durability.LOCAL_SYNC : Durability.LOCAL;
-    if (replicationFactorOf(described) < 2) {
+    Optional<Boolean> confirmsAlone = settings.number(MIN_IN_SYNC_SETTING).map(least -> least < 2);
+    Optional<Boolean> unclean = settings.flag(UNCLEAN_ELECTION_SETTING);
+    if (replicationFactorOf(described) < 2
+        || confirmsAlone.orElse(false)
+        || unclean.orElse(false)) {
       return local;
     }
-    Optional<Boolean> replicated =
-        settings
-            .number(MIN_IN_SYNC_SETTING)
-            .flatMap(
-                least ->
-                    settings
-                        .text(UNCLEAN_ELECTION_SETTING)
-                        .map(on -> least > 1 && !Boolean.parseBoolean(on)));
-    if (replicated.isEmpty()) {
+    if (confirmsAlone.isEmpty() || unclean.isEmpty()) {
       return Durability.UNVERIFIED;
     }
-    Durability remote = onDisk ? Durability.REPLICATED_SYNC : Durability.REPLICATED;
-    return replicated.get() ? remote : local;
+    return onDisk ? Durability.REPLICATED_SYNC : Durability.REPLICATED;
   }
 
   /** How long messages are kept; unknown if the broker does not report it. */
@@ -154,6 +150,10 @@ public final class KafkaTopicChecks {
 
   private Finding judgeMinInSyncAndReplicas(
       Check check, BiFunction<Long, Integer, Finding> judgement) {
+    if (description.value().filter(one -> replicationFactorOf(one) == 1).isPresent()
+        && settings.value().filter(all -> all.number(MIN_IN_SYNC_SETTING).isEmpty()).isPresent()) {
+      return check.fail("1 replica", ONE_COPY_MEANING, "add replicas");
+    }
     return judgeNumber(
         check,
         MIN_IN_SYNC_SETTING,
@@ -169,7 +169,7 @@ public final class KafkaTopicChecks {
           formatAlterCommand(MIN_IN_SYNC_SETTING, 2));
     }
     return replicas < 2
-        ? check.fail(read, "There is one copy, whatever the setting says.", "add replicas")
+        ? check.fail(read, ONE_COPY_MEANING, "add replicas")
         : passUnlessDefaultsDiffer(
             check, MIN_IN_SYNC_SETTING, read, "At least two brokers have a confirmed message");
   }

@@ -3,7 +3,7 @@ package io.bowline.kafka.engine.connect;
 
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
-import io.bowline.audit.Finding.Severity;
+import io.bowline.transport.engine.UnknownValues;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -54,6 +54,11 @@ public final class TopicOrBrokerConfig {
     }
   }
 
+  /** The value of a boolean setting; empty if the broker reports neither true nor false. */
+  public Optional<Boolean> flag(String name) {
+    return text(name).filter(value -> value.matches("(?i)true|false")).map(Boolean::parseBoolean);
+  }
+
   /**
    * Whether the value is a default of the broker that answered, which other nodes need not share.
    */
@@ -68,32 +73,17 @@ public final class TopicOrBrokerConfig {
 
   /** The finding for a setting whose value must be true or false. */
   public Finding judgeFlag(Check check, String name, Function<Boolean, Finding> judgement) {
-    return text(name)
-        .filter(value -> value.matches("(?i)true|false"))
-        .map(Boolean::parseBoolean)
-        .map(judgement)
-        .orElseGet(() -> unverifiable(check, name));
+    return flag(name).map(judgement).orElseGet(() -> unverifiable(check, name));
   }
 
   /**
    * The finding for a setting that is not reported or has an unknown value, as on managed brokers
-   * and on those that are only compatible with Kafka. That is at most a warning, so that it stops
-   * no service whose owner could not change the setting.
+   * and on those that are only compatible with Kafka.
    */
   public Finding unverifiable(Check check, String name) {
-    Check lenient =
-        check.severity() == Severity.CRITICAL ? Check.warning(check.name(), check.where()) : check;
-    return text(name)
-        .map(
-            value ->
-                lenient.unverifiable(
-                    "the audit does not know %s %s".formatted(name, value),
-                    "look up that value in the broker's documentation"))
-        .orElseGet(
-            () ->
-                lenient.unverifiable(
-                    "this broker does not report " + name,
-                    "ask the operator of the broker for the value"));
+    return UnknownValues.unverifiable(
+        check,
+        name + text(name).map(value -> " " + value).orElse(", which this broker does not report"));
   }
 
   /** Returns the finalized version level of each feature of the cluster, by the feature's name. */

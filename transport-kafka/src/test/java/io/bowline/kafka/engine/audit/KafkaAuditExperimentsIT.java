@@ -59,7 +59,8 @@ import org.junit.jupiter.api.TestInstance;
 
 /**
  * The audit's verdicts, each compared with what real brokers do. A row asks the audit and provokes
- * the harm. Where the check fails, it applies the report's remedy and repeats both.
+ * the harm. Where the check fails, it applies the report's remedy and repeats both. After a remedy
+ * for replication, it also stops one broker.
  */
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -110,7 +111,7 @@ final class KafkaAuditExperimentsIT {
   }
 
   @TestFactory
-  Stream<DynamicTest> harmfulSetUpsFailUntilTheirRemedyIsApplied() {
+  Stream<DynamicTest> unsafeReplicationFailsUntilItsRemedyIsApplied() {
     return Stream.of(
         harmful("replication-factor", List.of(1), "min.insync.replicas=2", this::confirmsOneCopy),
         harmful(
@@ -123,11 +124,16 @@ final class KafkaAuditExperimentsIT {
             List.of(2, 3),
             "unclean.leader.election.enable=true",
             this::electsLaggingReplica),
+        harmfulDeadLetters("dead-letters", "min.insync.replicas=1", this::confirmsOneCopy));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> earlyDeletionFailsUntilItsRemedyIsApplied() {
+    return Stream.of(
         harmful("cleanup-policy", ALL, "cleanup.policy=compact", this::deletesUnread),
         harmful("cleanup-policy", ALL, "cleanup.policy=compact,delete", this::deletesUnread),
         harmful("retention", ALL, "retention.ms=1000", this::deletesUnread),
         harmful("retention-bytes", ALL, "retention.bytes=100", this::deletesUnread),
-        harmfulDeadLetters("dead-letters", "min.insync.replicas=1", this::confirmsOneCopy),
         harmfulDeadLetters("dead-letters", "cleanup.policy=compact", this::deletesUnread),
         harmfulDeadLetters("dead-letter-retention", "retention.ms=1000", this::deletesUnread));
   }
@@ -174,6 +180,7 @@ final class KafkaAuditExperimentsIT {
         () -> {
           String topic = createTopic(replicas, setting);
           compareAndRemedy(Audited.topic(topic), check, topic, experiment);
+          assertAvailableAfterReplicationRemedy(topic, setting);
         });
   }
 
@@ -183,6 +190,7 @@ final class KafkaAuditExperimentsIT {
         () -> {
           String dead = createTopic(ALL, setting);
           compareAndRemedy(Audited.topic(ensureTopic()).deadLetters(dead), check, dead, experiment);
+          assertAvailableAfterReplicationRemedy(dead, setting);
         });
   }
 
@@ -197,6 +205,12 @@ final class KafkaAuditExperimentsIT {
         () -> audit(use).finding(check).status() == Status.PASS,
         () -> audit(use));
     assertFalse(experiment.harms(topic, OBSERVATION), "harm after " + finding.remedy());
+  }
+
+  private void assertAvailableAfterReplicationRemedy(String topic, String remediedSetting) {
+    if (remediedSetting.matches("(min.insync|unclean).*")) {
+      assertFalse(stopsWithOneBroker(topic, OBSERVATION), "sends stop without one broker");
+    }
   }
 
   private DynamicTest harmless(String name, Experiment experiment) {

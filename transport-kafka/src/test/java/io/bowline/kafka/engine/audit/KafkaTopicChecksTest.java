@@ -153,4 +153,22 @@ final class KafkaTopicChecksTest {
                     KafkaTopicChecks.UNCLEAN_ELECTION_SETTING,
                     "false"))));
   }
+
+  @Test
+  void aHiddenSettingHidesNothingThatKnownValuesProve() {
+    assertEquals(
+        Durability.LOCAL,
+        KafkaTopicChecks.durability(TOPIC, reported(Map.of("min.insync.replicas", "1"))));
+    List<Node> one = NODES.subList(0, 1);
+    TopicDescription single =
+        new TopicDescription(
+            "orders", false, List.of(new TopicPartitionInfo(0, one.get(0), one, one)));
+    List<Finding> findings =
+        new KafkaTopicChecks("orders", Fact.of(single), Fact.of(reported(Map.of()))).checkAll(1);
+    assertEquals(
+        Status.FAIL,
+        new TopicAudit("orders", Durability.LOCAL, findings)
+            .finding("min-insync-replicas")
+            .status());
+  }
 }

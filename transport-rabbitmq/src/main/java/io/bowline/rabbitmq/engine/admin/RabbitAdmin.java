@@ -391,7 +391,12 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
 
   @Override
   public TopicAudit audit(String topic) {
-    return audit.auditTopic(topic);
+    return auditForGroups(topic, List.of());
+  }
+
+  @Override
+  public TopicAudit auditForGroups(String topic, List<String> groups) {
+    return audit.auditTopic(topic, groups);
   }
 
   @Override

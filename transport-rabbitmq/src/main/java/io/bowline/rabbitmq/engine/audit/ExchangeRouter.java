@@ -2,6 +2,7 @@
 package io.bowline.rabbitmq.engine.audit;
 
 import io.bowline.audit.Fact;
+import io.bowline.engine.WordPatterns;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -92,6 +93,13 @@ final class ExchangeRouter {
         .orElse(Reach.UNREAD);
   }
 
+  /** The queues in which some messages may arrive that are published with this key, or with any. */
+  Set<String> reachedQueues(String exchange, Optional<String> key) {
+    Set<String> reached = new HashSet<>();
+    var unused = reach(exchange, key, reached::add);
+    return reached;
+  }
+
   private Reach follow(
       String name, Optional<String> key, Predicate<String> targetQueues, Set<String> visited) {
     if (!visited.add(name)) {
@@ -109,7 +117,7 @@ final class ExchangeRouter {
       matched = matched.or(match);
       if (match != Reach.NONE && !binding.toQueue()) {
         reached = reached.or(match.and(follow(binding.destination(), key, targetQueues, visited)));
-      } else if (binding.toQueue() && targetQueues.test(binding.destination())) {
+      } else if (match != Reach.NONE && targetQueues.test(binding.destination())) {
         reached = reached.or(match);
       }
     }
@@ -136,29 +144,12 @@ final class ExchangeRouter {
     }
     return switch (exchangeType) {
       case "direct" -> bindingKey.equals(key.get()) ? Reach.ALL : Reach.NONE;
-      case "topic" -> matchesPattern(bindingKey, key.get()) ? Reach.ALL : Reach.NONE;
+      case "topic" ->
+          WordPatterns.matches(splitIntoWords(bindingKey), splitIntoWords(key.get()))
+              ? Reach.ALL
+              : Reach.NONE;
       default -> Reach.SOME;
     };
-  }
-
-  /** Whether a key matches a pattern, in which * stands for one word and # for any number. */
-  private static boolean matchesPattern(String pattern, String key) {
-    String[] words = splitIntoWords(key);
-    // Element n says whether the pattern so far matches the first n words.
-    boolean[] matches = new boolean[words.length + 1];
-    matches[0] = true;
-    for (String part : splitIntoWords(pattern)) {
-      boolean[] next = new boolean[matches.length];
-      next[0] = matches[0] && part.equals("#");
-      for (int n = 1; n < next.length; n++) {
-        next[n] =
-            part.equals("#")
-                ? matches[n] || next[n - 1]
-                : matches[n - 1] && (part.equals("*") || part.equals(words[n - 1]));
-      }
-      matches = next;
-    }
-    return matches[words.length];
   }
 
   private static String[] splitIntoWords(String key) {

@@ -35,6 +35,13 @@ final class ManagementApi {
   private final String vhost;
   private final QueueMapping mapping;
 
+  /** A queue whose policies have not been worked out yet. */
+  record ListedQueue(String name, boolean ofTopic, ParsedJsonValue description) {
+    boolean isTemporary() {
+      return description.get("exclusive").isTrue() || description.get("auto_delete").isTrue();
+    }
+  }
+
   private interface ApiRequest<T> {
     T execute() throws IOException, InterruptedException;
   }
@@ -47,13 +54,32 @@ final class ManagementApi {
 
   /** The queues to which a topic routes, and those that the address names for it. */
   Fact<List<RabbitQueueInfo>> queues(String topic) {
+    return listQueues(topic)
+        .then(all -> readSettings(all.stream().filter(ListedQueue::ofTopic).toList()));
+  }
+
+  /** All queues of the virtual host, with a mark on the {@link #queues} of this topic. */
+  Fact<List<ListedQueue>> listQueues(String topic) {
     return fetchFact(
         "the queues",
         MONITORING_TAG_ADVICE,
         () -> {
           Predicate<ParsedJsonValue> ofTopic = fetchQueueFilter(topic);
-          List<ParsedJsonValue> queues =
-              client.fetch("queues", vhost).elements().filter(ofTopic).toList();
+          return client
+              .fetch("queues", vhost)
+              .elements()
+              .map(queue -> new ListedQueue(nameOf(queue), ofTopic.test(queue), queue))
+              .toList();
+        });
+  }
+
+  /** The settings of these queues; unknown if the policies of one of them are. */
+  Fact<List<RabbitQueueInfo>> readSettings(List<ListedQueue> listed) {
+    List<ParsedJsonValue> queues = listed.stream().map(ListedQueue::description).toList();
+    return fetchFact(
+        "the queues",
+        MONITORING_TAG_ADVICE,
+        () -> {
           VirtualHostPolicies policies =
               queues.stream().allMatch(VirtualHostPolicies::reportsEffectivePolicy)
                   ? VirtualHostPolicies.NONE
@@ -323,7 +349,7 @@ final class ManagementApi {
     ParsedJsonValue members = queue.get("members");
     return new RabbitQueueInfo(
         nameOf(queue),
-        queue.get("type").text(),
+        queue.get("type").textOrEmpty(),
         queue.get("durable").isTrue(),
         queue.get("arguments").members(),
         policy,

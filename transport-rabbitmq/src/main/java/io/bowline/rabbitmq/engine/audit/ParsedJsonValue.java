@@ -49,6 +49,10 @@ record ParsedJsonValue(@Nullable Object value) {
     return copy;
   }
 
+  String textOrEmpty() {
+    return value instanceof String text ? text : "";
+  }
+
   boolean isTrue() {
     return Boolean.TRUE.equals(value);
   }

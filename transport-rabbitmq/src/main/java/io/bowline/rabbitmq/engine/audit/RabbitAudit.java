@@ -14,6 +14,7 @@ import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Audits the queues of a topic by the management API, since AMQP reports neither the type nor the
@@ -30,18 +31,28 @@ public final class RabbitAudit {
     this.tls = RabbitTlsContexts.forManagement(settings);
   }
 
-  /** Audits one topic; REFUSED if it does not exist. */
-  public TopicAudit auditTopic(String topic) {
+  /** Audits one topic for a service with these groups, if any; REFUSED if it does not exist. */
+  public TopicAudit auditTopic(String topic, List<String> groups) {
     TopicLayout layout = topics.reloadTopic(topic);
     Fact<ManagementApi> api = openManagementApi();
-    Fact<List<RabbitQueueInfo>> queues = api.then(one -> one.queues(topic));
-    Fact<String> version = api.then(ManagementApi::version);
     RabbitRoutingChecks routing = new RabbitRoutingChecks(topic, layout, routerOf(api));
+    Fact<AuditedQueues> byRole =
+        api.then(one -> AuditedQueues.read(one, topic, groups, settings.queueMapping(), routing));
+    Fact<List<RabbitQueueInfo>> queues = byRole.then(AuditedQueues::own);
+    Fact<String> version = api.then(ManagementApi::version);
     RabbitClusterChecks cluster =
         new RabbitClusterChecks(topic, queues, api.then(ManagementApi::nodes), version);
     List<Finding> findings = new ArrayList<>(List.of(routing.checkGroups(queues)));
-    findings.addAll(
-        new RabbitQueueChecks(topic, queues, version, routing::deadLetterReach).checkAll());
+    Function<Fact<List<RabbitQueueInfo>>, RabbitQueueChecks> checksOf =
+        some -> new RabbitQueueChecks(topic, some, version, routing::deadLetterReach);
+    findings.addAll(checksOf.apply(queues).checkAll());
+    byRole
+        .value()
+        .ifPresent(
+            all -> {
+              findings.addAll(checksOf.apply(all.others()).checkAsQueuesOfOthers());
+              findings.addAll(checksOf.apply(all.deadLetters()).checkAsDeadLetterQueues());
+            });
     findings.addAll(cluster.checkAll(api.then(one -> one.alternateExchange(topic))));
     Durability durability =
         queues.value().map(RabbitQueueChecks::durability).orElse(Durability.UNVERIFIED);

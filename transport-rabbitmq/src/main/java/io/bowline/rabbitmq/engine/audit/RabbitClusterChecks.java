@@ -6,6 +6,7 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
 import io.bowline.rabbitmq.engine.connect.RabbitVersion;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
+import io.bowline.transport.engine.UnknownValues;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -122,8 +123,7 @@ final class RabbitClusterChecks {
           if (all.stream()
               .flatMap(queue -> queue.effectiveSetting(CONSUMER_TIMEOUT_SETTING).stream())
               .anyMatch(timeout -> !(timeout instanceof Number))) {
-            return check.unverifiable(
-                CONSUMER_TIMEOUT_SETTING + " is not a number", "set it in milliseconds");
+            return UnknownValues.unverifiable(check, "a consumer-timeout that is no number");
           }
           return !isAtLeast(version.value().orElse(""), FIRST_QUEUE_TIMEOUT_VERSION)
                   || all.stream()
@@ -191,7 +191,7 @@ final class RabbitClusterChecks {
         text ->
             RabbitVersion.parse(text)
                 .map(number -> judgeKnownBugs(check, number))
-                .orElseGet(() -> check.unverifiable("version " + text, "look up its known bugs")));
+                .orElseGet(() -> UnknownValues.unverifiable(check, "version " + text)));
   }
 
   private static Finding judgeKnownBugs(Check check, RabbitVersion version) {

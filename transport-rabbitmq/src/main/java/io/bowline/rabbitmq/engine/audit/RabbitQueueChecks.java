@@ -11,6 +11,7 @@ import io.bowline.rabbitmq.engine.audit.ExchangeRouter.Reach;
 import io.bowline.rabbitmq.engine.connect.RabbitVersion;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
+import io.bowline.transport.engine.UnknownValues;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -66,11 +67,12 @@ final class RabbitQueueChecks {
    * The durability of a topic's weakest queue: a quorum queue confirms what a majority has on disk.
    */
   static Durability durability(List<RabbitQueueInfo> queues) {
-    if (queues.isEmpty() || queues.stream().anyMatch(RabbitQueueChecks::hasUnknownType)) {
-      return Durability.UNVERIFIED;
-    }
-    if (!queues.stream().allMatch(RabbitQueueInfo::isQuorum)) {
+    if (queues.stream().anyMatch(RabbitQueueChecks::isClassicOrStream)) {
       return Durability.LOCAL;
+    }
+    if (queues.isEmpty()
+        || queues.stream().anyMatch(queue -> hasUnknownType(queue) || hidesMembers(queue))) {
+      return Durability.UNVERIFIED;
     }
     boolean replicated = queues.stream().allMatch(queue -> queue.replicaNodes().size() > 1);
     return replicated ? Durability.REPLICATED_SYNC : Durability.LOCAL_SYNC;
@@ -91,47 +93,59 @@ final class RabbitQueueChecks {
         checkQueueType(),
         checkDurable(),
         checkReplicaCount(),
-        checkOverflow(),
-        checkNoExpiry(
-            "message-ttl",
-            "A message expires only if its publisher has set an expiration.",
-            "Messages that are not read in that time are deleted."),
-        checkNoExpiry(
-            "expires",
-            "An unused queue is kept.",
-            "A queue that is not used for that time is deleted with its messages."),
+        checkOverflow(queue -> true),
+        checkMessageTtl(queue -> true),
+        checkExpires(),
         checkDeliveryLimit(),
         checkDelayedRetry(),
         checkDeadLetterStrategy());
+  }
+
+  /** Warnings about queues that are temporary, or belong to no group. */
+  List<Finding> checkAsQueuesOfOthers() {
+    return toWarnings(checkAll(), "other queues", "That concerns only their own readers.");
+  }
+
+  /**
+   * Warnings about queues behind a dead-letter exchange. One that dead-letters in turn, as for a
+   * delayed retry, loses nothing by a TTL or a length limit.
+   */
+  List<Finding> checkAsDeadLetterQueues() {
+    Predicate<RabbitQueueInfo> isLast = queue -> deadLetterReach.apply(queue) == Reach.NONE;
+    return toWarnings(
+        List.of(checkOverflow(isLast), checkMessageTtl(isLast), checkExpires()),
+        "the dead-letter queues",
+        "That concerns the messages that RabbitMQ dead-letters.");
+  }
+
+  private List<Finding> toWarnings(List<Finding> findings, String role, String scope) {
+    return findings.stream()
+        .filter(one -> !one.isFine())
+        .map(
+            one ->
+                new Finding(
+                    Check.warning(one.check().name(), role + " of " + findingLocation),
+                    one.status(),
+                    one.read(),
+                    one.meaning() + " " + scope,
+                    one.remedy()))
+        .toList();
   }
 
   private Finding checkNoQueueHas(Check check, String passText, Fault<RabbitQueueInfo> fault) {
     return fault.judge(check, queues, RabbitQueueChecks::formatNames, passText);
   }
 
-  /** Turns a passed check into an unverifiable one if the audit cannot judge some queue. */
-  private Finding unlessUndecided(
-      Finding finding,
-      Check check,
-      Predicate<RabbitQueueInfo> undecided,
-      String why,
-      String remedy) {
-    List<RabbitQueueInfo> found =
-        queues.value().orElse(List.of()).stream().filter(undecided).toList();
-    return finding.status() != Finding.Status.PASS || found.isEmpty()
-        ? finding
-        : check.unverifiable(why + ": " + formatNames(found), remedy);
+  private List<RabbitQueueInfo> queuesThat(Predicate<RabbitQueueInfo> condition) {
+    return queues.value().orElse(List.of()).stream().filter(condition).toList();
   }
 
-  /** Turns a passed check into an unverifiable one if a setting has a value that is not known. */
   private Finding unlessUnknown(
-      Finding finding, Check check, String setting, Predicate<RabbitQueueInfo> hasUnknownValue) {
-    return unlessUndecided(
+      Finding finding, String setting, Predicate<RabbitQueueInfo> hasUnknownValue) {
+    List<RabbitQueueInfo> found = queuesThat(hasUnknownValue);
+    return UnknownValues.applyTo(
         finding,
-        check,
-        hasUnknownValue,
-        setting + " has a value that the audit does not know",
-        "look up what this version of RabbitMQ does with that value");
+        found.isEmpty() ? List.of() : List.of("the " + setting + " of " + formatNames(found)));
   }
 
   private static boolean hasUnknownValue(RabbitQueueInfo queue, String setting, Set<Object> known) {
@@ -152,6 +166,14 @@ final class RabbitQueueChecks {
     return !QUEUE_TYPES.contains(queue.type());
   }
 
+  private static boolean isClassicOrStream(RabbitQueueInfo queue) {
+    return !queue.isQuorum() && !hasUnknownType(queue);
+  }
+
+  private static boolean hidesMembers(RabbitQueueInfo queue) {
+    return queue.replicaNodes().isEmpty() && !isClassicOrStream(queue);
+  }
+
   private Finding checkQueueType() {
     Check check = Check.critical("queue-type", findingLocation);
     Finding finding =
@@ -159,11 +181,11 @@ final class RabbitQueueChecks {
             check,
             "A quorum queue confirms what a majority of its members has on disk.",
             new Fault<>(
-                queue -> !queue.isQuorum() && !hasUnknownType(queue),
+                RabbitQueueChecks::isClassicOrStream,
                 "not a quorum queue",
                 "It has one copy, which is lost with its node or after a power failure.",
                 NEW_QUEUE_ADVICE + "x-queue-type=quorum"));
-    return unlessUnknown(finding, check, "the type", RabbitQueueChecks::hasUnknownType);
+    return unlessUnknown(finding, "type", RabbitQueueChecks::hasUnknownType);
   }
 
   private Finding checkDurable() {
@@ -178,14 +200,16 @@ final class RabbitQueueChecks {
   }
 
   private Finding checkReplicaCount() {
-    return checkNoQueueHas(
-        Check.critical("members", findingLocation),
-        "Messages survive the loss of one member.",
-        new Fault<>(
-            queue -> queue.replicaNodes().size() < RECOMMENDED_REPLICAS,
-            "fewer than " + RECOMMENDED_REPLICAS + " members",
-            "With one member there is one copy; with two, both must be up.",
-            "rabbitmq-queues grow <node> all, in a cluster of three nodes"));
+    Finding finding =
+        checkNoQueueHas(
+            Check.critical("members", findingLocation),
+            "Messages survive the loss of one member.",
+            new Fault<>(
+                queue -> queue.replicaNodes().size() < RECOMMENDED_REPLICAS && !hidesMembers(queue),
+                "fewer than " + RECOMMENDED_REPLICAS + " members",
+                "With one member there is one copy; with two, both must be up.",
+                "rabbitmq-queues grow <node> all, in a cluster of three nodes"));
+    return unlessUnknown(finding, "members", RabbitQueueChecks::hidesMembers);
   }
 
   private static boolean isBounded(RabbitQueueInfo queue) {
@@ -204,7 +228,7 @@ final class RabbitQueueChecks {
     return hasUnknownValue(queue, "overflow", OVERFLOW_MODES);
   }
 
-  private Finding checkOverflow() {
+  private Finding checkOverflow(Predicate<RabbitQueueInfo> applies) {
     Check check = Check.critical("overflow", findingLocation);
     Finding finding =
         checkNoQueueHas(
@@ -214,30 +238,39 @@ final class RabbitQueueChecks {
                 + REJECT_PUBLISH_COST_TEXT
                 + ".",
             new Fault<>(
-                queue -> isBounded(queue) && overflowsByDropHead(queue),
+                queue -> isBounded(queue) && overflowsByDropHead(queue) && applies.test(queue),
                 "max-length with overflow drop-head, or reject-publish-dlx on a quorum queue",
                 "When it is full, the oldest messages are dropped, read or not.",
                 "remove max-length and max-length-bytes, or set overflow=reject-publish in the"
                     + " policy, and in an operator policy that sets overflow: "
                     + REJECT_PUBLISH_COST_TEXT));
-    Predicate<RabbitQueueInfo> unknown = queue -> isBounded(queue) && hasUnknownOverflow(queue);
-    // An unknown variant of reject-publish is unlikely to drop messages, so it stops no service.
-    Predicate<RabbitQueueInfo> rejects =
-        queue ->
-            queue.effectiveSetting("overflow").orElse("").toString().startsWith("reject-publish");
     return unlessUnknown(
-        unlessUnknown(finding, check, "overflow", unknown.and(rejects.negate())),
-        Check.warning("overflow", findingLocation),
-        "overflow",
-        unknown);
+        finding, "overflow", queue -> isBounded(queue) && hasUnknownOverflow(queue));
   }
 
-  private Finding checkNoExpiry(String setting, String passText, String consequence) {
+  private Finding checkMessageTtl(Predicate<RabbitQueueInfo> applies) {
+    return checkNoExpiry(
+        "message-ttl",
+        applies,
+        "A message expires only if its publisher has set an expiration.",
+        "Messages that are not read in that time are deleted.");
+  }
+
+  private Finding checkExpires() {
+    return checkNoExpiry(
+        "expires",
+        queue -> true,
+        "An unused queue is kept.",
+        "A queue that is not used for that time is deleted with its messages.");
+  }
+
+  private Finding checkNoExpiry(
+      String setting, Predicate<RabbitQueueInfo> applies, String passText, String consequence) {
     return checkNoQueueHas(
         Check.critical(setting, findingLocation),
         passText,
         new Fault<>(
-            queue -> queue.effectiveSetting(setting).isPresent(),
+            queue -> queue.effectiveSetting(setting).isPresent() && applies.test(queue),
             setting + " is set",
             consequence,
             "remove it from the policy; if it is an argument, declare a new queue"));
@@ -283,17 +316,26 @@ final class RabbitQueueChecks {
     return hasLowDeliveryLimit(queue) && !deadLettersAtLeastOnce(queue);
   }
 
+  private boolean dropsAtDeliveryLimit(RabbitQueueInfo queue) {
+    return needsDeadLetterRoute(queue)
+        && !mayDeadLetterAtLeastOnce(queue)
+        && !deadLettersOnlyAfterUpgrade(queue)
+        && deadLetterReach.apply(queue) == Reach.NONE;
+  }
+
   private Finding checkDeliveryLimit() {
+    Check warning = Check.warning("delivery-limit", findingLocation);
+    List<RabbitQueueInfo> dropping = queuesThat(this::dropsAtDeliveryLimit);
+    // Released versions start with such queues, so an upgrade must not stop their service.
+    boolean onlyWarns =
+        !dropping.isEmpty()
+            && dropping.stream().allMatch(RabbitQueueChecks::hasUnknownDeadLettering);
     Finding finding =
         checkNoQueueHas(
-            Check.critical("delivery-limit", findingLocation),
+            onlyWarns ? warning : Check.critical("delivery-limit", findingLocation),
             "A message that is redelivered often is kept or dead-lettered.",
             new Fault<>(
-                queue ->
-                    needsDeadLetterRoute(queue)
-                        && !hasUnknownDeadLettering(queue)
-                        && !deadLettersOnlyAfterUpgrade(queue)
-                        && deadLetterReach.apply(queue) == Reach.NONE,
+                dropping::contains,
                 "a delivery limit (20 by default from RabbitMQ 4.0 on, and before that a negative"
                     + " one too) and no dead-letter exchange that routes to another queue",
                 "A message redelivered that often, as consumers crashed, is dropped.",
@@ -302,17 +344,17 @@ final class RabbitQueueChecks {
                     + " in a policy for these queues, and in an operator policy that sets it (if"
                     + " it is an argument, declare a new queue); or a dead-letter-exchange and "
                     + AT_LEAST_ONCE_ADVICE));
-    Check warning = Check.warning("delivery-limit", findingLocation);
-    finding =
-        unlessUndecided(
-            finding,
-            warning,
-            queue -> needsDeadLetterRoute(queue) && deadLetterReach.apply(queue) != Reach.ALL,
-            "a delivery limit, and a dead-letter exchange that may not route every message",
-            AT_LEAST_ONCE_ADVICE);
+    List<RabbitQueueInfo> undecided =
+        queuesThat(
+            queue -> needsDeadLetterRoute(queue) && deadLetterReach.apply(queue) != Reach.ALL);
+    if (finding.status() == Finding.Status.PASS && !undecided.isEmpty()) {
+      return warning.unverifiable(
+          "a delivery limit, and a dead-letter exchange that may not route every message: "
+              + formatNames(undecided),
+          AT_LEAST_ONCE_ADVICE);
+    }
     return unlessUnknown(
         finding,
-        warning,
         "delivery-limit",
         queue ->
             !(deliveryLimitOf(queue) instanceof Number)
@@ -339,7 +381,6 @@ final class RabbitQueueChecks {
                 "delayed-retry-type=disabled in a policy for these queues"));
     return unlessUnknown(
         finding,
-        check,
         "delayed-retry-type",
         queue -> hasUnknownValue(queue, "delayed-retry-type", DELAYED_RETRY_TYPES));
   }
@@ -356,6 +397,18 @@ final class RabbitQueueChecks {
         && queue.effectiveSetting("overflow").orElse("").equals("reject-publish");
   }
 
+  /** Whether no known value rules out that a queue {@link #deadLettersAtLeastOnce}. */
+  private static boolean mayDeadLetterAtLeastOnce(RabbitQueueInfo queue) {
+    return !isClassicOrStream(queue)
+        && hasDeadLetterExchange(queue)
+        && !queue
+            .effectiveSetting("dead-letter-strategy")
+            .orElse("at-most-once")
+            .equals("at-most-once")
+        && (queue.effectiveSetting("overflow").orElse("").equals("reject-publish")
+            || hasUnknownOverflow(queue));
+  }
+
   private static boolean hasUnknownDeadLettering(RabbitQueueInfo queue) {
     return hasDeadLetterExchange(queue)
         && (hasUnknownOverflow(queue)
@@ -369,10 +422,7 @@ final class RabbitQueueChecks {
             check,
             "A message that RabbitMQ dead-letters is kept until its next queue has it.",
             new Fault<>(
-                queue ->
-                    hasDeadLetterExchange(queue)
-                        && !deadLettersAtLeastOnce(queue)
-                        && !hasUnknownDeadLettering(queue),
+                queue -> hasDeadLetterExchange(queue) && !mayDeadLetterAtLeastOnce(queue),
                 "a dead-letter exchange with the strategy at-most-once, which also applies without"
                     + " overflow=reject-publish",
                 "A message that RabbitMQ dead-letters is lost if the next queue does not accept"
@@ -380,8 +430,7 @@ final class RabbitQueueChecks {
                 AT_LEAST_ONCE_ADVICE + ", or only Bowline's dead letters"));
     return unlessUnknown(
         finding,
-        check,
-        "dead-letter-strategy or overflow",
-        RabbitQueueChecks::hasUnknownDeadLettering);
+        "type, dead-letter-strategy or overflow",
+        queue -> hasDeadLetterExchange(queue) && !deadLettersAtLeastOnce(queue));
   }
 }

@@ -10,6 +10,7 @@ import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
 import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Findings about the way of a topic's messages into its queues, and from there to dead letters. */
@@ -129,11 +130,7 @@ final class RabbitRoutingChecks {
    * substitute.
    */
   Reach deadLetterReach(RabbitQueueInfo queue) {
-    Optional<String> key =
-        queue
-            .effectiveSetting("dead-letter-routing-key")
-            .map(Object::toString)
-            .or(() -> keyOfMessagesIn(queue.name()));
+    Optional<String> key = deadLetterKeyOf(queue);
     return queue
         .effectiveSetting("dead-letter-exchange")
         .map(Object::toString)
@@ -145,6 +142,21 @@ final class RabbitRoutingChecks {
                     one ->
                         !one.equals(queue.name()) && !(exchange.equals(topic) && isLaneQueue(one))))
         .orElse(Reach.NONE);
+  }
+
+  /** The queues in which the messages that a queue dead-letters may arrive. */
+  Set<String> deadLetterQueuesOf(RabbitQueueInfo queue) {
+    return queue
+        .effectiveSetting("dead-letter-exchange")
+        .map(exchange -> router.reachedQueues(exchange.toString(), deadLetterKeyOf(queue)))
+        .orElse(Set.of());
+  }
+
+  private Optional<String> deadLetterKeyOf(RabbitQueueInfo queue) {
+    return queue
+        .effectiveSetting("dead-letter-routing-key")
+        .map(Object::toString)
+        .or(() -> keyOfMessagesIn(queue.name()));
   }
 
   private boolean isLaneQueue(String queue) {

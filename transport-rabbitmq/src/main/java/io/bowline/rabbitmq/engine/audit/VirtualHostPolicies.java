@@ -61,7 +61,7 @@ record VirtualHostPolicies(
   Map<String, Object> queueSettings(ParsedJsonValue queue) {
     Map<String, Object> settings = new HashMap<>(userPolicySettings(queue));
     if (!reportsEffectivePolicy(queue)) {
-      findOperatorSettings(queue.get("name").text(), queue.get("type").text())
+      findOperatorSettings(queue.get("name").text(), queue.get("type").textOrEmpty())
           .forEach(
               (setting, value) -> settings.merge(setting, value, VirtualHostPolicies::mergeValues));
     }

@@ -214,16 +214,31 @@ final class ExperimentTopic implements AutoCloseable {
     heldDeadLetters = 0;
     try (Transport transport = Transports.open(Patience.config(address))) {
       for (int n = 0; n < MESSAGES; n++) {
-        String id = UUID.randomUUID().toString();
-        Outgoing message = new Outgoing(id, name, 0, "k", Map.of(), new byte[MESSAGE_BYTES]);
-        if (!transport.send(message).handle((receipt, failure) -> failure == null).join()) {
+        if (!send(transport)) {
           break;
         }
-        missing.add(id);
       }
     }
     assertTrue(missing.size() > 1, "too few messages were confirmed for an experiment");
     return this;
+  }
+
+  /** Sends until one more message is confirmed. */
+  void awaitConfirm() {
+    try (Transport transport = Transports.open(Patience.config(address))) {
+      Patience.until("a send is confirmed", () -> send(transport));
+    }
+  }
+
+  private boolean send(Transport transport) {
+    String id = UUID.randomUUID().toString();
+    Outgoing message = new Outgoing(id, name, 0, "k", Map.of(), new byte[MESSAGE_BYTES]);
+    boolean confirmed =
+        transport.send(message).handle((receipt, failure) -> failure == null).join();
+    if (confirmed) {
+      missing.add(id);
+    }
+    return confirmed;
   }
 
   /** Leaves the queue without a consumer for some time, or until its messages are gone. */

@@ -96,6 +96,9 @@ final class RabbitAuditExperimentsIT extends AuditExperiments {
           topic.fill();
           killed = true;
           cluster.kill(DOOMED_NODE);
+          if (!expectsLoss) {
+            topic.awaitConfirm();
+          }
         };
     return Stream.of(
         safe("three members", topic -> ensureOnDoomedNode(topic, 3), nodeLoss),

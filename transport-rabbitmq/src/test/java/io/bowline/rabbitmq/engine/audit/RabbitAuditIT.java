@@ -11,6 +11,7 @@ import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
@@ -34,16 +35,21 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -447,5 +453,120 @@ final class RabbitAuditIT {
     TransportException refused =
         assertThrows(TransportException.class, () -> bowline.audit(name()));
     assertEquals(Verdict.REFUSED, refused.verdict());
+  }
+
+  private Audited ensureWithDeadLetters() {
+    String name = name();
+    bowline.admin().ensure(TopicSpec.of(name).lanes(1).groups("billing").deadLetters(name + "-d"));
+    return Audited.topic(name).groups("billing").deadLetters(name + "-d");
+  }
+
+  private static List<String> criticalChecks(TopicAudit audit) {
+    return audit.critical().stream().map(one -> one.check().name()).toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, false", "false, true", "false, false"})
+  void aQueueOfSomebodyElseOnlyWarnsUntilItIsNamed(boolean exclusive, boolean autoDelete)
+      throws Exception {
+    Audited use = ensureWithDeadLetters();
+    String other = name();
+    try (Channel channel = plain.createChannel()) {
+      channel.queueDeclare(other, true, exclusive, autoDelete, Map.of("x-message-ttl", 1000));
+      channel.queueBind(other, use.topic(), "0");
+      channel.queueBind(other, use.deadLetters().orElseThrow(), "0");
+    }
+    TopicAudit withoutGroups = auditOnce(use.topic(), one -> has(one, "message-ttl", Status.FAIL));
+    assertEquals(!exclusive && !autoDelete, criticalChecks(withoutGroups).contains("queue-type"));
+
+    TopicAudit audit = audit(use);
+    assertEquals(List.of("members"), criticalChecks(audit));
+    assertEquals("not a quorum queue: " + other, audit.finding("queue-type").read());
+    assertEquals(Durability.LOCAL_SYNC, audit.durability());
+    assertEquals(TopicAudit.FOR_EVER, audit.retention().value().orElseThrow());
+    assertEquals(Status.PASS, status(audit, "dead-letters"));
+
+    try (Bowline naming =
+        Patience.connect(server.address() + "&queue." + use.topic() + "/mail=" + other)) {
+      assertTrue(criticalChecks(naming.audit(List.of(use)).topics().get(0)).contains("queue-type"));
+    }
+  }
+
+  @Test
+  void aTemporaryQueueAloneKeepsNoDeadLetters() throws Exception {
+    String dead = name();
+    try (Channel channel = plain.createChannel()) {
+      channel.exchangeDeclare(dead, BuiltinExchangeType.FANOUT, true);
+      channel.queueBind(channel.queueDeclare().getQueue(), dead, "");
+    }
+    Audited use = Audited.topic(topic).groups("billing").deadLetters(dead);
+    assertTrue(criticalChecks(audit(use)).contains("dead-letters"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"x-message-ttl, message-ttl", "x-expires, expires", "x-max-length, overflow"})
+  void theLastQueueBehindADeadLetterExchangeWarnsIfItDeletes(String argument, String check)
+      throws Exception {
+    String last = queue(true, Map.of(argument, 3_600_000));
+    String delay = queue(true, Map.of("x-message-ttl", 1000, "x-dead-letter-exchange", last));
+    String source = queue(true, Map.of("x-dead-letter-exchange", delay));
+    Finding finding = audit(source).finding(check);
+    assertEquals(Status.FAIL, finding.status());
+    assertEquals(Finding.Severity.WARNING, finding.check().severity());
+    assertTrue(finding.read().endsWith(": " + last), finding::toString);
+  }
+
+  @Test
+  @Tag("long")
+  void withWarnNoRefusedRequestEndsTheStart() throws IOException {
+    List<Audited> uses = List.of(ensureWithDeadLetters(), Audited.topic(name()));
+    AtomicInteger untilRefusal = new AtomicInteger();
+    HttpServer proxy =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    proxy.createContext("/", request -> forward(request, untilRefusal.decrementAndGet() == 0));
+    proxy.start();
+    String address =
+        withoutManagement() + "?management=http://127.0.0.1:" + proxy.getAddress().getPort();
+    try {
+      int refused = 0;
+      do {
+        untilRefusal.set(++refused);
+        startWithWarn(address, uses);
+      } while (untilRefusal.get() <= 0);
+      assertTrue(refused > 10, "requests: " + refused);
+    } finally {
+      proxy.stop(0);
+    }
+    management.addUser("barred", "barred", new RabbitManagement.Rights("^$", "^$", "^$"));
+    startWithWarn(server.address().replace("guest:guest", "barred:barred"), uses);
+  }
+
+  private static void startWithWarn(String address, List<Audited> uses) {
+    Bowline.at(address)
+        .connectTimeout(Patience.connect())
+        .audit(AuditMode.WARN, uses)
+        .connect()
+        .close();
+  }
+
+  private void forward(HttpExchange request, boolean refuse) throws IOException {
+    try (request) {
+      var upstream =
+          (HttpURLConnection)
+              URI.create(server.management().toString())
+                  .resolve(request.getRequestURI())
+                  .toURL()
+                  .openConnection();
+      upstream.setRequestProperty(
+          "authorization", request.getRequestHeaders().getFirst("authorization"));
+      upstream.setRequestProperty("accept", "application/json");
+      int status = refuse ? 403 : upstream.getResponseCode();
+      request.sendResponseHeaders(status, 0);
+      if (status == 200) {
+        try (InputStream body = upstream.getInputStream()) {
+          body.transferTo(request.getResponseBody());
+        }
+      }
+    }
   }
 }

@@ -70,7 +70,8 @@ final class RabbitQueueChecksTest {
           overflow, max-length=9 overflow=drop-head x-overflow=reject-publish, FAIL CRITICAL
           overflow, max-length=9 overflow=reject-publish x-overflow=drop-head, PASS
           overflow, max-length=9 overflow=reject-publish-later, UNVERIFIABLE WARNING
-          overflow, max-length=9 overflow=drop-tail, UNVERIFIABLE CRITICAL
+          overflow, max-length=9 overflow=drop-tail, UNVERIFIABLE WARNING
+          members, max-length=9, UNVERIFIABLE WARNING
           delivery-limit, x-delivery-limit=many, UNVERIFIABLE WARNING
           delivery-limit, x-delivery-limit=many delivery-limit=2, FAIL CRITICAL
           delayed-retry, x-delayed-retry-type=all delayed-retry-type=disabled, PASS
@@ -93,6 +94,8 @@ final class RabbitQueueChecksTest {
           at-most-once, drop-head, ALL, PASS, FAIL WARNING
           at-most-once, drop-head, SOME, UNVERIFIABLE WARNING, FAIL WARNING
           at-most-once, drop-head, UNREAD, UNVERIFIABLE WARNING, FAIL WARNING
+          at-most-once, drop-tail, NONE, FAIL WARNING, FAIL WARNING
+          exactly-once, drop-head, NONE, FAIL WARNING, FAIL WARNING
           exactly-once, reject-publish, NONE, UNVERIFIABLE WARNING, UNVERIFIABLE WARNING
           """)
   void aDeliveryLimitNeedsDeadLettersThatArriveOrAreKept(
@@ -135,7 +138,9 @@ final class RabbitQueueChecksTest {
   @Test
   void aQueueOfAnUnknownTypeIsNotVerified() {
     RabbitQueueInfo other = new RabbitQueueInfo("o", "other", true, Map.of(), Map.of(), List.of());
-    assertEquals("UNVERIFIABLE CRITICAL", verdict(finding("queue-type", other)));
+    assertEquals("UNVERIFIABLE WARNING", verdict(finding("queue-type", other)));
+    assertEquals("UNVERIFIABLE WARNING", verdict(members(other)));
+    assertEquals("FAIL CRITICAL", verdict(members(other, quorum(1))));
     assertEquals(Durability.UNVERIFIED, RabbitQueueChecks.durability(List.of(other)));
   }
 

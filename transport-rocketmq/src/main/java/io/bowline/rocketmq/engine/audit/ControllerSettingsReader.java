@@ -26,7 +26,7 @@ final class ControllerSettingsReader {
 
   /**
    * The least safe {@code enableElectUncleanMaster} among the controllers of this broker. Each
-   * controller has its own setting, and the leading one decides.
+   * controller has its own setting, and the leading one decides. A hidden value is an empty text.
    */
   Fact<String> fetchUncleanElection(Properties broker) throws Exception {
     if (!Boolean.parseBoolean(broker.getProperty("enableControllerMode"))) {
@@ -63,11 +63,8 @@ final class ControllerSettingsReader {
   private Fact<String> fetchUncleanElectionSetting(String address) throws Exception {
     try {
       Properties settings = admin.getControllerConfig(List.of(address)).get(address);
-      String unclean = settings == null ? null : settings.getProperty(UNCLEAN_ELECTION_SETTING);
-      return unclean == null
-          ? unknownSetting(
-              "controller " + address + " does not report " + UNCLEAN_ELECTION_SETTING, address)
-          : Fact.of(unclean.trim().toLowerCase(Locale.ROOT));
+      String unclean = settings == null ? "" : settings.getProperty(UNCLEAN_ELECTION_SETTING, "");
+      return Fact.of(unclean.trim().toLowerCase(Locale.ROOT));
     } catch (RemotingException away) {
       return unknownSetting("controller " + address + " cannot be reached from here", address);
     } catch (MQClientException refused) {

@@ -33,7 +33,7 @@ public final class RocketAudit {
             .value()
             .map(all -> RocketBrokerChecks.durability(all.present()))
             .orElse(Durability.UNVERIFIED),
-        brokers.then(all -> Fact.of(RocketBrokerChecks.retentionOf(all.present()))),
+        brokers.then(all -> RocketBrokerChecks.retentionOf(all.present())),
         new RocketBrokerChecks(topic, brokers).checkAll());
   }
 

@@ -6,10 +6,11 @@ import io.bowline.audit.Fact;
 import io.bowline.audit.Fault;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
-import io.bowline.audit.Finding.Severity;
 import io.bowline.audit.Finding.Status;
 import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
+import io.bowline.transport.engine.UnknownValues;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
@@ -26,8 +27,18 @@ public final class RocketBrokerChecks {
       " in the broker.conf of the master, and of each replica that can be elected; then restart"
           + " them one at a time";
 
-  private static final List<Status> WORST_FIRST =
-      List.of(Status.FAIL, Status.UNVERIFIABLE, Status.PASS);
+  /** A master and two replicas: two have each confirmed message, and one may be down. */
+  private static final int RECOMMENDED_MEMBERS = 3;
+
+  private static final Comparator<Finding> WORST_FIRST =
+      Comparator.comparingInt(
+          one -> List.of(Status.FAIL, Status.UNVERIFIABLE, Status.PASS).indexOf(one.status()));
+  private static final List<String> RETENTION_SETTINGS =
+      List.of(
+          "fileReservedTime",
+          "cleanFileForciblyEnable",
+          "diskSpaceCleanForciblyRatio",
+          "diskSpaceWarningLevelRatio");
   private static final List<String> REPLICATION_SETTINGS =
       List.of(
           "brokerRole",
@@ -58,67 +69,64 @@ public final class RocketBrokerChecks {
       return Durability.UNVERIFIED;
     }
     boolean flushed = brokers.stream().allMatch(RocketBrokerInfo::flushesSynchronously);
-    if (brokers.stream().allMatch(RocketBrokerInfo::replicatesSynchronously)) {
-      return flushed ? Durability.REPLICATED_SYNC : Durability.REPLICATED;
+    if (brokers.stream().anyMatch(RocketBrokerChecks::provablyKeepsOneCopy)) {
+      return flushed ? Durability.LOCAL_SYNC : Durability.LOCAL;
     }
-    return flushed ? Durability.LOCAL_SYNC : Durability.LOCAL;
+    if (!unknownValues(brokers, REPLICATION_SETTINGS).isEmpty()) {
+      return Durability.UNVERIFIED;
+    }
+    return flushed ? Durability.REPLICATED_SYNC : Durability.REPLICATED;
+  }
+
+  private static boolean provablyKeepsOneCopy(RocketBrokerInfo broker) {
+    return broker.provablyHas(RocketBrokerInfo::confirmsAlone, REPLICATION_SETTINGS);
   }
 
   public List<Finding> checkAll() {
     return List.of(
-        requireKnownValues(checkReplication(), REPLICATION_SETTINGS),
-        requireKnownValues(checkTransientStorePool(), List.of("transientStorePoolEnable")),
-        requireKnownValues(
-            checkAutoInSyncReplicas(),
-            List.of("enableAutoInSyncReplicas", "enableSlaveActingMaster")),
+        checkReplication(),
+        checkSpareReplica(),
+        checkTransientStorePool(),
+        checkAutoInSyncReplicas(),
         checkUncleanElection(),
         checkMasters(),
-        requireKnownValues(checkSyncFlush(), List.of("flushDiskType", "enableDLegerCommitLog")),
-        requireKnownValues(
-            checkPropertyCrc(),
-            List.of("enabledAppendPropCRC", "forceVerifyPropCRC", "checkCRCOnRecover")),
-        requireKnownValues(
-            checkRetention(),
-            List.of(
-                "fileReservedTime",
-                "cleanFileForciblyEnable",
-                "diskSpaceCleanForciblyRatio",
-                "diskSpaceWarningLevelRatio")),
-        requireKnownValues(checkAutoCreateTopics(), List.of("autoCreateTopicEnable")),
-        requireKnownValues(checkAutoCreateGroups(), List.of("autoCreateSubscriptionGroup")),
+        checkSyncFlush(),
+        checkPropertyCrc(),
+        checkRetention(),
+        checkAutoCreateTopics(),
+        checkAutoCreateGroups(),
         checkMessageType());
   }
 
   /** The shortest retention among the brokers. */
-  static Duration retentionOf(List<RocketBrokerInfo> brokers) {
-    return Duration.ofHours(
-        brokers.stream().mapToInt(one -> one.intSetting("fileReservedTime", 0)).min().orElse(0));
-  }
-
-  /** Makes a finding UNVERIFIABLE if a setting that decides it has an unknown value. */
-  private Finding requireKnownValues(Finding finding, List<String> settings) {
-    for (RocketBrokerInfo broker : brokers.value().orElse(List.of())) {
-      List<String> unknown = broker.unknownValues(settings);
-      if (!unknown.isEmpty()) {
-        return withUnknownValue(finding, String.join(", ", unknown), broker);
-      }
+  static Fact<Duration> retentionOf(List<RocketBrokerInfo> brokers) {
+    if (!unknownValues(brokers, List.of("fileReservedTime")).isEmpty()) {
+      return Fact.unknown("fileReservedTime is not known", "ask the operator of the broker");
     }
-    return finding;
+    return Fact.of(
+        Duration.ofHours(
+            brokers.stream()
+                .mapToInt(one -> one.intSetting("fileReservedTime", 0))
+                .min()
+                .orElse(0)));
   }
 
-  /** An unknown value alone stops no service: it is critical only if the check fails anyway. */
-  private static Finding withUnknownValue(Finding finding, String value, RocketBrokerInfo broker) {
-    Check check = finding.check();
-    if (finding.status() == Status.PASS && check.severity() == Severity.CRITICAL) {
-      check = Check.warning(check.name(), check.where());
-    }
-    return check.unverifiable(
-        "the audit does not know %s of %s".formatted(value, broker.name()),
-        "look up that value in the broker's documentation");
+  private static List<String> unknownValues(List<RocketBrokerInfo> brokers, List<String> settings) {
+    return brokers.stream().flatMap(one -> one.unknownValues(settings).stream()).toList();
   }
 
-  private Finding checkNoBrokerHas(Check check, String passText, Fault<RocketBrokerInfo> fault) {
-    return fault.judge(check, brokers, RocketBrokerChecks::formatNames, passText);
+  /** Checks for a fault that depends on these settings. */
+  private Finding checkNoBrokerHas(
+      Check check, List<String> settings, String passText, Fault<RocketBrokerInfo> fault) {
+    Fault<RocketBrokerInfo> proven =
+        new Fault<>(
+            one -> one.provablyHas(fault.which(), settings),
+            fault.read(),
+            fault.meaning(),
+            fault.remedy());
+    return UnknownValues.applyTo(
+        proven.judge(check, brokers, RocketBrokerChecks::formatNames, passText),
+        unknownValues(brokers.value().orElse(List.of()), settings));
   }
 
   private static String formatNames(List<RocketBrokerInfo> brokers) {
@@ -136,9 +144,10 @@ public final class RocketBrokerChecks {
   }
 
   private Finding checkReplication() {
-    Predicate<RocketBrokerInfo> fault = one -> !one.replicatesSynchronously();
+    Predicate<RocketBrokerInfo> fault = RocketBrokerInfo::confirmsAlone;
     return checkNoBrokerHas(
         Check.critical("replication", findingLocation),
+        REPLICATION_SETTINGS,
         "Two brokers have a confirmed message.",
         new Fault<>(
             fault,
@@ -151,10 +160,7 @@ public final class RocketBrokerChecks {
     if (broker.usesDLedger()) {
       return "run three brokers in the DLedger group, and name them all in dLegerPeers";
     }
-    if (broker.fewestConfirmedCopies() > 1) {
-      return "start a replica";
-    }
-    return (broker.masterAndReplicaCount() > 1 ? "" : "start a replica, and set ")
+    return replicasAdvice(broker)
         + (broker.isTrue("duplicationEnable") ? "duplicationEnable=false, " : "")
         + (broker.hasController()
             ? "allAckInSyncStateSet=true"
@@ -163,9 +169,51 @@ public final class RocketBrokerChecks {
         + IN_BROKER_CONF_ADVICE;
   }
 
+  /** What must precede a setting that makes the master wait for a replica. */
+  private static String replicasAdvice(RocketBrokerInfo broker) {
+    return broker.masterAndReplicaCount() < RECOMMENDED_MEMBERS
+        ? "give the master two replicas, so that sends continue while one is down. Then set "
+        : "";
+  }
+
+  /** Checks that a broker which waits for replicas still confirms while one member is down. */
+  private Finding checkSpareReplica() {
+    Check check = Check.warning("min-insync-below-replicas", findingLocation);
+    String passText = "Waiting for replicas stops no sends while one broker is down.";
+    Predicate<RocketBrokerInfo> fault = RocketBrokerInfo::needsEveryReplica;
+    Finding finding =
+        checkNoBrokerHas(
+            check,
+            REPLICATION_SETTINGS,
+            passText,
+            new Fault<>(
+                fault,
+                "the master waits for all its running replicas, or for more",
+                "While one of these brokers is down, the others confirm no send.",
+                formatRemedies(
+                    fault,
+                    one ->
+                        "give the master %d replicas, and start those that are down"
+                            .formatted(one.fewestConfirmedCopies()))));
+    // The lanes of an absent master move to another one, if the topic has several.
+    if (finding.status() == Status.FAIL || brokers.value().orElse(List.of()).size() > 1) {
+      return finding;
+    }
+    return checkNoBrokerHas(
+        check,
+        REPLICATION_SETTINGS,
+        passText,
+        new Fault<>(
+            RocketBrokerInfo::replicatesWithoutFailover,
+            "no replica can take the place of the only master",
+            "While the master is down, no send is confirmed.",
+            "let a controller elect the master"));
+  }
+
   private Finding checkTransientStorePool() {
     return checkNoBrokerHas(
         Check.critical("transient-store-pool", findingLocation),
+        List.of("transientStorePoolEnable", "flushDiskType", "enableDLegerCommitLog"),
         "Confirmed messages survive a crash of the broker's process.",
         new Fault<>(
             RocketBrokerInfo::confirmsFromProcessMemory,
@@ -175,14 +223,24 @@ public final class RocketBrokerChecks {
   }
 
   private Finding checkAutoInSyncReplicas() {
+    Predicate<RocketBrokerInfo> fault =
+        one -> one.lowersInSyncReplicas() && one.intSetting("minInSyncReplicas", 1) < 2;
     return checkNoBrokerHas(
         Check.critical("auto-in-sync-replicas", findingLocation),
+        List.of(
+            "enableAutoInSyncReplicas",
+            "enableSlaveActingMaster",
+            "minInSyncReplicas",
+            "enableControllerMode",
+            "enableDLegerCommitLog"),
         "enableAutoInSyncReplicas does not let the master confirm alone.",
         new Fault<>(
-            one -> one.lowersInSyncReplicas() && one.intSetting("minInSyncReplicas", 1) < 2,
+            fault,
             "enableAutoInSyncReplicas with minInSyncReplicas below 2",
             "While replicas lag, a message is confirmed that only the master has.",
-            "minInSyncReplicas=2" + IN_BROKER_CONF_ADVICE));
+            formatRemedies(
+                fault,
+                one -> replicasAdvice(one) + "minInSyncReplicas=2" + IN_BROKER_CONF_ADVICE)));
   }
 
   private Finding checkUncleanElection() {
@@ -207,7 +265,12 @@ public final class RocketBrokerChecks {
               + " false, and make sure that no controller's configuration file turns it on again");
     }
     List<RocketBrokerInfo> waitingForSome =
-        topicBrokers.stream().filter(RocketBrokerInfo::mayElectReplicaNotWaitedFor).toList();
+        topicBrokers.stream()
+            .filter(
+                one ->
+                    one.provablyHas(
+                        RocketBrokerInfo::mayElectReplicaNotWaitedFor, REPLICATION_SETTINGS))
+            .toList();
     if (!waitingForSome.isEmpty()) {
       return check.fail(
           "a controller, more members than inSyncReplicas, and no allAckInSyncStateSet: "
@@ -225,13 +288,14 @@ public final class RocketBrokerChecks {
         check.pass(
             "no controller, or enableElectUncleanMaster=false",
             "No controller elects a replica that it knows to be out of sync.");
+    List<String> unknown = new ArrayList<>(unknownValues(topicBrokers, REPLICATION_SETTINGS));
     for (RocketBrokerInfo one : topicBrokers) {
       String value = one.uncleanElection().value().orElseThrow();
       if (!value.equals("false")) {
-        return withUnknownValue(passed, "enableElectUncleanMaster=" + value, one);
+        unknown.add(one.describe("enableElectUncleanMaster", value));
       }
     }
-    return passed;
+    return UnknownValues.applyTo(passed, unknown);
   }
 
   /** Only a warning, since a service must be able to start while one of several masters is away. */
@@ -253,6 +317,7 @@ public final class RocketBrokerChecks {
     Predicate<RocketBrokerInfo> fault = one -> !one.flushesSynchronously();
     return checkNoBrokerHas(
         Check.warning("flush", findingLocation),
+        List.of("flushDiskType", "enableDLegerCommitLog"),
         "Confirmed messages are on the master's disk.",
         new Fault<>(
             fault,
@@ -270,6 +335,7 @@ public final class RocketBrokerChecks {
   private Finding checkPropertyCrc() {
     return checkNoBrokerHas(
         Check.notice("property-crc", findingLocation),
+        List.of("enabledAppendPropCRC", "forceVerifyPropCRC", "checkCRCOnRecover"),
         "A message that the broker was storing when it crashed is discarded.",
         new Fault<>(
             one -> !one.verifiesPropertyCrc(),
@@ -288,11 +354,25 @@ public final class RocketBrokerChecks {
         all ->
             all.stream()
                 .map(one -> judgeRetention(check, one))
-                .min(Comparator.comparingInt(one -> WORST_FIRST.indexOf(one.status())))
+                .min(WORST_FIRST)
                 .orElseGet(() -> check.unverifiable("no broker is known", "repeat the audit")));
   }
 
   private static Finding judgeRetention(Check check, RocketBrokerInfo broker) {
+    List<String> unknown = new ArrayList<>(broker.unknownValues(RETENTION_SETTINGS));
+    if (!broker.topicCleanupPolicy().matches("DELETE|COMPACTION")) {
+      unknown.add(broker.describe("cleanup.policy", broker.topicCleanupPolicy()));
+    }
+    Finding atBest =
+        broker
+            .interpretations(RETENTION_SETTINGS)
+            .map(one -> judgeKnownRetention(check, one))
+            .max(WORST_FIRST)
+            .orElseThrow();
+    return UnknownValues.applyTo(atBest, unknown);
+  }
+
+  private static Finding judgeKnownRetention(Check check, RocketBrokerInfo broker) {
     if (broker.intSetting("fileReservedTime", 0) < MIN_SAFE_RETENTION_HOURS) {
       return check.fail(
           "fileReservedTime is less than %d h: %s"
@@ -306,10 +386,7 @@ public final class RocketBrokerChecks {
           "Compaction deletes messages even if they are unread.",
           "use a topic with cleanup.policy DELETE");
     }
-    Finding byDisk = judgeDiskUse(check, broker);
-    return broker.topicCleanupPolicy().equals("DELETE") || byDisk.status() == Status.FAIL
-        ? byDisk
-        : withUnknownValue(byDisk, "cleanup.policy=" + broker.topicCleanupPolicy(), broker);
+    return judgeDiskUse(check, broker);
   }
 
   private static Finding judgeDiskUse(Check check, RocketBrokerInfo broker) {
@@ -343,6 +420,7 @@ public final class RocketBrokerChecks {
   private Finding checkAutoCreateTopics() {
     return checkNoBrokerHas(
         Check.warning("auto-create-topics", findingLocation),
+        List.of("autoCreateTopicEnable"),
         "A send to a topic that does not exist is rejected.",
         new Fault<>(
             one -> one.isTrue("autoCreateTopicEnable"),
@@ -354,6 +432,7 @@ public final class RocketBrokerChecks {
   private Finding checkAutoCreateGroups() {
     return checkNoBrokerHas(
         Check.warning("auto-create-groups", findingLocation),
+        List.of("autoCreateSubscriptionGroup"),
         "A consumer of a group that does not exist is rejected.",
         new Fault<>(
             one -> one.isTrue("autoCreateSubscriptionGroup"),
@@ -365,6 +444,7 @@ public final class RocketBrokerChecks {
   private Finding checkMessageType() {
     return checkNoBrokerHas(
         Check.warning("message-type", findingLocation),
+        List.of(),
         "The topic keeps the order of a key for ordered groups.",
         new Fault<>(
             one -> !one.topicType().equals("FIFO"),

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Properties;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +32,18 @@ public record RocketBrokerInfo(
   private static final String NUMBER = "-?\\d{1,9}";
   private static final String DLEDGER_PEER = "[^-;]+-[^;]+";
 
+  /** Every broker has these settings, so one that lacks them hides them. Others came later. */
+  private static final Set<String> UNIVERSAL_SETTINGS =
+      Set.of(
+          "brokerRole",
+          "inSyncReplicas",
+          "minInSyncReplicas",
+          "flushDiskType",
+          "transientStorePoolEnable",
+          "fileReservedTime",
+          "autoCreateTopicEnable",
+          "autoCreateSubscriptionGroup");
+
   /** DLedger ignores the broker's own limits for the disk. */
   private static final int DLEDGER_EARLY_DELETION_PERCENT = 85;
 
@@ -51,12 +65,63 @@ public record RocketBrokerInfo(
     return value(setting).matches(NUMBER) ? Integer.parseInt(value(setting)) : fallback;
   }
 
-  /** Those of these settings that have a value which the audit does not know, with the values. */
+  /** Describes those of these settings that are hidden, or whose value the audit does not know. */
   List<String> unknownValues(List<String> names) {
     return names.stream()
-        .filter(name -> settings.containsKey(name) && !value(name).matches(knownValues(name)))
-        .map(name -> name + "=" + value(name))
+        .filter(this::isUnknown)
+        .map(setting -> describe(setting, value(setting)))
         .toList();
+  }
+
+  /** Names a setting of this broker with its value, which is empty if it is hidden. */
+  String describe(String setting, String value) {
+    return setting + (value.isEmpty() ? "" : "=" + value) + " of " + name;
+  }
+
+  private boolean isUnknown(String setting) {
+    return settings.containsKey(setting)
+        ? !value(setting).matches(knownValues(setting))
+        : UNIVERSAL_SETTINGS.contains(setting);
+  }
+
+  /** Whether the broker has a fault whatever the unknown values of these settings mean. */
+  boolean provablyHas(Predicate<RocketBrokerInfo> fault, List<String> names) {
+    return interpretations(names).allMatch(fault);
+  }
+
+  /** This broker with each combination of extremes in place of these settings' unknown values. */
+  Stream<RocketBrokerInfo> interpretations(List<String> names) {
+    return names.stream()
+        .filter(this::isUnknown)
+        .findFirst()
+        .map(
+            setting ->
+                extremesOf(setting).flatMap(value -> with(setting, value).interpretations(names)))
+        .orElseGet(() -> Stream.of(this));
+  }
+
+  private Stream<String> extremesOf(String setting) {
+    return switch (setting) {
+      case "brokerRole" -> Stream.of("ASYNC_MASTER", "SYNC_MASTER");
+      case "flushDiskType" -> Stream.of("ASYNC_FLUSH", "SYNC_FLUSH");
+      case "dLegerPeers" -> Stream.of("n0-a", "n0-a;n1-b;n2-c");
+      default ->
+          knownValues(setting).equals(NUMBER) ? Stream.of("1", "100") : Stream.of("false", "true");
+    };
+  }
+
+  private RocketBrokerInfo with(String setting, String value) {
+    Properties changed = new Properties();
+    changed.putAll(settings);
+    changed.setProperty(setting, value);
+    return new RocketBrokerInfo(
+        name,
+        masterAndReplicaCount,
+        changed,
+        statistics,
+        uncleanElection,
+        topicType,
+        topicCleanupPolicy);
   }
 
   private String knownValues(String setting) {
@@ -84,11 +149,21 @@ public record RocketBrokerInfo(
   }
 
   /**
-   * Whether the broker has a replica, and confirms a message only once both the master and a
-   * replica have it.
+   * Whether the master can confirm a message that no replica has. One that waits for an absent
+   * replica confirms nothing.
    */
-  boolean replicatesSynchronously() {
-    return masterAndReplicaCount > 1 && fewestConfirmedCopies() > 1;
+  boolean confirmsAlone() {
+    return fewestConfirmedCopies() < 2;
+  }
+
+  /** Whether the master waits for replicas, and has none to spare at present. */
+  boolean needsEveryReplica() {
+    return !confirmsAlone() && fewestConfirmedCopies() >= masterAndReplicaCount;
+  }
+
+  /** Whether the master waits for replicas, of which none can take its place. */
+  boolean replicatesWithoutFailover() {
+    return !confirmsAlone() && !hasController() && !usesDLedger();
   }
 
   /**
@@ -119,7 +194,7 @@ public record RocketBrokerInfo(
   boolean mayElectReplicaNotWaitedFor() {
     return hasController()
         && !isTrue("allAckInSyncStateSet")
-        && replicatesSynchronously()
+        && !confirmsAlone()
         && fewestConfirmedCopies() < masterAndReplicaCount;
   }
 

@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
 import io.bowline.audit.Audited;
 import io.bowline.audit.Durability;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
 import io.bowline.rocketmq.Operator;
+import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
@@ -19,11 +21,16 @@ import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.rocketmq.common.TopicConfig;
+import org.apache.rocketmq.remoting.RPCHook;
+import org.apache.rocketmq.remoting.protocol.RemotingCommand;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -179,5 +186,47 @@ final class RocketAuditIT {
     TransportException refused =
         assertThrows(TransportException.class, () -> bowline.audit(name()));
     assertEquals(Verdict.REFUSED, refused.verdict());
+  }
+
+  @Test
+  void withWarnNoRefusedRequestEndsTheAudit() throws Exception {
+    String mine = name();
+    List<Audited> uses = List.of(Audited.topic(mine).groups("mine").deadLetters(mine + "-dead"));
+    try (Bowline service = Patience.connect(server.address())) {
+      service
+          .admin()
+          .ensure(TopicSpec.of(mine).lanes(1).groups("mine").deadLetters(mine + "-dead"));
+      AtomicInteger untilRefusal = new AtomicInteger();
+      Object tools = field(field(field(service.admin(), "this$0"), "admin"), "admin");
+      RocketBrokerLookup.internalApi((DefaultMQAdminExt) tools)
+          .getRemotingClient()
+          .registerRPCHook(new RequestSpoiler(Thread.currentThread(), untilRefusal));
+      int refused = 0;
+      int reported = 0;
+      do {
+        untilRefusal.set(++refused);
+        reported += service.audit(AuditMode.WARN, uses).findings(Status.UNVERIFIABLE).size();
+      } while (untilRefusal.get() <= 0);
+      assertTrue(refused > 10 && reported > 0, refused + " refused, " + reported + " reported");
+    }
+  }
+
+  /** Gives one request of a thread a code that the server refuses as unsupported. */
+  private record RequestSpoiler(Thread caller, AtomicInteger untilRefusal) implements RPCHook {
+    @Override
+    public void doBeforeRequest(String address, RemotingCommand request) {
+      if (Thread.currentThread().equals(caller) && untilRefusal.decrementAndGet() == 0) {
+        request.setCode(Short.MAX_VALUE);
+      }
+    }
+
+    @Override
+    public void doAfterResponse(String address, RemotingCommand request, RemotingCommand answer) {}
+  }
+
+  private static Object field(Object owner, String name) throws ReflectiveOperationException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(owner);
   }
 }

@@ -2,6 +2,7 @@
 package io.bowline.rocketmq.engine.audit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
@@ -20,6 +21,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What one broker cannot show. */
 final class RocketBrokerChecksTest {
   private static final String WAITING = "brokerRole=SYNC_MASTER inSyncReplicas=2 ";
+  private static final String DEFAULTS =
+      "brokerRole=SYNC_MASTER inSyncReplicas=1 minInSyncReplicas=1 flushDiskType=ASYNC_FLUSH"
+          + " transientStorePoolEnable=false commitLogDiskRatio=0.1 ";
 
   private static RocketBrokerInfo broker(int members, String... settings) {
     return broker(Fact.of("false"), members, settings);
@@ -28,7 +32,7 @@ final class RocketBrokerChecksTest {
   /** Takes settings, statistics and the topic's attributes alike, as words {@code name=value}. */
   private static RocketBrokerInfo broker(Fact<String> unclean, int members, String... settings) {
     Map<String, String> values = new HashMap<>();
-    for (String setting : String.join(" ", settings).split(" +", 0)) {
+    for (String setting : (DEFAULTS + String.join(" ", settings)).split(" +", 0)) {
       int equals = setting.indexOf('=');
       if (equals > 0) {
         values.put(setting.substring(0, equals), setting.substring(equals + 1));
@@ -82,9 +86,6 @@ final class RocketBrokerChecksTest {
     assertEquals(
         Status.FAIL,
         status("replication", broker(2, "brokerRole=SYNC_MASTER", "inSyncReplicas=1")));
-    assertEquals(
-        Status.FAIL,
-        status("replication", broker(1, "brokerRole=SYNC_MASTER", "inSyncReplicas=2")));
     assertEquals(
         Status.FAIL,
         status("replication", broker(3, "enableControllerMode=true", "minInSyncReplicas=2")));
@@ -200,22 +201,21 @@ final class RocketBrokerChecksTest {
 
   @ParameterizedTest
   @CsvSource({
-    "replication, brokerRole=QUORUM_MASTER, CRITICAL",
-    "replication, enableControllerMode=true brokerRole=QUORUM_MASTER, WARNING",
-    "replication, enableControllerMode=true allAckInSyncStateSet=true minInSyncReplicas=most,"
-        + " WARNING",
-    "replication, duplicationEnable=auto, WARNING",
-    "transient-store-pool, transientStorePoolEnable=auto, WARNING",
-    "auto-in-sync-replicas, enableAutoInSyncReplicas=auto, WARNING",
-    "flush, flushDiskType=DIRECT, WARNING",
-    "retention, fileReservedTime=3d, WARNING",
-    "auto-create-topics, autoCreateTopicEnable=some, WARNING",
-    "auto-create-groups, autoCreateSubscriptionGroup=some, WARNING"
+    "replication, brokerRole=QUORUM_MASTER",
+    "replication, enableControllerMode=true brokerRole=QUORUM_MASTER",
+    "replication, enableControllerMode=true allAckInSyncStateSet=true minInSyncReplicas=most",
+    "replication, duplicationEnable=auto",
+    "transient-store-pool, transientStorePoolEnable=auto",
+    "auto-in-sync-replicas, enableAutoInSyncReplicas=auto",
+    "flush, flushDiskType=DIRECT",
+    "retention, fileReservedTime=3d",
+    "auto-create-topics, autoCreateTopicEnable=some",
+    "auto-create-groups, autoCreateSubscriptionGroup=some"
   })
-  void anUnknownValueIsUnverifiable(String check, String settings, Severity severity) {
+  void anUnknownValueIsUnverifiable(String check, String settings) {
     Finding finding = finding(check, broker(2, WAITING + settings));
     assertEquals(Status.UNVERIFIABLE, finding.status());
-    assertEquals(severity, finding.check().severity());
+    assertEquals(Severity.WARNING, finding.check().severity());
     assertEquals(
         "the audit does not know %s of broker-a".formatted(settings.replaceAll(".* ", "")),
         finding.read());
@@ -226,5 +226,59 @@ final class RocketBrokerChecksTest {
     Finding finding = finding("unclean-election", broker(Fact.of("auto"), 3));
     assertEquals(Status.UNVERIFIABLE, finding.status());
     assertEquals(Severity.WARNING, finding.check().severity());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "replication, brokerRole=ASYNC_MASTER inSyncReplicas=most",
+    "replication, brokerRole=QUORUM_MASTER inSyncReplicas=1",
+    "flush, enableDLegerCommitLog=auto",
+    "retention, fileReservedTime=1 cleanFileForciblyEnable=auto",
+    "retention, fileReservedTime=3d commitLogDiskRatio=0.99"
+  })
+  void anUnknownValueHidesNoFailureThatKnownValuesProve(String check, String settings) {
+    assertEquals(Status.FAIL, status(check, broker(3, settings)));
+  }
+
+  @Test
+  void aBrokerThatHidesItsSettingsStopsNoServiceAndHidesNoOthersFailure() {
+    RocketBrokerInfo hiding =
+        new RocketBrokerInfo(
+            "hiding", 3, new Properties(), Map.of(), Fact.of(""), "FIFO", "DELETE");
+    TopicAudit audit =
+        RocketAudit.auditTopic("t", () -> new RocketTopicBrokers(List.of(hiding), List.of()));
+    assertEquals(List.of(), audit.critical());
+    assertEquals(Status.UNVERIFIABLE, audit.finding("replication").status());
+    assertEquals(Durability.UNVERIFIED, audit.durability());
+    assertTrue(audit.retention().value().isEmpty());
+    assertEquals(Status.FAIL, status("replication", hiding, broker(1)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, enableControllerMode=true allAckInSyncStateSet=true minInSyncReplicas=2, FAIL",
+    "2, enableControllerMode=true allAckInSyncStateSet=true minInSyncReplicas=2, FAIL",
+    "3, enableControllerMode=true allAckInSyncStateSet=true minInSyncReplicas=2, PASS",
+    "3, enableControllerMode=true inSyncReplicas=3, FAIL",
+    "1, inSyncReplicas=2, FAIL",
+    "3, inSyncReplicas=2, FAIL",
+    "2, enableDLegerCommitLog=true dLegerPeers=n0-a:1;n1-b:1, FAIL",
+    "3, enableDLegerCommitLog=true dLegerPeers=n0-a:1;n1-b:1;n2-c:1, PASS"
+  })
+  void aGroupThatStopsWithOneMemberWarnsAndKeepsTwoCopies(
+      int members, String settings, Status expected) {
+    RocketBrokerInfo broker = broker(members, settings);
+    Finding finding = finding("min-insync-below-replicas", broker);
+    assertEquals(expected, finding.status());
+    assertEquals(Severity.WARNING, finding.check().severity());
+    assertEquals(Status.PASS, status("replication", broker));
+  }
+
+  @Test
+  void aRemedyThatMakesAPairWaitAsksForTwoReplicas() {
+    RocketBrokerInfo pair = broker(2, "enableAutoInSyncReplicas=true enableSlaveActingMaster=true");
+    for (String check : List.of("replication", "auto-in-sync-replicas")) {
+      assertTrue(finding(check, pair).remedy().startsWith("give the master two replicas"), check);
+    }
   }
 }
