@@ -170,6 +170,7 @@ public class ListenerRegistry implements SmartLifecycle {
     try {
       consumers.brokers().createTopics();
       startEnabledListeners(listenerLifecycles);
+      consumers.brokers().finishAuditOfStart(events.topics(), !listenerLifecycles.isEmpty());
     } catch (RuntimeException | Error failure) {
       stop();
       throw failure;

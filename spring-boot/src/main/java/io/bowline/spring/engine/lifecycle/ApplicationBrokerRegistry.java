@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.Bowline;
+import io.bowline.audit.Audited;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.Threads;
 import io.bowline.transport.TransportException;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,6 +35,9 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
 
   /** The creation of each topic to which an event was sent. */
   private final Map<String, CompletableFuture<?>> creationsByEventTopic = new ConcurrentHashMap<>();
+
+  /** The topics of events whose audit waits for the first connection. */
+  private final Set<String> unauditedEventTopics = ConcurrentHashMap.newKeySet();
 
   private final List<LateStart<?>> topicCreations = new CopyOnWriteArrayList<>();
   private volatile boolean closed;
@@ -70,12 +75,13 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
   }
 
   /**
-   * Creates the topic of an event at its first use, unless that was known at the start. A slow
-   * creation continues in the background, since the caller may be in a transaction.
+   * Creates and audits the topic of an event at its first use, unless that was known at the start.
+   * A slow creation continues in the background, since the caller may be in a transaction.
    */
   public CompletableFuture<?> createEventTopic(String topic) {
     CompletableFuture<?> creation =
-        creationsByEventTopic.computeIfAbsent(topic, this::startTopicCreation);
+        creationsByEventTopic.computeIfAbsent(
+            topic, any -> startTopicCreation(topic).thenRun(() -> auditEventTopic(topic)));
     if (creation.isCompletedExceptionally()) {
       creationsByEventTopic.remove(topic, creation);
     }
@@ -124,9 +130,36 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
     }
   }
 
+  /**
+   * Audits the topics of the declared events, once the listeners have started. One that a listener
+   * reads is left to it, since it may be on another broker.
+   */
+  public void finishAuditOfStart(Set<String> eventTopics, boolean hasListeners) {
+    if (hasBroker() && eventTopics.isEmpty() && !hasListeners && !topics.hasConfiguredTopics()) {
+      topics.auditor().warnOfNothingToAudit();
+    }
+    eventTopics.stream().filter(one -> !topics.isListenerTopic(one)).forEach(this::auditEventTopic);
+    topics.auditor().awaitAudits();
+  }
+
+  private void auditEventTopic(String topic) {
+    unauditedEventTopics.add(topic);
+    if (connection.hasEverConnected()) {
+      auditWaitingEventTopics();
+    }
+  }
+
+  private void auditWaitingEventTopics() {
+    for (String topic : List.copyOf(unauditedEventTopics)) {
+      unauditedEventTopics.remove(topic);
+      topics.auditor().auditInBackground("", connection, Audited.topic(topic));
+    }
+  }
+
   @Override
   public void close() {
     closed = true;
+    topics.auditor().close();
     topicCreations.forEach(LateStart::close);
   }
 
@@ -154,6 +187,9 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
   public Bowline connectAndCreateTopics(String beanName) {
     Bowline broker = beanName.isEmpty() ? connection.get() : beans.getBean(beanName, Bowline.class);
     topics.createPendingTopics(beanName, broker);
+    if (beanName.isEmpty()) {
+      auditWaitingEventTopics();
+    }
     return broker;
   }
 

@@ -2,7 +2,6 @@
 package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.Bowline;
-import io.bowline.audit.AuditMode;
 import io.bowline.audit.Audited;
 import io.bowline.spring.BowlineProperties;
 import io.bowline.spring.BowlineProperties.Topic;
@@ -42,6 +41,7 @@ public final class ServiceTopicCreator {
 
   private final BowlineProperties settings;
   private final TopicProperties properties;
+  private final ServiceTopicAuditor auditor;
   private final boolean brokerIsInMemory;
   private final boolean usesExistingRabbitQueues;
   private final Set<String> listenerTopics = ConcurrentHashMap.newKeySet();
@@ -59,12 +59,25 @@ public final class ServiceTopicCreator {
       boolean usesExistingRabbitQueues) {
     this.settings = settings;
     this.properties = properties;
+    this.auditor = new ServiceTopicAuditor(settings.audit());
     this.brokerIsInMemory = brokerIsInMemory;
     this.usesExistingRabbitQueues = usesExistingRabbitQueues;
     settings
         .topics()
         .forEach(
             topic -> Optional.ofNullable(topic.deadLetters()).ifPresent(deadLetterTopics::add));
+  }
+
+  public ServiceTopicAuditor auditor() {
+    return auditor;
+  }
+
+  boolean hasConfiguredTopics() {
+    return !settings.topics().isEmpty();
+  }
+
+  boolean isListenerTopic(String topic) {
+    return listenerTopics.contains(topic);
   }
 
   public boolean isBrokerInMemory() {
@@ -137,9 +150,7 @@ public final class ServiceTopicCreator {
    *     topic
    */
   public void addEventTopicsAndValidate(Set<String> eventTopics) {
-    eventTopics.stream()
-        .filter(topic -> !listenerTopics.contains(topic))
-        .forEach(this::addEventTopic);
+    eventTopics.stream().filter(topic -> !isListenerTopic(topic)).forEach(this::addEventTopic);
     for (TopicProperties.Storage topic : properties.topics()) {
       if (createsTopicsNamedInCode()
           && topic.deadLetterRetention() != null
@@ -178,18 +189,7 @@ public final class ServiceTopicCreator {
       Audited one = Audited.topic(topic.name()).groups(spec.groups().toArray(String[]::new));
       audited.add(spec.deadLetters().map(one::deadLetters).orElse(one));
     }
-    if (settings.audit() != AuditMode.OFF) {
-      auditUnlessInMemory(broker, audited);
-    }
-  }
-
-  private void auditUnlessInMemory(Bowline broker, List<Audited> topics) {
-    // The broker may be a bean of the application, whose address only a report reveals.
-    if (broker.audit(List.of()).broker().startsWith("memory:")) {
-      log.info("Nothing was audited (bowline.audit), since the in-memory broker has no settings");
-    } else {
-      broker.audit(settings.audit(), topics);
-    }
+    auditor.auditConfigured(broker, audited);
   }
 
   /** Accepts the lanes of a topic that another service has created first, with a warning. */

@@ -68,14 +68,14 @@ public final class IgnoredPropertyWarnings {
     }
   }
 
-  /** Warns of topics without a broker, and of an audit without topics. */
+  /** Warns of topics or an audit without a broker. */
   public static void warnOfUnusedTopicsOrAudit(
       BowlineProperties settings, BrokerConnection connection) {
-    if (settings.topics().isEmpty() && settings.audit() != AuditMode.OFF) {
-      log.warn("bowline.audit has nothing to check. Name the topics in bowline.topics");
-    } else if (!settings.topics().isEmpty() && !connection.hasAddress()) {
+    boolean hasTopics = !settings.topics().isEmpty();
+    if (!connection.hasAddress() && (hasTopics || settings.audit() != AuditMode.OFF)) {
       log.warn(
-          "bowline.topics is not used, since there is no broker. {}",
+          "{} is not used, since there is no broker. {}",
+          hasTopics ? "bowline.topics" : "bowline.audit",
           BrokerConnection.SET_ADDRESS_ADVICE);
     }
   }

@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.Bowline;
+import io.bowline.audit.Audited;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
@@ -237,6 +238,23 @@ public record ListenerConsumerStarter(
     return opener;
   }
 
+  /** Audits a topic after its consumer has started, since that may create or map the group. */
+  private void auditTopic(Bowline broker, String topic, ListenerSettings listener) {
+    ListenerSettings.AnnotationValues declared = listener.annotationValues();
+    Audited use = Audited.topic(topic).groups(declared.group());
+    brokers
+        .topics()
+        .auditor()
+        .auditInBackground(
+            declared.brokerBeanName(),
+            () -> broker,
+            listener
+                .deadLetters()
+                .filter(dead -> !dead.isBlank())
+                .map(use::deadLetters)
+                .orElse(use));
+  }
+
   private RunningListener startListener(
       Listener listener, @Nullable ListenerInboxFactory inboxFactory, ListenerLimits limits) {
     ListenerSettings settings = listener.settings();
@@ -286,6 +304,7 @@ public record ListenerConsumerStarter(
             ReliableConsumer consumer =
                 inbox == null ? startWithoutInbox(builder, listener) : inbox.startConsumer(builder);
             limits.addConsumer(consumer);
+            auditTopic(broker, topic, settings);
             return consumer;
           }
         };

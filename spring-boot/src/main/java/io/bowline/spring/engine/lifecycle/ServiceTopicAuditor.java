@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
+import io.bowline.audit.AuditReport;
+import io.bowline.audit.Audited;
+import io.bowline.audit.Finding;
+import io.bowline.audit.TopicAudit;
+import io.bowline.engine.Threads;
+import io.bowline.transport.engine.TopicAuditor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Audits the topics of a service, as {@code bowline.audit} says. Only those of {@code
+ * bowline.topics} can end its start. Those that listeners and events name are audited in the
+ * background, and only warn. Thread-safe.
+ */
+public final class ServiceTopicAuditor {
+  /** Users' logging configurations refer to the name of the auto-configuration. */
+  private static final Logger log =
+      LoggerFactory.getLogger("io.bowline.spring.BowlineAutoConfiguration");
+
+  /** How long the start waits for audits in the background: 5 s. */
+  private static final Duration MAX_START_DELAY = Duration.ofSeconds(5);
+
+  private record Use(String brokerBeanName, Audited audited) {
+    boolean covers(Use other) {
+      return brokerBeanName.equals(other.brokerBeanName)
+          && audited.topic().equals(other.audited.topic())
+          && audited.groups().containsAll(other.audited.groups())
+          && (other.audited.deadLetters().isEmpty()
+              || other.audited.deadLetters().equals(audited.deadLetters()));
+    }
+  }
+
+  private record LoggedFinding(String address, Finding finding) {}
+
+  private final AuditMode mode;
+  private final ExecutorService background =
+      Threads.newPool("bowline-audit", 1, Duration.ofSeconds(1));
+  private final Set<Use> auditedUses = ConcurrentHashMap.newKeySet();
+  private final Set<LoggedFinding> logged = ConcurrentHashMap.newKeySet();
+  private volatile boolean loggedInMemory;
+
+  ServiceTopicAuditor(AuditMode mode) {
+    this.mode = mode;
+  }
+
+  /** Audits the entries of {@code bowline.topics}, and throws if the mode refuses one. */
+  void auditConfigured(Bowline broker, List<Audited> topics) {
+    if (mode != AuditMode.OFF && !skipIfInMemory(broker)) {
+      AuditReport report = broker.audit(mode, topics);
+      topics.forEach(topic -> auditedUses.add(new Use("", topic)));
+      for (TopicAudit topic : report.topics()) {
+        topic.findings().forEach(one -> logged.add(new LoggedFinding(report.broker(), one)));
+      }
+    }
+  }
+
+  /**
+   * Starts the audit of a topic that the code names, unless an earlier audit covers that use.
+   *
+   * @param brokerBeanName empty for the only or primary broker
+   */
+  public synchronized void auditInBackground(
+      String brokerBeanName, Supplier<Bowline> broker, Audited topic) {
+    Use use = new Use(brokerBeanName, topic);
+    if (!isActive() || auditedUses.stream().anyMatch(earlier -> earlier.covers(use))) {
+      return;
+    }
+    auditedUses.add(use);
+    background.execute(
+        () -> {
+          try {
+            auditAndWarn(broker.get(), use);
+          } catch (RuntimeException failure) {
+            if (isActive()) {
+              log.warn("Topic {} could not be audited (bowline.audit)", topic.topic(), failure);
+            }
+          }
+        });
+  }
+
+  private void auditAndWarn(Bowline broker, Use use) {
+    if (skipIfInMemory(broker)) {
+      return;
+    }
+    // Bowline.audit would record the retention, for which a consumer can refuse to start.
+    TopicAudit audit = TopicAuditor.auditDespiteFailures(broker.admin(), use.audited());
+    String address = addressOf(broker);
+    List<Finding> fresh =
+        audit.findings().stream()
+            .filter(one -> !one.isFine() && logged.add(new LoggedFinding(address, one)))
+            .toList();
+    if (fresh.isEmpty() || !isActive()) {
+      return;
+    }
+    TopicAuditor.logAndEnforce(
+        AuditMode.WARN,
+        new AuditReport(
+            address, List.of(new TopicAudit(audit.topic(), audit.durability(), fresh))));
+    if (mode == AuditMode.ENFORCE) {
+      log.warn(
+          "These findings about topic {} only warn, since bowline.audit=enforce applies to what"
+              + " bowline.topics lists. To enforce them, {}",
+          audit.topic(),
+          use.brokerBeanName().isEmpty()
+              ? "list the topic there, with the groups and dead-letters to check"
+              : "call audit(AuditMode.ENFORCE, ...) on the builder of bean "
+                  + use.brokerBeanName());
+    }
+  }
+
+  private boolean skipIfInMemory(Bowline broker) {
+    boolean inMemory = addressOf(broker).startsWith("memory:");
+    if (inMemory && !loggedInMemory) {
+      loggedInMemory = true;
+      log.info("Nothing was audited (bowline.audit), since the in-memory broker has no settings");
+    }
+    return inMemory;
+  }
+
+  /** The broker may be a bean of the application, whose address only a report reveals. */
+  private static String addressOf(Bowline broker) {
+    return broker.audit(List.of()).broker();
+  }
+
+  /** Waits a while for the audits in the background, so that a short job logs its findings too. */
+  void awaitAudits() {
+    CountDownLatch done = new CountDownLatch(1);
+    synchronized (this) {
+      if (!isActive()) {
+        return;
+      }
+      background.execute(done::countDown);
+    }
+    try {
+      var unused = done.await(MAX_START_DELAY.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  void warnOfNothingToAudit() {
+    if (isActive()) {
+      log.warn(
+          "bowline.audit has nothing to check at the start. Name the topics in bowline.topics");
+    }
+  }
+
+  private boolean isActive() {
+    return mode != AuditMode.OFF && !background.isShutdown();
+  }
+
+  synchronized void close() {
+    background.shutdownNow();
+  }
+}

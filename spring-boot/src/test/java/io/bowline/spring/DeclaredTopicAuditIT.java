@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.Bowline;
+import io.bowline.consumer.Handler;
+import io.bowline.dedupe.Remembers;
+import io.bowline.message.Received;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+/** {@code bowline.audit} in a service whose topics only the code names, on a single broker. */
+final class DeclaredTopicAuditIT {
+  private final String topic = "declared-" + UUID.randomUUID();
+  private final ApplicationContextRunner service =
+      new ApplicationContextRunner()
+          .withConfiguration(
+              AutoConfigurations.of(
+                  BowlineAutoConfiguration.class, BowlineListenerAutoConfiguration.class))
+          .withConfiguration(Shop.boot("jackson.Jackson"))
+          .withPropertyValues(
+              "topic=" + topic,
+              "spring.application.name=shop",
+              "bowline.address=" + Servers.kafka().address(),
+              "bowline.connect-timeout=" + Patience.connect(),
+              "bowline.create-topics=always",
+              "bowline.audit=enforce");
+
+  static class Listening {
+    @BowlineListener(topic = "${topic}", group = "${topic}", deadLetters = "${topic}-dead")
+    void on(String text) {}
+  }
+
+  /** Remembers for long enough, unless the topic is known to keep messages for a month. */
+  private record Deduplicating(Duration remembers, String memory) implements Handler, Remembers {
+    @Override
+    public void handle(Received message) {}
+  }
+
+  @Test
+  void theTopicOfAListenerOnlyWarnsUntilItIsListed() {
+    try (Bowline bowline = Patience.connect(Servers.kafka().address())) {
+      bowline
+          .admin()
+          .ensure(
+              TopicSpec.of(topic).lanes(1), TopicStorage.defaults().retention(Duration.ofDays(30)));
+    }
+    ApplicationContextRunner listening = service.withUserConfiguration(Listening.class);
+    try (ConnectionLog log = new ConnectionLog()) {
+      listening.run(
+          context -> {
+            awaitFindings(log, topic);
+            context
+                .getBean(Bowline.class)
+                .consumer(topic, topic + "-later")
+                .start(new Deduplicating(Duration.ofDays(8), "the store"))
+                .close();
+          });
+    }
+    listening
+        .withPropertyValues("bowline.topics[0].name=" + topic)
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("AuditRefused"));
+  }
+
+  @Test
+  void theTopicOfAnEventIsAuditedByItsFirstSend() {
+    try (ConnectionLog log = new ConnectionLog()) {
+      service.run(
+          context -> {
+            assertThat(log.all()).contains("bowline.audit has nothing to check");
+            context.getBean(BowlineSender.class).send(new CreatedTopicsTest.Shipped()).join();
+            awaitFindings(log, "parcels");
+          });
+    }
+  }
+
+  private static void awaitFindings(ConnectionLog log, String topic) {
+    Patience.until("the audit has ended", () -> log.all().contains(topic + " only warn"), log::all);
+    assertThat(log.all()).contains("replication-factor of topic " + topic, "list the topic there");
+  }
+}
