@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import java.util.Optional;
+
 /** The names of the groups that read dead letters, which are also the sources of their replays. */
 public final class ReplayGroups {
   private static final String SUFFIX = ".replay";
@@ -13,5 +15,12 @@ public final class ReplayGroups {
 
   public static boolean isReplayGroup(String name) {
     return name.endsWith(SUFFIX);
+  }
+
+  /** The group whose dead letters a replay group reads; empty for any other name. */
+  public static Optional<String> ownerOf(String name) {
+    return isReplayGroup(name) && name.length() > SUFFIX.length()
+        ? Optional.of(name.substring(0, name.length() - SUFFIX.length()))
+        : Optional.empty();
   }
 }

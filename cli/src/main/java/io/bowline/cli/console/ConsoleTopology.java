@@ -2,7 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.find.NameSpellings;
-import io.bowline.replay.ReplayBuilder;
+import io.bowline.engine.ReplayGroups;
 import io.bowline.transport.BrokerAdmin;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -32,8 +32,6 @@ record ConsoleTopology(
    * dead letters.
    */
   static final int MAX_ENTRIES = 100;
-
-  private static final String REPLAY_GROUP_SUFFIX = ReplayBuilder.reader("");
 
   /** Returns the topics and groups that the operator has named, without asking the broker. */
   static ConsoleTopology fromConfiguredNames(ConsoleSettings.Named named) {
@@ -74,9 +72,9 @@ record ConsoleTopology(
       List<String> unlisted = named.groups().isEmpty() ? omissions : new ArrayList<>();
       for (String name :
           listOrNoteOmission(() -> admin.groups(topic), "Name groups with --group.", unlisted)) {
-        if (name.endsWith(REPLAY_GROUP_SUFFIX) && name.length() > REPLAY_GROUP_SUFFIX.length()) {
-          String group = name.substring(0, name.length() - REPLAY_GROUP_SUFFIX.length());
-          dead.add(new ConsoleTopicGroup(topic, chooseSpelling(group, named.groups(), spellings)));
+        String owner = ReplayGroups.ownerOf(name).orElse(null);
+        if (owner != null) {
+          dead.add(new ConsoleTopicGroup(topic, chooseSpelling(owner, named.groups(), spellings)));
         } else {
           groups.add(new ConsoleTopicGroup(topic, chooseSpelling(name, named.groups(), spellings)));
         }

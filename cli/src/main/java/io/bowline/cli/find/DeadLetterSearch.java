@@ -15,6 +15,7 @@ import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Loss;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,6 +26,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,21 +50,26 @@ final class DeadLetterSearch {
   /** The letters that match the search. */
   private final Pass matches;
 
-  /** The letters that were looked up by the ids of the topic's messages. */
-  private final Pass lookedUp;
-
   private final BestMatches<Letter> messagesOfOtherClients;
 
   /** What the topic had when it was last read to its end; null if it was not. */
   private @Nullable TopicFingerprint fingerprint;
 
-  private boolean canBrowseTopic = true;
   private boolean isForSearchedTopic;
   private boolean leftOutByTime;
   private long readCount;
 
   /** Identifies a dead letter, also among the copies that replays have written back. */
-  private record LetterIdentity(String id, String group, int replays, String failedAt) {}
+  private record LetterIdentity(String id, String group, int replays, String failedAt) {
+    static LetterIdentity of(Received letter, String defaultGroup) {
+      Map<String, String> headers = letter.headers();
+      return new LetterIdentity(
+          letter.id(),
+          headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup),
+          DeadLetterHeaderReader.replayCount(letter),
+          headers.getOrDefault(DeadLetterHeaders.AT, ""));
+    }
+  }
 
   private record Letter(
       LetterIdentity identity,
@@ -79,7 +87,7 @@ final class DeadLetterSearch {
         Comparator.comparing(Letter::fit).thenComparing(OLDEST_FIRST);
   }
 
-  /** What one read of the topic has found. */
+  /** What one read of the topic looks for, and has found. */
   private static final class Pass {
     final Map<LetterIdentity, Letter> letters = new HashMap<>();
     final NavigableSet<Letter> worstFirst = new TreeSet<>(Letter.WORST_FIRST);
@@ -90,10 +98,17 @@ final class DeadLetterSearch {
     /** The groups whose unsettled dead letters have all been read. */
     final Set<String> fullyReadGroups = new HashSet<>();
 
+    final BiFunction<Received, LetterIdentity, Fit> filter;
+    final Function<Received, Supplier<Sighting.Content>> contentOf;
     final int limit;
     boolean overflowed;
 
-    Pass(int limit) {
+    Pass(
+        BiFunction<Received, LetterIdentity, Fit> filter,
+        Function<Received, Supplier<Sighting.Content>> contentOf,
+        int limit) {
+      this.filter = filter;
+      this.contentOf = contentOf;
       this.limit = limit;
     }
 
@@ -138,8 +153,11 @@ final class DeadLetterSearch {
     this.searchedTopic = searchedTopic;
     this.knownGroups = searchedTopic.groups();
     int limit = findings.request.maxMatches();
-    this.matches = new Pass(limit);
-    this.lookedUp = new Pass(limit * SearchFindings.MAX_FAILURES_PER_MESSAGE);
+    this.matches =
+        new Pass(
+            (letter, identity) -> matchInRangeOfTime(letter),
+            findings.request.matcher()::contentOf,
+            limit);
     this.messagesOfOtherClients = new BestMatches<>(Letter.WORST_FIRST, limit);
     this.isForSearchedTopic =
         isOwn
@@ -155,11 +173,24 @@ final class DeadLetterSearch {
 
   /** Finds the newest matching letters. */
   void read() {
-    read(matches, findings::fit);
+    read(matches, this::recordOfOtherClient);
     matches.letters.keySet().forEach(letter -> findings.follow(letter.id));
     if (matches.overflowed || messagesOfOtherClients.hasOverflowed()) {
       findings.recordLimitExceeded(partName(), "newest");
     }
+  }
+
+  private Fit matchInRangeOfTime(Received letter) {
+    Fit fit = findings.fit(letter);
+    if (fit == Fit.NONE || findings.request.criteria().time().mayContain(failedAt(letter))) {
+      return fit;
+    }
+    leftOutByTime = true;
+    return Fit.NONE;
+  }
+
+  private static @Nullable Instant failedAt(Received letter) {
+    return DeadLetterHeaderReader.deadLetteredAt(letter).orElse(null);
   }
 
   /** Replaces {@link #read} for a topic that had no letter of the searched one in this state. */
@@ -168,18 +199,29 @@ final class DeadLetterSearch {
   }
 
   /**
-   * Reads the topic again, if letters of these may have arrived since it was read, or the limit,
-   * the range of time or a correction may have hidden them.
+   * Reads the topic again and adds what it finds, if letters of these may have arrived since it was
+   * read, or the limit, the range of time or a correction may have hidden them.
    */
-  void readLeftOutLettersOf(Set<String> ids) {
-    if (!ids.isEmpty()
-        && (matches.overflowed || leftOutByTime || mayMissCorrection() || hasChanged())) {
-      read(lookedUp, letter -> ids.contains(letter.id()) ? Fit.FOUND_ELSEWHERE : Fit.NONE);
+  void addLeftOutLettersOf(Set<String> ids) {
+    if (ids.isEmpty()
+        || !(matches.overflowed || leftOutByTime || mayMissCorrection() || hasChanged())) {
+      return;
     }
-    if (lookedUp.overflowed) {
+    Pass byId =
+        new Pass(
+            (letter, identity) ->
+                ids.contains(identity.id) && !matches.letters.containsKey(identity)
+                    ? Fit.FOUND_ELSEWHERE
+                    : Fit.NONE,
+            letter -> () -> Sighting.Content.NONE, // the topic's copy shows it
+            matches.limit * SearchFindings.MAX_FAILURES_PER_MESSAGE);
+    read(byId, (ofOtherClient, cursor) -> {});
+    if (byId.overflowed) {
       findings.recordIncomplete(Evidence.DEAD_LETTERS);
       findings.recordLimitExceeded(partName(), "newest");
     }
+    // Such a letter may have been replayed after the searched topic was read.
+    addLetters(byId, Fate.REPLAYED_OR_DISCARDED);
   }
 
   /** A replay that has failed again may have a corrected body, which lacks the searched text. */
@@ -196,18 +238,20 @@ final class DeadLetterSearch {
   private boolean hasChanged() {
     TopicFingerprint before = fingerprint;
     return before != null
-        && findings.trySearchPart(
-            partName(),
-            DEAD_LETTERS,
-            () -> {
-              try (BacklogCursor cursor = openCursor().orElse(null)) {
-                if (cursor == null) {
-                  throw new IllegalStateException("the topic could not be opened again");
-                }
-                cursor.rewind(null);
-                return !before.matches(cursor);
-              }
-            });
+        && findings
+            .attempt(
+                partName(),
+                DEAD_LETTERS,
+                () -> {
+                  try (BacklogCursor cursor = openCursor().orElse(null)) {
+                    if (cursor == null) {
+                      throw new IllegalStateException("the topic could not be opened again");
+                    }
+                    cursor.rewind(null);
+                    return !before.matches(cursor);
+                  }
+                })
+            .orElse(false);
   }
 
   private String partName() {
@@ -215,51 +259,55 @@ final class DeadLetterSearch {
   }
 
   /** Finds the letters that the broker retains, and then asks which their groups still have. */
-  private void read(Pass pass, Function<Received, Fit> fit) {
-    Set<String> groups = new TreeSet<>();
-    findings.trySearchPart(partName(), DEAD_LETTERS, () -> readRetained(pass, fit));
-    if (canBrowseTopic) {
-      pass.letters.keySet().forEach(letter -> groups.add(letter.group));
-    } else if (!isOwn) {
-      findings.trySearchPart(partName(), DEAD_LETTERS, () -> addGroupsThatReplayHere(groups));
-    } else if (searchedTopic.feedsNoQueue()) {
-      findings.trySearchPart(partName(), DEAD_LETTERS, () -> addFormerGroups(groups));
-    } else if (knownGroups.isEmpty()) {
+  private void read(Pass pass, BiConsumer<Received, BacklogCursor> otherMessages) {
+    boolean needsGroups =
+        findings
+            .attempt(partName(), DEAD_LETTERS, () -> !readIfBrowsable(pass, otherMessages))
+            .orElse(false);
+    Collection<String> groups =
+        needsGroups
+            ? listGroupsToRead()
+            : pass.letters.keySet().stream().map(LetterIdentity::group).toList();
+    for (String group : new TreeSet<>(groups)) {
+      findings.searchPart(
+          "dead letters of %s in %s".formatted(group, deadLetterTopic),
+          needsGroups ? DEAD_LETTERS : Set.of(),
+          () -> {
+            readUnsettledLetters(pass, group);
+            pass.fullyReadGroups.add(group);
+          });
+    }
+  }
+
+  /** Lists the groups that may have letters here, on a broker that shows them only by group. */
+  private Collection<String> listGroupsToRead() {
+    if (!isOwn) {
+      List<String> owners = listOwnersOfReplayGroups();
+      List<String> groups =
+          knownGroups.stream()
+              .filter(
+                  group -> owners.stream().anyMatch(one -> findings.spellings.areSame(one, group)))
+              .toList();
+      isForSearchedTopic |= !groups.isEmpty();
+      return groups;
+    }
+    if (searchedTopic.feedsNoQueue()) {
+      return listOwnersOfReplayGroups(); // letters may outlast the queues of their group
+    }
+    if (knownGroups.isEmpty()) {
       findings.recordIncomplete(Evidence.DEAD_LETTERS);
       findings.recordUnchecked(partName(), "this broker needs a group to read them: give --group");
-    } else {
-      groups.addAll(knownGroups);
     }
-    for (String group : groups) {
-      if (findings.trySearchPart(
-          "dead letters of %s in %s".formatted(group, deadLetterTopic),
-          canBrowseTopic ? Set.of() : DEAD_LETTERS,
-          () -> readUnsettledLetters(pass, fit, group))) {
-        pass.fullyReadGroups.add(group);
-      }
-    }
+    return knownGroups;
   }
 
-  /** Adds the groups of the searched topic for which this one stores letters; always false. */
-  private boolean addGroupsThatReplayHere(Set<String> groups) {
-    List<String> readers = bowline.admin().groups(deadLetterTopic);
-    for (String group : knownGroups) {
-      if (readers.stream()
-          .anyMatch(reader -> findings.spellings.areSame(reader, ReplayBuilder.reader(group)))) {
-        groups.add(group);
-        isForSearchedTopic = true;
-      }
-    }
-    return false; // each group is a part of its own
-  }
-
-  /** Adds all groups with letters here, since these may outlast their queues; always false. */
-  private boolean addFormerGroups(Set<String> groups) {
-    int suffixLength = ReplayBuilder.reader("").length();
-    bowline.admin().groups(deadLetterTopic).stream()
-        .filter(ReplayGroups::isReplayGroup)
-        .forEach(reader -> groups.add(reader.substring(0, reader.length() - suffixLength)));
-    return false; // each group is a part of its own
+  private List<String> listOwnersOfReplayGroups() {
+    return findings
+        .attempt(partName(), DEAD_LETTERS, () -> bowline.admin().groups(deadLetterTopic))
+        .orElse(List.of())
+        .stream()
+        .flatMap(reader -> ReplayGroups.ownerOf(reader).stream())
+        .toList();
   }
 
   private Optional<BacklogCursor> openCursor() {
@@ -278,14 +326,15 @@ final class DeadLetterSearch {
   /**
    * Reads the dead letters that the broker retains, in all lanes, since a letter may be in another
    * lane than its key.
+   *
+   * @param otherMessages receives those without the headers of a dead letter
+   * @return false if the broker has no cursor
    */
-  private boolean readRetained(Pass pass, Function<Received, Fit> fit) {
-    Optional<BacklogCursor> opened = openCursor();
-    canBrowseTopic = opened.isPresent();
-    if (!canBrowseTopic) {
-      return false;
-    }
-    try (BacklogCursor cursor = opened.get()) {
+  private boolean readIfBrowsable(Pass pass, BiConsumer<Received, BacklogCursor> otherMessages) {
+    try (BacklogCursor cursor = openCursor().orElse(null)) {
+      if (cursor == null) {
+        return false;
+      }
       cursor.rewind(null);
       fingerprint =
           scan.read(
@@ -295,17 +344,22 @@ final class DeadLetterSearch {
                 Map<String, String> headers = message.headers();
                 if (headers.containsKey(DeadLetterHeaders.GROUP)
                     && headers.containsKey(DeadLetterHeaders.TOPIC)) {
-                  recordIfMatching(pass, fit, message, null);
-                } else if (isOwn && pass == matches && findings.request.criteria().text() != null) {
-                  recordOfOtherClient(message, cursor.storedAt(message).orElse(null));
+                  recordIfMatching(pass, message, null);
+                } else {
+                  otherMessages.accept(message, cursor);
                 }
               });
     }
+    findings.recordChecked(partName());
     return true;
   }
 
-  private void recordOfOtherClient(Received message, @Nullable Instant storedAt) {
+  private void recordOfOtherClient(Received message, BacklogCursor cursor) {
+    if (!isOwn || findings.request.criteria().text() == null) {
+      return;
+    }
     Fit fit = findings.fit(message);
+    Instant storedAt = cursor.storedAt(message).orElse(null);
     if (fit != Fit.NONE && findings.request.criteria().time().mayContain(storedAt)) {
       messagesOfOtherClients.offer(
           new Letter(
@@ -320,7 +374,7 @@ final class DeadLetterSearch {
     }
   }
 
-  private boolean readUnsettledLetters(Pass pass, Function<Received, Fit> fit, String group) {
+  private void readUnsettledLetters(Pass pass, String group) {
     String reader = ReplayBuilder.reader(group);
     Optional<BacklogCursor> cursor = bowline.admin().browse(deadLetterTopic, reader);
     cursor.ifPresent(BacklogCursor::close);
@@ -330,15 +384,15 @@ final class DeadLetterSearch {
           deadLetterTopic,
           reader,
           () -> ". " + findings.recordBound(SearchControl.Bound.DELIVERY));
-      return true;
+      return;
     }
     Supplier<DeadLetterSummary> reading =
         () ->
             bowline
                 .replay(deadLetterTopic, group)
-                .where(letter -> fit.apply(letter) != Fit.NONE)
+                .where(letter -> match(pass, letter, LetterIdentity.of(letter, group)) != Fit.NONE)
                 .onProgress(now -> scan.showProgress(deadLetterTopic, now.done(), now.total()))
-                .read(scan.timeLeft(), letter -> recordIfMatching(pass, fit, letter, group));
+                .read(scan.timeLeft(), letter -> recordIfMatching(pass, letter, group));
     DeadLetterSummary read =
         cursor.isPresent()
             ? reading.get()
@@ -353,76 +407,69 @@ final class DeadLetterSearch {
           ? scan.timeoutFailure()
           : new IllegalStateException(read.trouble());
     }
-    return true;
   }
 
   /**
    * @param unsettledIn the group that was seen to still have the letter; null if none was asked
    */
-  private void recordIfMatching(
-      Pass pass, Function<Received, Fit> fitOf, Received letter, @Nullable String unsettledIn) {
-    Map<String, String> headers = letter.headers();
-    String group =
-        headers.getOrDefault(DeadLetterHeaders.GROUP, Objects.requireNonNullElse(unsettledIn, ""));
-    if (group.isBlank()
-        || !findings.spellings.areSame(
-            findings.request.topic(), headers.getOrDefault(DeadLetterHeaders.TOPIC, ""))) {
-      return;
-    }
-    isForSearchedTopic = true;
-    Fit fit = fitOf.apply(letter);
-    if (fit == Fit.NONE) {
-      return;
-    }
-    Instant failedAt = DeadLetterHeaderReader.deadLetteredAt(letter).orElse(null);
+  private void recordIfMatching(Pass pass, Received letter, @Nullable String unsettledIn) {
     LetterIdentity identity =
-        new LetterIdentity(
-            letter.id(),
-            group,
-            DeadLetterHeaderReader.replayCount(letter),
-            headers.getOrDefault(DeadLetterHeaders.AT, ""));
-    if (pass == matches && !findings.request.criteria().time().mayContain(failedAt)) {
-      leftOutByTime = true;
-    } else if (pass == matches || !matches.letters.containsKey(identity)) {
+        LetterIdentity.of(letter, Objects.requireNonNullElse(unsettledIn, ""));
+    Fit fit = match(pass, letter, identity);
+    if (fit != Fit.NONE) {
       pass.offer(
           new Letter(
               identity,
               fit,
               readCount++,
               letter.key(),
-              failedAt,
+              failedAt(letter),
               LogSafeText.truncateAndEscape(
-                  headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS),
+                  letter.headers().getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS),
               SearchFindings.otherRecordedIds(letter),
-              // The topic's copy shows the content of a letter that is looked up.
-              pass == matches
-                  ? findings.request.matcher().contentOf(letter)
-                  : () -> Sighting.Content.NONE),
+              pass.contentOf.apply(letter)),
           unsettledIn != null);
     }
   }
 
-  /** Adds the letters to the findings. The original topic must have been read first. */
-  void addLettersToFindings() {
-    for (Pass pass : List.of(lookedUp, matches)) {
-      for (Letter letter : pass.worstFirst.stream().sorted(Letter.OLDEST_FIRST).toList()) {
-        LetterIdentity of = letter.identity;
-        Fate fate =
-            pass.isRemoved(letter)
-                ? searchedTopic.fateOfRemovedLetter(of.id, of.group, of.replays)
-                : Fate.KEPT;
-        if (fate == Fate.DISCARDED && pass == lookedUp) {
-          fate = Fate.REPLAYED_OR_DISCARDED; // it may have been replayed after the topic was read
-        }
-        findings.addHeaderIds(of.id, letter.headerIds);
-        add(
-            letter,
-            new Place.DeadLetter(deadLetterTopic, of.group, of.replays, fate, letter.reason));
-      }
+  /** Applies the filter of a pass to a letter, if that is one of the searched topic. */
+  private Fit match(Pass pass, Received letter, LetterIdentity identity) {
+    String origin = letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, "");
+    if (identity.group.isBlank() || !findings.spellings.areSame(findings.request.topic(), origin)) {
+      return Fit.NONE;
     }
+    isForSearchedTopic = true;
+    return pass.filter.apply(letter, identity);
+  }
+
+  /** Adds the matches to the findings. The searched topic must have been read first. */
+  void addMatchesToFindings() {
+    addLetters(matches, Fate.DISCARDED);
     messagesOfOtherClients.stream()
         .sorted(Letter.OLDEST_FIRST)
         .forEach(message -> add(message, new Place.AmongDeadLetters(deadLetterTopic)));
+  }
+
+  /**
+   * @param withoutReplay the fate of a removed letter of which the searched topic had no replay
+   */
+  private void addLetters(Pass pass, Fate withoutReplay) {
+    for (Letter letter : pass.worstFirst.stream().sorted(Letter.OLDEST_FIRST).toList()) {
+      LetterIdentity of = letter.identity;
+      Fate fate =
+          pass.isRemoved(letter)
+              ? searchedTopic.fateOfRemovedLetter(of.id, of.group, of.replays)
+              : Fate.KEPT;
+      findings.addHeaderIds(of.id, letter.headerIds);
+      add(
+          letter,
+          new Place.DeadLetter(
+              deadLetterTopic,
+              of.group,
+              of.replays,
+              fate == Fate.DISCARDED ? withoutReplay : fate,
+              letter.reason));
+    }
   }
 
   private void add(Letter letter, Place place) {

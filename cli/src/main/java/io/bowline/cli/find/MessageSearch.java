@@ -101,8 +101,8 @@ public final class MessageSearch {
     Set<String> acknowledged = findings.acknowledgedIds();
     stores.forEach(store -> store.searchRetryStoreByIds(findings, acknowledged));
     for (DeadLetterSearch search : letters) {
-      search.readLeftOutLettersOf(acknowledged);
-      search.addLettersToFindings();
+      search.addLeftOutLettersOf(acknowledged);
+      search.addMatchesToFindings();
     }
   }
 

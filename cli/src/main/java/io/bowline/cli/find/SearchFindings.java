@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +41,7 @@ final class SearchFindings {
   /** The ids of the messages found so far. */
   private final Set<String> followedIds = new HashSet<>();
 
-  private final List<String> checkedParts = new ArrayList<>();
+  private final Set<String> checkedParts = new LinkedHashSet<>();
   private final List<SkippedCheck> uncheckedParts = new ArrayList<>();
   private final Set<Evidence> searched = EnumSet.allOf(Evidence.class);
 
@@ -142,23 +142,31 @@ final class SearchFindings {
     headerIdsByMessageId.computeIfAbsent(messageId, first -> new HashSet<>()).addAll(ids);
   }
 
+  /** {@linkplain #attempt Attempts} a whole part, and notes it as checked if that succeeds. */
+  void searchPart(String partName, Set<Evidence> evidence, Runnable search) {
+    attempt(
+            partName,
+            evidence,
+            () -> {
+              search.run();
+              return partName;
+            })
+        .ifPresent(this::recordChecked);
+  }
+
   /**
-   * Runs one part of the search. If it fails, that is noted, so that the other parts still answer.
+   * Runs a step of a part of the search. If the step fails or the search is cancelled, the part is
+   * noted as not checked, and the other parts still answer.
    *
    * @param evidence what is incomplete without this part
-   * @param search returns whether there was such a thing to search
-   * @return whether it found the thing and searched it completely
+   * @return what the step has found; empty only if the part was noted as not checked
    */
-  boolean trySearchPart(String partName, Set<Evidence> evidence, BooleanSupplier search) {
+  <T> Optional<T> attempt(String partName, Set<Evidence> evidence, Supplier<T> step) {
     if (control.isCancelled()) {
       recordUnchecked(partName, SearchControl.CANCELLED);
     } else {
       try {
-        boolean exists = search.getAsBoolean();
-        if (exists && !checkedParts.contains(partName)) {
-          checkedParts.add(partName);
-        }
-        return exists;
+        return Optional.of(step.get());
       } catch (WrongUsage wrong) {
         throw wrong;
       } catch (RuntimeException failed) {
@@ -166,7 +174,11 @@ final class SearchFindings {
       }
     }
     searched.removeAll(evidence);
-    return false;
+    return Optional.empty();
+  }
+
+  void recordChecked(String partName) {
+    checkedParts.add(partName);
   }
 
   void recordFailure(String partName, RuntimeException failed) {

@@ -215,19 +215,17 @@ public abstract sealed class StoreSearch {
         findings.recordUnchecked(nameOfPart(table), "the database was not reached");
         return;
       }
-      findings.trySearchPart(
-          nameOfPart(table),
-          evidence,
-          () -> {
-            for (String topic : findings.topicNamesInStores()) {
-              Optional<T> found = runQuery(() -> query.apply(topic));
-              if (found.isEmpty()) {
-                return false;
-              }
-              collector.accept(found.get());
-            }
-            return true;
-          });
+      for (String topic : findings.topicNamesInStores()) {
+        Optional<T> rows =
+            findings
+                .attempt(nameOfPart(table), evidence, () -> runQuery(() -> query.apply(topic)))
+                .orElse(Optional.empty());
+        if (rows.isEmpty()) {
+          return;
+        }
+        collector.accept(rows.get());
+      }
+      findings.recordChecked(nameOfPart(table));
     }
 
     private <T> Optional<T> runQuery(Supplier<Optional<T>> query) {
@@ -267,7 +265,7 @@ public abstract sealed class StoreSearch {
     @Override
     void searchProcessedIds(SearchFindings findings, Set<String> groups, Set<String> ids) {
       List<String> topics = findings.topicNamesInStores();
-      findings.trySearchPart(
+      findings.searchPart(
           "dedupe store in " + name.label(),
           PROCESSED_IDS,
           () -> {
@@ -282,7 +280,6 @@ public abstract sealed class StoreSearch {
                   }
                 }
               }
-              return true;
             }
           });
     }

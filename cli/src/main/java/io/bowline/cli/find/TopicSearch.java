@@ -109,7 +109,7 @@ final class TopicSearch {
   void readPositions(List<String> namedGroups) {
     groups.addAll(namedGroups);
     if (namedGroups.isEmpty()) {
-      findings.trySearchPart(
+      findings.searchPart(
           "the list of groups",
           Set.of(),
           () -> {
@@ -120,16 +120,15 @@ final class TopicSearch {
                 groups.isEmpty()
                     && admin instanceof UnroutedMessageCheck broker
                     && broker.feedsNoQueue(topic);
-            return true;
           });
     }
     for (String group : groups) {
-      findings.trySearchPart(
+      findings.searchPart(
           "group " + group, Set.of(), () -> readPosition(group, !namedGroups.isEmpty()));
     }
   }
 
-  private boolean readPosition(String group, boolean isNamedByUser) {
+  private void readPosition(String group, boolean isNamedByUser) {
     if (isNamedByUser && !admin.knowsGroup(topic, group)) {
       throw new IllegalStateException("the broker does not know it: check the name");
     }
@@ -142,7 +141,6 @@ final class TopicSearch {
         cursor.losses().forEach(loss -> findings.recordLoss(topic, group, loss));
       }
     }
-    return true;
   }
 
   /**
@@ -180,31 +178,16 @@ final class TopicSearch {
   void readMessages(TimeLimitedTopicReader scan) {
     String key = findings.request.allLanes() ? null : findings.request.criteria().requiredKey();
     TimeRange time = findings.request.criteria().time();
+    String part =
+        (key == null ? "topic " + topic : "the key's lanes of topic " + topic)
+            + (time.isBounded() ? " " + time.describe() : "");
     topicWasRead =
-        findings.trySearchPart(
-            (key == null ? "topic " + topic : "the key's lanes of topic " + topic)
-                + (time.isBounded() ? " " + time.describe() : ""),
-            Set.of(),
-            () -> {
-              if (feedsNoQueue) {
-                return true;
-              }
-              Optional<BacklogCursor> opened = openCursor();
-              if (opened.isEmpty() && groups.isEmpty()) {
-                throw new IllegalStateException(
-                    "this broker needs a group to read it: give --group");
-              }
-              if (opened.isEmpty()) {
-                return false; // without a cursor, each group's backlog was checked instead
-              }
-              try (BacklogCursor cursor = opened.get()) {
-                cursor.rewind(key);
-                narrowToTime(cursor, time);
-                skipToNewest(cursor);
-                scan.read(topic, cursor, message -> recordIfMatching(message, cursor));
-              }
-              return true;
-            });
+        findings
+            .attempt(part, Set.of(), () -> feedsNoQueue || readIfBrowsable(scan, key))
+            .orElse(false);
+    if (topicWasRead) {
+      findings.recordChecked(part);
+    }
     if (skippedCount > 0 || time.since() != null || key != null) {
       findings.recordIncomplete(Evidence.EARLIER_MESSAGES);
     }
@@ -222,6 +205,23 @@ final class TopicSearch {
       findings.recordLimitExceeded("topic " + topic, ranked ? "best" : "newest");
     }
     newestMatches.stream().sorted(oldestFirst()).forEach(this::addMatchToFindings);
+  }
+
+  /** Returns false if the broker has no cursor. Then each group's backlog was checked instead. */
+  private boolean readIfBrowsable(TimeLimitedTopicReader scan, @Nullable String key) {
+    try (BacklogCursor cursor = openCursor().orElse(null)) {
+      if (cursor == null && groups.isEmpty()) {
+        throw new IllegalStateException("this broker needs a group to read it: give --group");
+      }
+      if (cursor == null) {
+        return false;
+      }
+      cursor.rewind(key);
+      narrowToTime(cursor, findings.request.criteria().time());
+      skipToNewest(cursor);
+      scan.read(topic, cursor, message -> recordIfMatching(message, cursor));
+      return true;
+    }
   }
 
   /** Some brokers can be browsed only for a group, which may be one of another topic. */
