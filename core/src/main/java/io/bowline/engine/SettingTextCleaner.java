@@ -13,6 +13,12 @@ public final class SettingTextCleaner {
   private static final String CLOSING_QUOTES = "\"'`”’";
   private static final Pattern SCHEME = Pattern.compile("(?i)jdbc:\\w+:|[\\w+.-]+://");
 
+  /** A login, a host without a port, and then an {@code @} in a setting that has no use for one. */
+  private static final Pattern SPLIT_PASSWORD =
+      Pattern.compile(
+          "(?is)[^/]*//[^/?:]*:[^/?]*@[^/?:@]*(?:/[^?]*)?\\?(?:[^@]*&)?"
+              + "(?![^=&]*(?:\\.|management|name|user|url|auth|password|secret|token))[^=&]*=[^&]*@");
+
   private SettingTextCleaner() {}
 
   /** A value without surrounding blanks, byte order marks and one pair of quotes. */
@@ -64,5 +70,13 @@ public final class SettingTextCleaner {
     return Character.isWhitespace(character)
         || Character.isSpaceChar(character)
         || Character.getType(character) == Character.FORMAT;
+  }
+
+  /**
+   * Whether a password seems to have both {@code @} and {@code ?} without percent-encoding, so that
+   * a part of it would be taken for the host, and be looked up and printed.
+   */
+  public static boolean hasPasswordInPlaceOfHost(String address) {
+    return SPLIT_PASSWORD.matcher(address).lookingAt();
   }
 }

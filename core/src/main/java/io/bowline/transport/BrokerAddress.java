@@ -96,7 +96,7 @@ public final class BrokerAddress {
     int slash = place.indexOf('/');
     String authority = textBefore(place, slash);
     String path = slash < 0 ? "" : place.substring(slash + 1);
-    if (path.indexOf('@') >= 0) {
+    if (path.indexOf('@') >= 0 || SettingTextCleaner.hasPasswordInPlaceOfHost(text)) {
       throw malformedAddressError(PERCENT_ENCODING_HINT);
     }
     if (authority.endsWith(":") && path.startsWith("/")) {

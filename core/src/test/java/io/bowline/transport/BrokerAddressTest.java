@@ -68,6 +68,23 @@ class BrokerAddressTest {
     assertEquals(List.of("h:1"), address.hosts(1));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"p@s3cret?a=b", "p@s3cret/x?a=b", "p@q@s3cret?a=b&c=d"})
+  void aPartOfAPasswordIsNotTakenForTheHost(String password) {
+    String error =
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> BrokerAddress.parse("rabbitmq://me:" + password + "@h:5672"))
+            .toString();
+    assertTrue(error.contains("percent-encoded") && !error.contains("s3cret"), error);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"management=http://me:p@h:15672", "client.id=shop@pod", "token=a@b"})
+  void aSettingMayHoldAnAtBesideALogin(String setting) {
+    assertEquals(List.of("h:1"), BrokerAddress.parse("rabbitmq://me:p@h?" + setting).hosts(1));
+  }
+
   @Test
   void aUserMayHaveNoPassword() {
     BrokerAddress address = BrokerAddress.parse("rabbitmq://me@h");

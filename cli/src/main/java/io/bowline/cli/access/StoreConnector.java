@@ -50,6 +50,10 @@ public final class StoreConnector implements Store {
 
   public StoreConnector(
       String address, Optional<String> user, Optional<Password> password, Duration timeout) {
+    if (SettingTextCleaner.hasPasswordInPlaceOfHost(address)) {
+      throw new WrongUsage(
+          "The address of a store cannot be read: percent-encode / ? # @ % in its password");
+    }
     this.address = address;
     this.user = user;
     this.password = password;

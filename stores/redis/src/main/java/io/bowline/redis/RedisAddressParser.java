@@ -37,6 +37,9 @@ final class RedisAddressParser {
    */
   static List<RedisURI> parse(String rawAddress) {
     String address = SettingTextCleaner.cleanAddress(rawAddress);
+    if (SettingTextCleaner.hasPasswordInPlaceOfHost(address)) {
+      throw malformedAddressError();
+    }
     Matcher several = MULTI_HOST_ADDRESS.matcher(address);
     if (!several.matches()) {
       return List.of(parseUri(address));

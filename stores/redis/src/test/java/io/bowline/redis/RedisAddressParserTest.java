@@ -52,6 +52,13 @@ final class RedisAddressParserTest {
   }
 
   @Test
+  void aPasswordThatLooksLikeAHostWithASettingIsRefused() {
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> RedisAddressParser.parse("redis://me:p@s3cret?a=b@h"));
+  }
+
+  @Test
   void eachNodeOfAClusterGetsTheLoginAndTls() {
     List<RedisURI> nodes =
         RedisAddressParser.parse("rediss://me:a,b@localhost:1,[::1]:2,localhost/0");
