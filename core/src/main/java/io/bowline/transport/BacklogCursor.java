@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.Internal;
 import io.bowline.message.Received;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +26,17 @@ public interface BacklogCursor extends AutoCloseable {
    */
   default Predicate<Received.Origin> unacknowledged() {
     throw new TransportException(Verdict.REFUSED, "This transport cannot compare positions");
+  }
+
+  /**
+   * Tests whether the broker is known to have had the message at a position when this cursor was
+   * opened. By default that is known of the {@linkplain #unacknowledged unacknowledged} ones.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  default Predicate<Received.Origin> retained() {
+    return unacknowledged();
   }
 
   /**

@@ -31,8 +31,7 @@ public final class TopicFingerprint {
    */
   public boolean matches(BacklogCursor cursor) {
     try {
-      return size == cursor.size()
-          && oldestByLane.values().stream().allMatch(cursor.unacknowledged());
+      return size == cursor.size() && oldestByLane.values().stream().allMatch(cursor.retained());
     } catch (TransportException withoutPositions) {
       return false;
     }

@@ -137,9 +137,20 @@ final class RocketBacklogCursor implements BacklogCursor {
 
   @Override
   public Predicate<Origin> unacknowledged() {
+    return isAtOrAfter(positionsByQueue);
+  }
+
+  @Override
+  public Predicate<Origin> retained() {
+    Map<String, Long> firstOffsets = new HashMap<>();
+    retainedRanges.forEach(range -> firstOffsets.put(queueName(range.queue), range.from));
+    return isAtOrAfter(firstOffsets);
+  }
+
+  private static Predicate<Origin> isAtOrAfter(Map<String, Long> offsetsByQueue) {
     return at -> {
       MessagePosition place = MessagePosition.parse(at.position());
-      return place.offset() >= positionsByQueue.getOrDefault(place.queue(), 0L);
+      return place.offset() >= offsetsByQueue.getOrDefault(place.queue(), 0L);
     };
   }
 
