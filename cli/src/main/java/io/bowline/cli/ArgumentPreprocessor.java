@@ -2,6 +2,10 @@
 package io.bowline.cli;
 
 import io.bowline.cli.topics.SendCommand;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -40,6 +44,12 @@ final class ArgumentPreprocessor {
     ArgumentPreprocessor arguments = new ArgumentPreprocessor(program.getCommandSpec());
     for (String word : typed) {
       boolean file = word.startsWith("@") && !arguments.isNextWordFreeText();
+
+      if (file && isUtf16(word.substring(1))) {
+        throw new ParameterException(
+            arguments.currentCommand.commandLine(),
+            "The file %s is saved as UTF-16: save it as UTF-8".formatted(word.substring(1)));
+      }
       (file ? readAtFile(word) : List.of(word)).forEach(arguments::addWord);
     }
     return rewriteSubcommandHelp(program, arguments.expandedWords);
@@ -55,6 +65,19 @@ final class ArgumentPreprocessor {
     return group != null && group.getSubcommands().containsKey(words.get(2))
         ? List.of(words.get(1), words.get(2), "--help")
         : words;
+  }
+
+  /** Looks for a byte order mark or a zero byte. A pipe is left alone: it can be read only once. */
+  private static boolean isUtf16(String path) {
+    if (!new File(path).isFile()) {
+      return false;
+    }
+    try (InputStream in = new FileInputStream(path)) {
+      int first = in.read();
+      return first >= 0xfe || first == 0 || in.read() == 0;
+    } catch (IOException unreadable) {
+      return false; // the parser then takes the word literally
+    }
   }
 
   private static List<String> readAtFile(String word) {

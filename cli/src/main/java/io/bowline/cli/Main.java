@@ -38,6 +38,7 @@ import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
+import io.bowline.cli.text.TypedTime;
 import io.bowline.cli.topics.AuditCommand;
 import io.bowline.cli.topics.BacklogCommand;
 import io.bowline.cli.topics.EnsureCommand;
@@ -89,7 +90,15 @@ public final class Main implements Runnable {
   static int run(Terminal terminal, String... args) {
     terminal.secrets().addSecretsInArguments(List.of(args));
     CommandLine program = commandLine(terminal);
-    List<String> words = ArgumentPreprocessor.expandAtFiles(program, args);
+    List<String> words;
+    try {
+      words = ArgumentPreprocessor.expandAtFiles(program, args);
+    } catch (CommandLine.ParameterException unreadable) {
+      int status =
+          new CommandExceptionHandler(terminal.secrets()).handleParseException(unreadable, args);
+      terminal.err().flush();
+      return status;
+    }
     terminal.secrets().addSecretsInArguments(words);
     int status = program.execute(words.toArray(String[]::new));
     if (terminal.out().checkError()) {
@@ -130,6 +139,7 @@ public final class Main implements Runnable {
     return all.setOut(terminal.out())
         .setErr(terminal.err())
         .registerConverter(Duration.class, Spans::parse)
+        .registerConverter(TypedTime.class, TypedTime::parseArgument)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(100)
         .setExpandAtFiles(false)

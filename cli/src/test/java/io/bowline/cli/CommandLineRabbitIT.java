@@ -25,7 +25,6 @@ import java.io.UncheckedIOException;
 import java.net.URLConnection;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -87,16 +86,7 @@ final class CommandLineRabbitIT {
     try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
       String unread = "unread-" + UUID.randomUUID();
       orders.bowline.admin().ensure(TopicSpec.of(unread).lanes(1));
-      String[] words =
-          patient(
-              address,
-              orders.topic,
-              unread,
-              "--dead-letters",
-              orders.dead,
-              "--store",
-              orders.store);
-      try (ConsoleVisit console = new ConsoleVisit(Map.of(), words)) {
+      try (ConsoleVisit console = orders.openConsole(unread)) {
         console.search("größe", "&topic=" + unread).says("Not found No message");
         orders.send("anna", "a");
         orders.rejectKey("anna", orders.dead);
@@ -229,5 +219,12 @@ final class CommandLineRabbitIT {
     assertTrue(refused.err().contains("add --bind"), refused.err());
     Result bound = Shell.run(patient("tail", address, exchange, "--idle", "1s", "--bind"));
     assertTrue(bound.err().contains("Nothing arrived"), bound.err());
+  }
+
+  @Test
+  void theConsoleFindsALetterAsItIsShown() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      orders.aLetterIsFoundAsItIsShown();
+    }
   }
 }

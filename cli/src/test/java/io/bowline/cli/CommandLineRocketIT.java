@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.find.TopicFingerprint;
 import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.TopicSpec;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,16 +47,7 @@ final class CommandLineRocketIT {
       String unread = orders.topic + "-unread";
       orders.bowline.admin().ensure(TopicSpec.of(unread).lanes(1));
       orders.send("anna", "a");
-      String[] words =
-          patient(
-              address,
-              orders.topic,
-              unread,
-              "--dead-letters",
-              orders.dead,
-              "--store",
-              orders.store);
-      try (ConsoleVisit console = new ConsoleVisit(Map.of(), words)) {
+      try (ConsoleVisit console = orders.openConsole(unread)) {
         String page = console.search("größe").says("1 message found").text();
         assertFalse(page.contains("Not checked"), page);
       }
@@ -79,5 +72,43 @@ final class CommandLineRocketIT {
     try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
       orders.aLetterInASecondTopicIsFound();
     }
+  }
+
+  @Test
+  void theConsoleFindsALetterAsItIsShown() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      orders.aLetterIsFoundAsItIsShown();
+    }
+  }
+
+  @Test
+  void settledLettersDoNotMakeTheirTopicLookChanged() {
+    try (TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      orders.send("anna", "a");
+      orders.rejectKey("anna", orders.dead);
+      orders.bowline.replay(orders.dead, orders.billing).all().discard(Patience.limit());
+      TopicFingerprint read;
+      try (BacklogCursor letters = browseLetters(orders)) {
+        read = new TopicFingerprint(letters);
+        while (!letters.isAtEnd()) {
+          letters.next(Patience.limit()).forEach(letter -> read.add(letter.asReceived()));
+        }
+      }
+      try (BacklogCursor letters = browseLetters(orders)) {
+        assertTrue(read.matches(letters));
+      }
+      orders.send("anna", "b");
+      orders.rejectKey("anna", orders.dead);
+      try (BacklogCursor letters = browseLetters(orders)) {
+        assertFalse(read.matches(letters));
+      }
+    }
+  }
+
+  private static BacklogCursor browseLetters(TravellingOrders orders) {
+    BacklogCursor cursor =
+        orders.bowline.admin().browse(orders.dead, orders.billing + ".replay").orElseThrow();
+    cursor.rewind(null);
+    return cursor;
   }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.bowline.cli.access.TravellingOrders;
+import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerProcess;
 import io.bowline.testkit.engine.servers.ServerWorkspace;
@@ -90,6 +91,56 @@ final class ConsoleDrillIT {
       browser.click("//button[.='Replay']");
       confirm(browser, "Replay", "1 message", "replayed");
       assertEquals(List.of(), browser.errors());
+    }
+  }
+
+  @Test
+  void aLineCopiedFromAFoundMessageFindsItAgain() throws Exception {
+    String address = Servers.kafka().address();
+    try (ServerWorkspace folder = ServerWorkspace.create("copy");
+        TravellingOrders orders = new TravellingOrders(address, TravellingOrders.h2())) {
+      orders.send(
+          List.of(
+              Message.to(orders.topic)
+                  .key("anna")
+                  .header("tenant", "north")
+                  .text("{\"customerId\":42,\"items\":[" + "1,".repeat(3_000) + "\"last\"]}")));
+      orders.rejectKey("anna", orders.dead);
+      Browser browser = new Browser(folder);
+      browser.open(startConsole(folder, address, orders.topic, "--dead-letters=" + orders.dead));
+      browser.type("//input[@name='q']", "anna");
+      browser.click("//button[.='Search']");
+      browser.await("//summary[.='What was checked']");
+      String line =
+          browser
+              .text()
+              .lines()
+              .filter(one -> one.contains("customerId"))
+              .findFirst()
+              .orElseThrow();
+
+      browser.type("//input[@name='q']", line);
+      browser.type("//input[@name='until']", "noon");
+      browser.click("//button[.='Search']");
+      browser.await("//main/*[@role='alert']");
+      browser.screenshot(SCREENSHOTS.resolve("search-refused.png"));
+      browser.type("//input[@name='until']", "now");
+      browser.click("//button[.='Search']");
+      browser.await("//main[@aria-busy='false']//pre/mark[.='\"customerId\": 42,']");
+      browser.click("//summary[.='Headers']");
+      browser.screenshot(SCREENSHOTS.resolve("search-copied.png"));
+
+      browser.click("//button[.='Show more of it']");
+      browser.await("//main[@aria-busy='false']//pre[contains(., 'last')]");
+      browser.click("//a[.='Open the letter']");
+      browser.type("//textarea", " ");
+      browser.screenshot(SCREENSHOTS.resolve("letter-json.png"));
+      browser.click("//button[.='Correct']");
+      browser.await("//label[contains(., 'such as')]");
+      browser.screenshot(SCREENSHOTS.resolve("correction-refused.png"));
+      browser.type("//textarea", "{}");
+      browser.click("//button[.='Correct']");
+      confirm(browser, "Correct and replay", "1 message", "replayed");
     }
   }
 

@@ -89,6 +89,7 @@ final class ConsoleRouter implements AutoCloseable {
     pagesByPath.put("/search", search::view);
     searchStepsByPath.put(START_SEARCH_PATH, search::start);
     searchStepsByPath.put("/search/join", search::repeatAsMember);
+    searchStepsByPath.put("/search/message", search::repeatForMessage);
     searchStepsByPath.put("/search/cancel", search::cancel);
 
     AuditPage audit = new AuditPage(broker, monitor);
@@ -126,6 +127,7 @@ final class ConsoleRouter implements AutoCloseable {
     PageContext page = new PageContext(parameters, formatter);
     String state = monitor.reportConnectionState(page);
     int status = 200;
+    Map<String, Object> form = RepeatedForm.modelOf(method, path, parameters);
     PageView view;
     try {
       boolean changing = path.equals("/confirm") || changeActionsByPath.containsKey(path);
@@ -139,7 +141,7 @@ final class ConsoleRouter implements AutoCloseable {
       }
       Optional<ConsoleResponse> direct =
           changing
-              ? Optional.of(proposeOrConfirm(path, parameters, user))
+              ? Optional.of(proposeOrConfirm(path, parameters, user, form))
               : templates.serveStaticFile(path);
       if (direct.isPresent()) {
         return direct.get();
@@ -147,24 +149,30 @@ final class ConsoleRouter implements AutoCloseable {
       view = pagesByPath.getOrDefault(path, ConsoleRouter::refuseUnknownPage).apply(page);
     } catch (Refusal | IllegalArgumentException refused) {
       status = refused instanceof Refusal refusal ? refusal.httpStatus() : 400;
+      String reason = formatter.formatFailure(refused);
       view =
-          new PageView(
-              "refused",
-              "Not possible",
-              PageView.model("reason", formatter.formatFailure(refused)));
+          path.equals(START_SEARCH_PATH)
+              ? SearchPages.refusedView(page, reason)
+              : new PageView("refused", "Not possible", PageView.model("reason", reason));
+    }
+    if (form != null && status != 403 && status != 405) { // no other input would cure those
+      view.model().put("form", form);
     }
     return ConsoleResponse.of(status, "text/html", renderInLayout(view, page, path, state));
   }
 
   private ConsoleResponse proposeOrConfirm(
-      String path, HttpRequestParameters parameters, String user) {
+      String path,
+      HttpRequestParameters parameters,
+      String user,
+      @Nullable Map<String, Object> form) {
     OperatorChangeWorkflow allowed = requireChangesAllowed();
     Function<HttpRequestParameters, ChangePlan.Request> action = changeActionsByPath.get(path);
     return ConsoleResponse.redirect(
         rootPath,
         action == null
             ? allowed.startConfirmedChange(parameters, user)
-            : allowed.startDryRun(action.apply(parameters), user));
+            : allowed.startDryRun(action.apply(parameters), user, form));
   }
 
   private static PageView refuseUnknownPage(PageContext page) {

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,7 +38,7 @@ final class ConsoleSearch implements SearchControl {
   /** The most matches that are kept from one topic or table. */
   private static final int MAX_MATCHES_PER_PLACE = 25;
 
-  /** No further topic is searched once this many messages are found. */
+  /** No further topic is searched once this many messages are found by id, key or body. */
   private static final int MAX_MESSAGES = 200;
 
   /** The most that is kept of a body: 4 KiB. */
@@ -50,9 +51,15 @@ final class ConsoleSearch implements SearchControl {
    * @param topic null for all topics of the console
    * @param newest how many of each topic's newest messages are read
    * @param join whether dead letters are read even where that counts as a delivery
+   * @param messageId the only match that is shown, with more of its body; null for all matches
    */
   record Question(
-      String term, @Nullable String topic, TypedTimes times, long newest, boolean join) {}
+      String term,
+      @Nullable String topic,
+      TypedTimes times,
+      long newest,
+      boolean join,
+      @Nullable String messageId) {}
 
   /** A range of time, with the texts that it was read from; each is null if it was left empty. */
   record TypedTimes(
@@ -61,14 +68,16 @@ final class ConsoleSearch implements SearchControl {
   /** How many messages of a topic were read so far; the total is 0 if it is not known. */
   record Progress(String topic, long done, long total) {}
 
-  /** The finished search of one topic. */
+  /** Where the search of one topic has looked. */
   record TopicResult(String topic, SearchResult found) {}
 
   final Question question;
   final List<TopicResult> results = new CopyOnWriteArrayList<>();
 
+  final List<FoundMessage> messages = new CopyOnWriteArrayList<>();
+
   /** What was not searched, apart from the parts that the results name. */
-  final List<SkippedCheck> unchecked = new CopyOnWriteArrayList<>();
+  final Set<SkippedCheck> unchecked = new CopyOnWriteArraySet<>();
 
   private final DeadLetterAccess letters;
   private final ConsoleStores stores;
@@ -102,24 +111,29 @@ final class ConsoleSearch implements SearchControl {
     this.stores = stores;
     this.named = named;
     this.topology = lastKnownTopology;
-    this.matcher =
+    MessageMatcher ofAll =
         new MessageMatcher(
             SearchRequest.Criteria.asTyped(question.term, question.times.range),
             OptionalInt.of(MAX_BODY_BYTES),
             true);
+    this.matcher =
+        question.messageId == null
+            ? ofAll
+            : ofAll.restrictTo(question.messageId, PageFormatter.MAX_BODY_BYTES);
   }
 
   void run() {
     listBrokerTopics();
+    boolean knowsAllDeadLetterTopics = unchecked.isEmpty();
     if (stores.all().isEmpty()) {
       skip("outboxes, retry stores and inboxes", "start the console with --store");
     }
     prepareStoreSearches();
     List<String> topics = question.topic == null ? chooseTopics() : List.of(question.topic);
     topicCount = topics.size();
-    long found = 0;
+
     for (String topic : topics) {
-      String reasonToEnd = reasonToEnd(found);
+      String reasonToEnd = reasonToEnd();
       if (reasonToEnd != null) {
         skip(
             "topics " + String.join(", ", topics.subList(results.size(), topics.size())),
@@ -128,10 +142,20 @@ final class ConsoleSearch implements SearchControl {
       }
       showProgress(topic, 0, 0);
       SearchResult result = searchTopic(topic);
-      results.add(new TopicResult(topic, result));
-      found += result.byId().size();
+      addMessages(FoundMessage.allOf(topic, result, question.term, knowsAllDeadLetterTopics));
+      results.add(new TopicResult(topic, result.withoutSightings()));
     }
     storeSearches.forEach(store -> store.reportLargeTables(this::skip));
+  }
+
+  private void addMessages(List<FoundMessage> found) {
+    for (FoundMessage message : found) {
+      if (message.matchesOnlyByHeader() && messages.size() >= MAX_MESSAGES) {
+        skip("further matches in headers", "too many messages match: " + remedy(Bound.MATCHES));
+      } else {
+        messages.add(message);
+      }
+    }
   }
 
   private void prepareStoreSearches() {
@@ -154,11 +178,11 @@ final class ConsoleSearch implements SearchControl {
     return Duration.ofNanos(deadlineNanos - System.nanoTime());
   }
 
-  private @Nullable String reasonToEnd(long messagesFound) {
+  private @Nullable String reasonToEnd() {
     if (cancelled) {
       return CANCELLED;
     }
-    if (messagesFound >= MAX_MESSAGES) {
+    if (messages.stream().filter(one -> !one.matchesOnlyByHeader()).count() >= MAX_MESSAGES) {
       return "too many messages match: " + remedy(Bound.MATCHES);
     }
     return deadlineNanos - System.nanoTime() < 0 ? "the time ended; " + remedy(Bound.TIME) : null;
@@ -333,6 +357,7 @@ final class ConsoleSearch implements SearchControl {
     return switch (bound) {
       case MATCHES -> "search for an id, a longer text or a shorter time";
       case RANGE -> "choose a longer range, or enter a time";
+      case REST -> "choose a longer range in each topic";
       case TIME -> "choose one topic or a shorter range, or use bowline find";
       case DELIVERY -> "Reading them counts as a delivery";
     };

@@ -6,9 +6,11 @@ import io.bowline.cli.find.GroupVerdict;
 import io.bowline.cli.find.Place;
 import io.bowline.cli.find.Place.Fate;
 import io.bowline.cli.find.Place.State;
+import io.bowline.cli.find.SearchResult;
 import io.bowline.cli.find.Sighting;
 import io.bowline.engine.LogSafeText;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -35,16 +37,16 @@ record FoundMessage(
   private static final int MAX_DETAIL_CHARS = 200;
 
   /**
-   * @param sawAllTopics false if the console may have missed a place that is no part of the result
+   * @param sawAllTopics false if the console may have missed a dead-letter topic
    */
   static List<FoundMessage> allOf(
-      ConsoleSearch.TopicResult result, String term, boolean sawAllTopics) {
-    Set<Evidence> searched = new HashSet<>(result.found().searched());
+      String topic, SearchResult result, String term, boolean sawAllTopics) {
+    Set<Evidence> searched = new HashSet<>(result.searched());
     if (!sawAllTopics) {
       searched.remove(Evidence.DEAD_LETTERS);
     }
-    return result.found().byId().entrySet().stream()
-        .map(one -> new FoundMessage(result.topic(), one.getKey(), one.getValue(), term, searched))
+    return result.byId().entrySet().stream()
+        .map(one -> new FoundMessage(topic, one.getKey(), one.getValue(), term, searched))
         .toList();
   }
 
@@ -52,6 +54,15 @@ record FoundMessage(
   boolean isExact() {
     return id.equalsIgnoreCase(term)
         || sightings.stream().flatMap(one -> one.key().stream()).anyMatch(term::equalsIgnoreCase);
+  }
+
+  /** Whether only a header has the term, in each place that stores the message. */
+  boolean matchesOnlyByHeader() {
+    return !isExact()
+        && sightings.stream()
+            .map(Sighting::content)
+            .filter(content -> content.body() != null)
+            .allMatch(Sighting.Content::matchesOnlyByHeader);
   }
 
   Instant firstSeen() {
@@ -126,12 +137,12 @@ record FoundMessage(
         : Optional.ofNullable(step.since());
   }
 
-  Map<String, Object> toModel(PageFormatter formatter) {
+  Map<String, Object> toModel(PageFormatter formatter, ZoneId zone) {
     List<Sighting> way = way();
     Map<Sighting.Content, Sighting> firstStepByContent = new LinkedHashMap<>();
     way.stream()
         .filter(step -> step.content().body() != null)
-        .forEach(step -> firstStepByContent.putIfAbsent(step.content(), step));
+        .forEach(step -> firstStepByContent.putIfAbsent(step.content().withoutHeaders(), step));
     List<Map<String, Object>> bodies = new ArrayList<>();
     firstStepByContent.forEach(
         (content, step) -> {
@@ -139,15 +150,25 @@ record FoundMessage(
               formatter.markedBodyModel(Objects.requireNonNull(content.body()), content.excerpt());
           model.put("from", firstStepByContent.size() > 1 ? describe(step).label : "");
           model.put("header", formatter.formatLine(content.matchingHeader()));
+          model.put(
+              "headerLines", formatter.formatText(String.join("\n", step.content().headers())));
           bodies.add(model);
         });
     return PageView.model(
-        "id", PageFormatter.formatName(id),
-        "topic", PageFormatter.formatName(topic),
-        "keys", formatNames(one -> one.key()),
-        "types", formatNames(one -> Optional.ofNullable(one.content().type())),
-        "bodies", bodies,
-        "steps", way.stream().map(step -> stepModel(formatter, step)).toList());
+        "id",
+        PageFormatter.formatName(id),
+        "topic",
+        PageFormatter.formatName(topic),
+        "keys",
+        formatNames(one -> one.key()),
+        "types",
+        formatNames(one -> Optional.ofNullable(one.content().type())),
+        "bodies",
+        bodies,
+        "cut",
+        way.stream().anyMatch(step -> step.content().isCut()),
+        "steps",
+        way.stream().map(step -> stepModel(formatter, step, zone)).toList());
   }
 
   private List<String> formatNames(Function<Sighting, Optional<String>> name) {
@@ -224,7 +245,7 @@ record FoundMessage(
     return new Description(label, letter.fate() == Fate.KEPT ? "bad" : "none", letter.reason());
   }
 
-  private Map<String, Object> stepModel(PageFormatter formatter, Sighting step) {
+  private Map<String, Object> stepModel(PageFormatter formatter, Sighting step, ZoneId zone) {
     Description description = describe(step);
     return PageView.model(
         "label", description.label,
@@ -234,7 +255,7 @@ record FoundMessage(
                 formatter.formatLine(description.detail), MAX_DETAIL_CHARS),
         "where", formatter.formatLine(step.place().describe()),
         "group", PageFormatter.formatName(step.place().group()),
-        "at", timeOf(step).map(PageFormatter::timeModel).orElse(null),
+        "at", timeOf(step).map(at -> PageFormatter.timeModel(at, zone)).orElse(null),
         "due", Optional.ofNullable(step.place().due()).map(PageFormatter::timeModel).orElse(null),
         "repair", repairLink(step));
   }

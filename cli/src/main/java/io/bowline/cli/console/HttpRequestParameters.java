@@ -55,6 +55,11 @@ final class HttpRequestParameters {
     }
   }
 
+  /** Returns a copy of all parameters. */
+  Map<String, String> toMap() {
+    return new HashMap<>(values);
+  }
+
   /** Returns the value of a parameter, or null if it is missing or empty. */
   @Nullable String optional(String name) {
     String value = values.get(name);
@@ -65,7 +70,7 @@ final class HttpRequestParameters {
   String required(String name) {
     String value = requiredAllowingBlank(name);
     if (value.isBlank()) {
-      throw new Refusal(400, "The %s must not be empty. Go back and enter it.".formatted(name));
+      throw new Refusal(400, "The %s must not be empty.".formatted(name));
     }
     return value;
   }

@@ -43,6 +43,7 @@ final class OperatorChangeWorkflow implements AutoCloseable {
   private record ProposedChange(
       String operatorName,
       ConsoleLink backLink,
+      @Nullable Map<String, Object> form,
       CompletableFuture<AsyncQueryCache.Answer<ChangePlan>> plan,
       @Nullable CompletableFuture<AsyncQueryCache.Answer<ChangePlan.Result>> result) {}
 
@@ -50,14 +51,20 @@ final class OperatorChangeWorkflow implements AutoCloseable {
     this.afterChange = afterChange;
   }
 
-  /** Starts the dry run, and returns the page of the change. */
-  synchronized ConsoleLink startDryRun(ChangePlan.Request request, String operatorName) {
+  /**
+   * Starts the dry run, and returns the page of the change.
+   *
+   * @param form is shown again if the dry run or the change fails
+   */
+  synchronized ConsoleLink startDryRun(
+      ChangePlan.Request request, String operatorName, @Nullable Map<String, Object> form) {
     String id = ConsoleAccessGuard.randomSecret();
     changesById.put(
         id,
         new ProposedChange(
             operatorName,
             request.backLink(),
+            form,
             startInBackground(() -> request.dryRun().run(operatorName)),
             null));
     return linkToChange(id);
@@ -89,7 +96,8 @@ final class OperatorChangeWorkflow implements AutoCloseable {
       CompletableFuture<AsyncQueryCache.Answer<ChangePlan.Result>> result =
           startInBackground(action).whenComplete((done, never) -> afterChange.run());
       changesById.remove(id); // removed first, so that the change counts as the newest
-      changesById.put(id, new ProposedChange(operatorName, change.backLink, change.plan, result));
+      changesById.put(
+          id, new ProposedChange(operatorName, change.backLink, change.form, change.plan, result));
     }
     return linkToChange(id);
   }
@@ -148,7 +156,7 @@ final class OperatorChangeWorkflow implements AutoCloseable {
     } else {
       title = change.result == null ? "Nothing was changed" : "The change failed";
       model.put("failure", page.formatter.formatFailure(Objects.requireNonNull(answer.failure())));
-      model.put("attempted", change.result != null);
+      model.putAll(PageView.model("attempted", change.result != null, "form", change.form));
     }
     return new PageView("change", title, model);
   }

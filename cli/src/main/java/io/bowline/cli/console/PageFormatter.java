@@ -8,6 +8,8 @@ import io.bowline.cli.text.Spans;
 import io.bowline.engine.LogSafeText;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
@@ -24,12 +26,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PageFormatter {
   /** The most that is shown or edited of a body: 64 KiB. */
-  private static final int MAX_BODY_BYTES = 64 << 10;
+  static final int MAX_BODY_BYTES = 64 << 10;
 
   private static final int MAX_NAME_CHARS = 255;
   private static final int MAX_TEXT_CHARS = 2_500;
   private static final int MAX_MULTILINE_CHARS = 10_000;
   private static final int MAX_HEADERS = 200;
+  private static final DateTimeFormatter DATE_AND_TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ssXXX", Locale.ROOT);
 
   private final UnaryOperator<String> secretMasker;
 
@@ -65,6 +69,18 @@ final class PageFormatter {
         at.truncatedTo(ChronoUnit.SECONDS),
         "relative",
         ago.isNegative() ? "in " + span : span + " ago");
+  }
+
+  /** Adds the date and time in a zone, written so that the search's form accepts them. */
+  static Map<String, Object> timeModel(Instant at, ZoneId zone) {
+    Map<String, Object> model = timeModel(at);
+    model.put("absolute", DATE_AND_TIME.format(at.atZone(zone)));
+    return model;
+  }
+
+  /** Masks and escapes a readable text whose length is bounded already. */
+  String formatText(String text) {
+    return BidiControls.escape(secretMasker.apply(text));
   }
 
   /** Formats a reason or an error as one line of limited length, without secrets. */
@@ -129,7 +145,7 @@ final class PageFormatter {
   /** Returns the values with which the template {@code message} shows headers and a body. */
   Map<String, Object> messageModel(Map<String, String> headers, byte[] fullBody) {
     BodyText body = BodyText.of(fullBody, MAX_BODY_BYTES);
-    String text = BidiControls.escape(secretMasker.apply(body.shown()));
+    String text = formatText(body.shown());
     // A body is editable only if it is shown unchanged. Otherwise the form would save masked
     // secrets, escapes, a shortened text or changed line ends as the new body.
     boolean editable =
@@ -154,6 +170,10 @@ final class PageFormatter {
                 + formatCount(headers.size(), "header"),
         "body",
         text,
+        "laidOut",
+        BodyExcerpt.of(fullBody, null, body.shown().length())
+            .map(excerpt -> formatText(excerpt.text()))
+            .orElse(text),
         "bodyKind",
         body.description(),
         "editable",

@@ -66,7 +66,7 @@ final class SearchPages implements AutoCloseable {
     if ((term.isEmpty() && !times.range().isBounded()) || term.length() > MAX_TERM_CHARS) {
       throw new Refusal(
           400,
-          "Enter a key, an id or a text of up to %d characters, or a time."
+          "Enter a key, an id or a text of up to %d characters, such as order-4711, or a time."
               .formatted(MAX_TERM_CHARS));
     }
     if (topic != null && !named.topics().isEmpty() && !named.topics().contains(topic)) {
@@ -74,7 +74,7 @@ final class SearchPages implements AutoCloseable {
           400, "This console was started for other topics: " + String.join(", ", named.topics()));
     }
     long newest = RANGES.get(page.parameters.parseIndex("range", RANGES.size()));
-    return start(page, new Question(term, topic, times, newest, false));
+    return start(page, new Question(term, topic, times, newest, false, null));
   }
 
   private static @Nullable String readField(PageContext page, String name) {
@@ -85,11 +85,14 @@ final class SearchPages implements AutoCloseable {
   private static TypedTimes readTimes(PageContext page) {
     String since = readField(page, "since");
     String until = readField(page, "until");
-    // The browser fills in its zone, which must not fail a search that has no time.
-    String zone = since == null && until == null ? null : readField(page, "zone");
+    String zone = readField(page, "zone");
     try {
       return new TypedTimes(since, until, zone, TimeRange.parse(since, until, zone, Instant.now()));
     } catch (IllegalArgumentException unreadable) {
+      if (since == null && until == null) {
+        // The browser fills in its zone, which must not fail a search that has no time.
+        return new TypedTimes(null, null, null, new TimeRange(null, null, ZoneId.systemDefault()));
+      }
       throw new Refusal(400, unreadable.getMessage() + ".");
     }
   }
@@ -98,7 +101,40 @@ final class SearchPages implements AutoCloseable {
   ConsoleLink repeatAsMember(PageContext page) {
     Question asked = requireRun(page.parameters.required("run")).search.question;
     return start(
-        page, new Question(asked.term(), asked.topic(), asked.times(), asked.newest(), true));
+        page,
+        new Question(
+            asked.term(), asked.topic(), asked.times(), asked.newest(), true, asked.messageId()));
+  }
+
+  /** Repeats a search for one of its messages, of which a result keeps only a part. */
+  ConsoleLink repeatForMessage(PageContext page) {
+    ConsoleSearch search = requireRun(page.parameters.required("run")).search;
+    FoundMessage message =
+        search.messages.get(page.parameters.parseIndex("message", search.messages.size()));
+    Question asked = search.question;
+    return start(
+        page,
+        new Question(
+            asked.term(),
+            message.topic(),
+            asked.times(),
+            asked.newest(),
+            asked.join(),
+            message.id()));
+  }
+
+  /** Shows the form again, with what was typed and why it was refused. */
+  static PageView refusedView(PageContext page, String reason) {
+    Map<String, Object> model = emptyFormModel(page.parameters.optional("range"));
+    model.putAll(
+        PageView.model(
+            "refusal", reason,
+            "term", page.parameters.optional("q"),
+            "rawTopic", page.parameters.optional("topic"),
+            "since", page.parameters.optional("since"),
+            "until", page.parameters.optional("until"),
+            "zone", page.parameters.optional("zone")));
+    return new PageView("search", "Search", model);
   }
 
   ConsoleLink cancel(PageContext page) {
@@ -157,18 +193,11 @@ final class SearchPages implements AutoCloseable {
       page.markLoading();
     }
     List<TopicResult> results = List.copyOf(search.results);
-    List<FoundMessage> messages =
-        results.stream()
-            .flatMap(
-                one ->
-                    FoundMessage.allOf(one, search.question.term(), search.unchecked.isEmpty())
-                        .stream())
-            .sorted(
-                Comparator.comparing(FoundMessage::isExact)
-                    .thenComparing(FoundMessage::firstSeen)
-                    .reversed())
-            .toList();
-    List<Map<String, Object>> unchecked = uncheckedRows(page, search, results);
+    List<Map<String, Object>> messages = messageModels(page, search, id);
+    List<SkippedCheck> afterRange =
+        results.stream().flatMap(one -> one.found().unreadAfterRange().stream()).toList();
+    List<Map<String, Object>> unchecked =
+        uncheckedRows(page, search, results, messages.isEmpty() ? afterRange : List.of());
     boolean offersJoin =
         results.stream().anyMatch(one -> one.found().reachedBounds().contains(Bound.DELIVERY));
     Map<String, Object> model = formModel(search.question);
@@ -181,7 +210,11 @@ final class SearchPages implements AutoCloseable {
             "count",
             messages.isEmpty() ? null : PageFormatter.formatCount(messages.size(), "message"),
             "messages",
-            messages.stream().map(one -> one.toModel(page.formatter)).toList(),
+            messages,
+            "notes",
+            afterRange.stream().map(part -> page.formatter.formatLine(part.toString())).toList(),
+            "joined",
+            search.question.join(),
             "incomplete",
             !unchecked.isEmpty(),
             "unchecked",
@@ -193,26 +226,60 @@ final class SearchPages implements AutoCloseable {
     return new PageView("search", "Search", model);
   }
 
+  /**
+   * Lists the matches by id or key first and those by a header last, each with the newest first.
+   */
+  private static List<Map<String, Object>> messageModels(
+      PageContext page, ConsoleSearch search, String runId) {
+    List<FoundMessage> ranked = new ArrayList<>(search.messages);
+    ranked.sort(
+        Comparator.comparing(FoundMessage::isExact)
+            .thenComparing(one -> !one.matchesOnlyByHeader())
+            .thenComparing(FoundMessage::firstSeen)
+            .reversed());
+    List<Map<String, Object>> models = new ArrayList<>();
+    for (FoundMessage message : ranked) {
+      Map<String, Object> model =
+          message.toModel(page.formatter, search.question.times().range().zone());
+      if (search.question.messageId() == null) {
+        model.put(
+            "more",
+            linkToRun("/search/message", runId)
+                .withParameter("message", search.messages.indexOf(message)));
+      }
+      models.add(model);
+    }
+    return models;
+  }
+
   private static Map<String, Object> formModel(Question question) {
+    TypedTimes times = question.times();
+    Map<String, Object> model = emptyFormModel(String.valueOf(RANGES.indexOf(question.newest())));
+    model.putAll(
+        PageView.model(
+            "term", question.term(),
+            "rawTopic", question.topic(),
+            "since", times.since(),
+            "until", times.until(),
+            "zone", times.zone(),
+            "period", times.range().isBounded() ? times.range().describe() : null));
+    return model;
+  }
+
+  private static Map<String, Object> emptyFormModel(@Nullable String chosenRange) {
     List<Map<String, Object>> ranges = new ArrayList<>();
     for (long range : RANGES) {
+      String index = String.valueOf(ranges.size());
       ranges.add(
           PageView.model(
-              "index", ranges.size(),
-              "size", PageFormatter.formatNumber(range),
-              "chosen", range == question.newest()));
+              "index",
+              index,
+              "size",
+              PageFormatter.formatNumber(range),
+              "chosen",
+              index.equals(chosenRange)));
     }
-    TypedTimes times = question.times();
-    return PageView.model(
-        "searching", true,
-        "term", question.term(),
-        "rawTopic", question.topic(),
-        "ranges", ranges,
-        "since", times.since(),
-        "until", times.until(),
-        "zone", times.zone(),
-        "ownZone", ZoneId.systemDefault(),
-        "period", times.range().isBounded() ? times.range().describe() : null);
+    return PageView.model("searching", true, "ranges", ranges, "ownZone", ZoneId.systemDefault());
   }
 
   private static Map<String, Object> progressModel(ConsoleSearch search, String id) {
@@ -243,7 +310,10 @@ final class SearchPages implements AutoCloseable {
 
   /** Lists what was not searched. A part that is missing in several topics has one row. */
   private static List<Map<String, Object>> uncheckedRows(
-      PageContext page, ConsoleSearch search, List<TopicResult> results) {
+      PageContext page,
+      ConsoleSearch search,
+      List<TopicResult> results,
+      List<SkippedCheck> further) {
     Map<SkippedCheck, List<String>> topicsByPart = new LinkedHashMap<>();
     search.unchecked.forEach(part -> topicsByPart.put(part, new ArrayList<>()));
     for (TopicResult result : results) {
@@ -251,6 +321,7 @@ final class SearchPages implements AutoCloseable {
         topicsByPart.computeIfAbsent(part, first -> new ArrayList<>()).add(result.topic());
       }
     }
+    further.forEach(part -> topicsByPart.put(part, new ArrayList<>()));
     List<Map<String, Object>> rows = new ArrayList<>();
     topicsByPart.forEach(
         (part, topics) ->

@@ -15,6 +15,7 @@ import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.SearchText;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.Names;
 import java.time.Duration;
@@ -45,7 +46,7 @@ import picocli.CommandLine.Parameters;
       "STATE: SCHEDULED, OUTBOX, OUTBOX_PARKED; STORED (the topic has no group); WAITING (from the",
       "group's position on, so it may be running or done), ACKNOWLEDGED; RETRYING, RETRY_PARKED;",
       "DEAD_LETTER, REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED; APPLIED (inbox or dedupe store).",
-      "AT: when it is due, if SCHEDULED or RETRYING; otherwise when it came there, if known.",
+      "AT: when it is due, if SCHEDULED or RETRYING; otherwise when it was stored, or failed.",
       "ACKNOWLEDGED is only the group's position, and APPLIED only a record of the id. A group's",
       "verdict is WAITING, FAILED, APPLIED, POSSIBLY_SKIPPED (as a duplicate), ACKNOWLEDGED (and",
       "nothing more was found) or UNKNOWN (a place was not searched). REASON names the doubtful"
@@ -56,6 +57,7 @@ import picocli.CommandLine.Parameters;
       "JSON: topic, complete, places[] with id, key, state, group, at, where, reason, verdict,",
       "type; checked[]; unchecked[] with what, why; notes[]. With --bodies a place has body,",
       "encoding, bytes, cut and the matching header, and with --pretty excerpt.",
+      "A place in the topic has its time in storedAt.",
       "",
       "  bowline find kafka://localhost:9092 beans.deduct --id 019a…",
       "  bowline find kafka://localhost:9092 beans.deduct --text order-4711 --bodies",
@@ -92,7 +94,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
 
   @Option(
       names = "--json-escapes",
-      description = "Also finds --text where a JSON body writes its characters as escapes.")
+      description = "Also finds --text where a JSON body has escapes, or is laid out differently.")
   private boolean jsonEscapes;
 
   @Option(names = "--headers", description = "Also finds --text in the values of headers.")
@@ -114,7 +116,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
   @Option(
       names = "--zone",
       paramLabel = "ZONE",
-      description = "The time zone of --since and --until, such as UTC; this machine's by default.")
+      description = "The zone of --since, --until and AT, such as UTC; this machine's by default.")
   private @Nullable String zone;
 
   @Option(
@@ -203,17 +205,26 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     try (CommandStopSignal stop = CommandStopSignal.listenForCtrlC()) {
       SearchResult found = search(request, stores, stop);
       List<SkippedCheck> unchecked = new ArrayList<>(found.unchecked());
+      if (found.sightings().isEmpty()) {
+        found.unreadAfterRange().ifPresent(unchecked::add);
+      }
       if (stores.isEmpty() && found.sightings().isEmpty()) {
         unchecked.add(new SkippedCheck("outboxes, retry stores and inboxes", "give --store"));
       }
-      new FindReport(output, topic, found, unchecked, notesOn(found, stores)).print();
+      new FindReport(output, request, found, unchecked, notesOn(found, stores)).print();
       return found.exitStatus();
     }
   }
 
   /** What the answer leaves out, although that does not make it incomplete. */
-  private static List<String> notesOn(SearchResult found, List<StoreConnector> stores) {
+  private List<String> notesOn(SearchResult found, List<StoreConnector> stores) {
     List<String> notes = new ArrayList<>();
+    if (!found.sightings().isEmpty()) {
+      found.unreadAfterRange().ifPresent(part -> notes.add("Not read: " + part));
+    } else if (mayBeLaidOut() && !jsonEscapes && !pretty) {
+      notes.add("Spaces were compared exactly. For a line of laid-out JSON, add --json-escapes");
+    }
+
     if (stores.isEmpty() && !found.sightings().isEmpty()) {
       notes.add("Outboxes, retry stores and inboxes are searched with --store");
     }
@@ -226,6 +237,10 @@ public final class FindCommand extends Subcommand.BrokerCommand {
       notes.add("The copies that an outbox keeps after sending (keepSent) are not searched");
     }
     return notes;
+  }
+
+  private boolean mayBeLaidOut() {
+    return text != null && !SearchText.withoutLayout(text).equals(text);
   }
 
   private SearchResult search(
@@ -274,7 +289,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     public String remedy(Bound bound) {
       return switch (bound) {
         case MATCHES -> "raise --limit";
-        case RANGE -> "raise --last";
+        case RANGE, REST -> "raise --last";
         case TIME -> "allow more with --within, now " + Spans.shown(timeLimit);
         case DELIVERY -> "--join reads them, which counts as a delivery";
       };
@@ -296,7 +311,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
     if (ignoreCase) {
       leniency.add(Leniency.IGNORE_CASE);
     }
-    if (jsonEscapes) {
+    if (jsonEscapes || (pretty && mayBeLaidOut())) {
       leniency.add(Leniency.JSON_ESCAPES);
     }
     if (inHeaders) {

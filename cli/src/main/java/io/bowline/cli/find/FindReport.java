@@ -4,10 +4,12 @@ package io.bowline.cli.find;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.TextTable;
-import io.bowline.cli.text.BidiControls;
 import io.bowline.cli.text.BodyExcerpt;
 import io.bowline.cli.text.BodyText;
 import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class FindReport {
   private final CommandOutput output;
   private final String topic;
+  private final ZoneId zone;
   private final SearchResult found;
   private final Map<String, List<Sighting>> sightingsById;
   private final List<SkippedCheck> unchecked;
@@ -31,12 +34,14 @@ final class FindReport {
 
   FindReport(
       CommandOutput output,
-      String topic,
+      SearchRequest request,
       SearchResult found,
       List<SkippedCheck> unchecked,
       List<String> notes) {
     this.output = output;
-    this.topic = topic;
+    this.topic = request.topic();
+    TimeRange time = request.criteria().time();
+    this.zone = time.isBounded() ? time.zone() : ZoneOffset.UTC;
     this.found = found;
     this.sightingsById = found.byId();
     this.unchecked = unchecked;
@@ -74,7 +79,7 @@ final class FindReport {
                   one.key(),
                   Objects.requireNonNullElse(one.place().group(), "-"),
                   one.place().state(),
-                  timeOf(one).map(at -> at.truncatedTo(ChronoUnit.SECONDS).toString()).orElse("-"),
+                  timeOf(one).map(this::formatTime).orElse("-"),
                   one.place().describe()));
       if (hasTypes) {
         cells.add(Objects.requireNonNullElse(one.content().type(), "-"));
@@ -85,7 +90,7 @@ final class FindReport {
               .collect(Collectors.joining("; ")));
       table.addRow(cells.toArray());
     }
-    output.printAlreadyEscaped(BidiControls.escape(table.toString()));
+    output.print(table);
   }
 
   private Optional<GroupVerdict> verdictOf(Sighting one) {
@@ -101,17 +106,20 @@ final class FindReport {
   }
 
   /**
-   * Returns when a message is due, or else when it came into its state. The broker does not record
-   * when a group read a message, or removed a letter.
+   * Returns when a message is due, or else when it was stored in its place. The broker does not
+   * record when a group read a message, or removed a letter.
    */
   private static Optional<Instant> timeOf(Sighting one) {
     return switch (one.place().state()) {
       case SCHEDULED, RETRYING -> Optional.ofNullable(one.place().due());
-      case OUTBOX, OUTBOX_PARKED, RETRY_PARKED, DEAD_LETTER, APPLIED ->
-          Optional.ofNullable(one.since());
-      case STORED, WAITING, ACKNOWLEDGED, REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED ->
-          Optional.empty();
+      case REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED -> Optional.empty();
+      default -> Optional.ofNullable(one.since());
     };
+  }
+
+  private String formatTime(Instant at) {
+    return DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(
+        at.truncatedTo(ChronoUnit.SECONDS).atZone(zone));
   }
 
   /** Prints each body once, and several for an id only if they differ. */
@@ -121,20 +129,20 @@ final class FindReport {
       Sighting.Content content = one.content();
       BodyText body = content.body();
       BodyExcerpt excerpt = content.excerpt();
-      if (body != null && printed.add(List.of(one.id(), content))) {
+      if (body != null && printed.add(List.of(one.id(), content.withoutHeaders()))) {
         output.print("");
-        printLine(
+        output.print(
             "%s, %s (%s)"
                 .formatted(
                     one.id(),
                     one.place().describe(),
                     excerpt == null ? body.description() : excerpt.description()));
         if (content.matchingHeader() != null) {
-          printLine("  header " + content.matchingHeader());
+          output.print("  header " + content.matchingHeader());
         }
         (excerpt == null ? body.shown() : excerpt.text())
             .lines()
-            .forEach(line -> printLine("  " + line.replace("\t", "  ")));
+            .forEach(line -> output.print("  " + line.replace("\t", "  ")));
       }
     }
     if (!printed.isEmpty()) {
@@ -142,33 +150,48 @@ final class FindReport {
     }
   }
 
-  private void printLine(String line) {
-    output.print(BidiControls.escape(line));
-  }
-
   private Map<String, @Nullable Object> toJson() {
     return CommandOutput.fields(
-        "topic", topic,
-        "complete", unchecked.isEmpty(),
-        "places", found.sightings().stream().map(this::toJson).toList(),
-        "checked", found.checked(),
-        "unchecked", output.uncheckedToJson(unchecked),
-        "notes", notes);
+        "topic",
+        topic,
+        "complete",
+        unchecked.isEmpty() && found.unreadAfterRange().isEmpty(),
+        "places",
+        found.sightings().stream().map(this::toJson).toList(),
+        "checked",
+        found.checked(),
+        "unchecked",
+        output.uncheckedToJson(unchecked),
+        "notes",
+        notes);
   }
 
   private Map<String, @Nullable Object> toJson(Sighting one) {
     Sighting.Content content = one.content();
+    // Scripts read "at" as the time of the state, which the broker does not record.
+    String time = timeOf(one).map(Instant::toString).orElse(null);
     Map<String, @Nullable Object> fields =
         CommandOutput.fields(
-            "id", one.id(),
-            "key", one.key().orElse(null),
-            "state", one.place().state().name(),
-            "group", one.place().group(),
-            "at", timeOf(one).map(Instant::toString).orElse(null),
-            "where", one.place().describe(),
-            "reason", output.hideSecrets(one.place().reason()),
-            "verdict", verdictOf(one).map(GroupVerdict::name).orElse(null),
-            "type", content.type());
+            "id",
+            one.id(),
+            "key",
+            one.key().orElse(null),
+            "state",
+            one.place().state().name(),
+            "group",
+            one.place().group(),
+            "at",
+            one.inTopic() == null ? time : null,
+            "storedAt",
+            one.inTopic() == null ? null : time,
+            "where",
+            one.place().describe(),
+            "reason",
+            output.hideSecrets(one.place().reason()),
+            "verdict",
+            verdictOf(one).map(GroupVerdict::name).orElse(null),
+            "type",
+            content.type());
     if (content.body() != null) {
       fields.putAll(content.body().toJson());
       fields.put("header", content.matchingHeader());

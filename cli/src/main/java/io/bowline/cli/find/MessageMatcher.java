@@ -2,31 +2,45 @@
 package io.bowline.cli.find;
 
 import io.bowline.cli.find.SearchRequest.Criteria;
+import io.bowline.cli.text.BidiControls;
 import io.bowline.cli.text.BodyExcerpt;
 import io.bowline.cli.text.BodyText;
 import io.bowline.cli.text.SearchText;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Compares messages with the criteria of a search, and extracts what is shown. Immutable. */
 public final class MessageMatcher {
-  /** A message with a larger body is reduced at once, and not only if it is shown: 8 KiB. */
-  private static final int MAX_RETAINED_BODY_BYTES = 8 << 10;
+  /** A larger message is reduced at once, and not only if it is shown: 8 KiB. */
+  static final int MAX_RETAINED_BYTES = 8 << 10;
+
+  /** About what a header takes in memory, apart from its text. */
+  static final int HEADER_OVERHEAD_BYTES = 64;
 
   private static final int MAX_HEADER_CHARS = 255;
 
   /** How well a message fits the search, the worst first. */
   enum Fit {
     NONE,
-    /** The text is in its body or a header. */
-    TEXT,
+    /** The text is only in a header, which for a trace id is often chance. */
+    HEADER,
+    /** The text is only in a header, and the message was found in another place too. */
+    HEADER_FOUND_ELSEWHERE,
+    /** The text is in its body. */
+    BODY,
     /** It is a copy of a message that was found in another place. */
     FOUND_ELSEWHERE,
     /** It has the id or the key. */
@@ -34,28 +48,62 @@ public final class MessageMatcher {
   }
 
   final Criteria criteria;
-  private final @Nullable SearchText text;
+
+  /** The text, and what a typed term stands for if it was copied from a page. */
+  private final List<String> spellings;
+
+  private final List<SearchText> texts;
+
+  /** A typed term that may be copied from a binary body, and is too long to match by chance. */
+  private final @Nullable String hexDigits;
+
   private final boolean searchesHeaders;
   private final OptionalInt bodyBytes;
   private final boolean withExcerpts;
+  private final @Nullable String onlyId;
 
   /**
-   * @param bodyBytes how many bytes are kept of each body; empty to keep no bodies
+   * @param bodyBytes how many bytes are kept of each body, and of its headers; empty to keep none
    * @param withExcerpts whether the part of a body around its match is kept too
    */
   public MessageMatcher(Criteria criteria, OptionalInt bodyBytes, boolean withExcerpts) {
+    this(criteria, bodyBytes, withExcerpts, null);
+  }
+
+  private MessageMatcher(
+      Criteria criteria, OptionalInt bodyBytes, boolean withExcerpts, @Nullable String onlyId) {
     this.criteria = criteria;
     this.bodyBytes = bodyBytes;
     this.withExcerpts = withExcerpts;
+    this.onlyId = onlyId;
     Set<SearchRequest.Leniency> leniency = criteria.leniency();
     this.searchesHeaders = leniency.contains(SearchRequest.Leniency.HEADERS);
-    this.text =
-        criteria.text() == null
-            ? null
-            : new SearchText(
-                criteria.text(),
-                leniency.contains(SearchRequest.Leniency.IGNORE_CASE),
-                leniency.contains(SearchRequest.Leniency.JSON_ESCAPES));
+    String text = criteria.text();
+    this.spellings =
+        text != null && criteria.anyOf()
+            ? Stream.of(text, undoDisplay(text)).filter(one -> !one.isEmpty()).distinct().toList()
+            : Stream.ofNullable(text).toList();
+    this.texts =
+        spellings.stream()
+            .map(
+                one ->
+                    new SearchText(
+                        one,
+                        leniency.contains(SearchRequest.Leniency.IGNORE_CASE),
+                        leniency.contains(SearchRequest.Leniency.JSON_ESCAPES)))
+            .toList();
+    this.hexDigits =
+        text != null && criteria.anyOf() && text.matches("[0-9a-f]{16,}") ? text : null;
+  }
+
+  /** Removes what a page adds to a text: escapes, and an ellipsis where it is cut. */
+  private static String undoDisplay(String shown) {
+    return BidiControls.unescape(shown.replaceAll("^… *|…$", ""));
+  }
+
+  /** Returns a matcher for one of the matching messages, which keeps this many bytes of it. */
+  public MessageMatcher restrictTo(String messageId, int bytes) {
+    return new MessageMatcher(criteria, OptionalInt.of(bytes), withExcerpts, messageId);
   }
 
   /**
@@ -64,58 +112,122 @@ public final class MessageMatcher {
    * @param followedIds the messages whose copies match even if a correction has changed them
    */
   Fit fit(Received message, Set<String> followedIds) {
+    if (onlyId != null && !onlyId.equals(message.id())) {
+      return Fit.NONE;
+    }
     if (criteria.anyOf()) {
-      if (message.key().filter(key -> key.equalsIgnoreCase(criteria.key())).isPresent()
-          || message.id().equalsIgnoreCase(criteria.id())) {
+      if (hasTermAsIdOrKey(message)) {
         return Fit.EXACT;
       }
     } else if ((criteria.key() != null && !message.key().equals(Optional.of(criteria.key())))
         || (criteria.id() != null && !message.id().equals(criteria.id()))) {
       return Fit.NONE;
-    } else if (text == null) {
+    } else if (texts.isEmpty()) {
       return Fit.EXACT;
     }
-    if (!followedIds.isEmpty() && followedIds.contains(message.id())) {
-      return Fit.FOUND_ELSEWHERE;
+    boolean isFollowed = followedIds.contains(message.id());
+    if (isInBody(message.body())) {
+      return isFollowed ? Fit.FOUND_ELSEWHERE : Fit.BODY;
     }
-    return (text != null && text.isInBody(message.body())) || findHeader(message) != null
-        ? Fit.TEXT
-        : Fit.NONE;
+    if (findHeader(message.headers()) != null) {
+      return isFollowed ? Fit.HEADER_FOUND_ELSEWHERE : Fit.HEADER;
+    }
+    return isFollowed ? Fit.FOUND_ELSEWHERE : Fit.NONE;
   }
 
-  /**
-   * Finds a header with the text. Those that describe a failure or a replay are not the sender's.
-   */
-  private Map.@Nullable Entry<String, String> findHeader(Received message) {
-    if (text != null && searchesHeaders) {
-      for (Map.Entry<String, String> header : message.headers().entrySet()) {
-        if (!header.getKey().startsWith(DeadLetterHeaders.PREFIX)
-            && !header.getKey().startsWith("bowline-replay")
-            && text.isIn(header.getValue())) {
-          return header;
+  private boolean hasTermAsIdOrKey(Received message) {
+    for (String term : spellings) {
+      if (term.equalsIgnoreCase(message.id())
+          || term.equalsIgnoreCase(message.key().orElse(null))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isInBody(byte[] body) {
+    return findTextIn(body) != null
+        || (hexDigits != null
+            && !BodyText.of(body, body.length).isText()
+            && HexFormat.of().formatHex(body).contains(hexDigits));
+  }
+
+  private @Nullable SearchText findTextIn(byte[] body) {
+    for (SearchText text : texts) {
+      if (text.isInBody(body)) {
+        return text;
+      }
+    }
+    return null;
+  }
+
+  private Map.@Nullable Entry<String, String> findHeader(Map<String, String> headers) {
+    if (searchesHeaders) {
+      for (SearchText text : texts) {
+        for (Map.Entry<String, String> header : headers.entrySet()) {
+          if (isOfSender(header.getKey()) && text.isInHeader(header.getKey(), header.getValue())) {
+            return header;
+          }
         }
       }
     }
     return null;
   }
 
+  /** The headers that describe a failure or a replay are neither searched nor listed. */
+  private static boolean isOfSender(String header) {
+    return !header.startsWith(DeadLetterHeaders.PREFIX) && !header.startsWith("bowline-replay");
+  }
+
   /** Extracts what is shown of a message, late if it is small: most matches are displaced. */
   Supplier<Sighting.Content> contentOf(Received message) {
-    if (message.body().length <= MAX_RETAINED_BODY_BYTES) {
-      return () -> extractContent(message);
+    // The message itself is not kept, since it holds the client's record with all raw headers.
+    String type = message.type().map(MessageMatcher::shorten).orElse(null);
+    byte[] body = message.body();
+    Map<String, String> headers = new LinkedHashMap<>(message.headers());
+    headers.keySet().removeIf(name -> !isOfSender(name));
+    long size = body.length;
+    for (Map.Entry<String, String> header : headers.entrySet()) {
+      size += HEADER_OVERHEAD_BYTES + header.getKey().length() + header.getValue().length();
     }
-    Sighting.Content content = extractContent(message);
+    if (size <= MAX_RETAINED_BYTES) {
+      return () -> extractContent(type, headers, body);
+    }
+    Sighting.Content content = extractContent(type, headers, body);
     return () -> content;
   }
 
-  private Sighting.Content extractContent(Received message) {
-    Map.Entry<String, String> header = findHeader(message);
-    byte[] body = message.body();
+  private Sighting.Content extractContent(
+      @Nullable String type, Map<String, String> headers, byte[] body) {
+    Map.Entry<String, String> header = findHeader(headers);
     return new Sighting.Content(
-        message.type().map(MessageMatcher::shorten).orElse(null),
+        type,
         header == null ? null : shorten(header.getKey() + ": " + header.getValue()),
+        header != null && !isInBody(body),
+        withExcerpts ? listHeaders(headers, bodyBytes.orElse(0)) : List.of(),
         bodyBytes.isEmpty() ? null : BodyText.of(body, bodyBytes.getAsInt()),
-        withExcerpts ? BodyExcerpt.of(body, text, bodyBytes.orElse(0)).orElse(null) : null);
+        withExcerpts
+            ? BodyExcerpt.of(body, findTextIn(body), bodyBytes.orElse(0)).orElse(null)
+            : null);
+  }
+
+  /** Lists headers within about this many bytes. An ellipsis marks each cut. */
+  private static List<String> listHeaders(Map<String, String> headers, int maxBytes) {
+    List<String> lines = new ArrayList<>();
+    int left = maxBytes;
+    for (Map.Entry<String, String> header : new TreeMap<>(headers).entrySet()) {
+
+      if (left <= 0) {
+        lines.add("…");
+        break;
+      }
+      String line =
+          LogSafeText.truncateAndEscape(
+              header.getKey() + ": " + header.getValue(), Math.max(MAX_HEADER_CHARS, left / 8));
+      lines.add(line);
+      left -= HEADER_OVERHEAD_BYTES + line.length();
+    }
+    return lines;
   }
 
   private static String shorten(String header) {

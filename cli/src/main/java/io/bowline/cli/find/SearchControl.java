@@ -15,6 +15,8 @@ public interface SearchControl {
     MATCHES,
     /** Older messages of the topic were left out. */
     RANGE,
+    /** The messages after a range of time were too many to read. */
+    REST,
     /** The time has ended. */
     TIME,
     /** Dead letters were not read, since that counts as a delivery. */

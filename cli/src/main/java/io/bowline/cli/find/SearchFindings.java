@@ -49,6 +49,7 @@ final class SearchFindings {
   private final Map<String, Set<String>> headerIdsByMessageId = new LinkedHashMap<>();
 
   private final Set<SearchControl.Bound> reachedBounds = EnumSet.noneOf(SearchControl.Bound.class);
+  private @Nullable SkippedCheck unreadAfterRange;
   private int failureExitStatus = ExitStatus.OK;
 
   SearchFindings(SearchRequest request, SearchControl control, NameSpellings spellings) {
@@ -126,16 +127,26 @@ final class SearchFindings {
   /**
    * Returns the other ids under which a group may have recorded a message: its former id, or the
    * value of an {@code idHeader}. No store names the header that its group uses, so each header is
-   * a candidate.
+   * a candidate. Of large headers only the shortest are, to bound the memory of a match.
    */
   static Set<String> otherRecordedIds(Received message) {
-    Stream<String> byHeaders =
+    List<String> shortestFirst =
         message.headers().keySet().stream()
             .filter(header -> !header.startsWith("bowline"))
-            .map(header -> new DedupeIdResolver(header).dedupeIdOf(message));
-    return Stream.concat(message.formerId().stream(), byHeaders)
-        .filter(recorded -> !recorded.equals(message.id()))
-        .collect(Collectors.toSet());
+            .map(header -> new DedupeIdResolver(header).dedupeIdOf(message))
+            .sorted(Comparator.comparingInt(String::length))
+            .toList();
+    Set<String> ids = new HashSet<>();
+    long size = 0;
+    for (String id : shortestFirst) {
+      size += MessageMatcher.HEADER_OVERHEAD_BYTES + id.length();
+      if (size <= MessageMatcher.MAX_RETAINED_BYTES) {
+        ids.add(id);
+      }
+    }
+    message.formerId().ifPresent(ids::add);
+    ids.remove(message.id());
+    return ids;
   }
 
   void addHeaderIds(String messageId, Set<String> ids) {
@@ -194,6 +205,15 @@ final class SearchFindings {
     if (!uncheckedParts.contains(part)) {
       uncheckedParts.add(part);
     }
+  }
+
+  void recordUnreadAfterRange() {
+    unreadAfterRange =
+        new SkippedCheck(
+            "messages of topic %s that were stored after the range of time"
+                .formatted(request.topic()),
+            "their producers set the times, so a late one may belong to the range. To read them, "
+                + recordBound(SearchControl.Bound.REST));
   }
 
   /** Notes that no verdict may rest on finding nothing there. */
@@ -255,6 +275,7 @@ final class SearchFindings {
         sightings().sorted(order).toList(),
         List.copyOf(checkedParts),
         List.copyOf(uncheckedParts),
+        Optional.ofNullable(unreadAfterRange),
         Set.copyOf(searched),
         Set.copyOf(reachedBounds),
         !headerIdsByMessageId.keySet().containsAll(messageIds()),

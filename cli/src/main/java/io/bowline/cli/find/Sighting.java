@@ -4,6 +4,7 @@ package io.bowline.cli.find;
 import io.bowline.cli.text.BodyExcerpt;
 import io.bowline.cli.text.BodyText;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -19,15 +20,31 @@ public record Sighting(
    * What is shown of a message. Each part is null if the message or its place has none.
    *
    * @param matchingHeader a header whose value has the searched text, as {@code name: value}
+   * @param matchesOnlyByHeader whether a header has that text, and the body has not
+   * @param headers those of the sender, as {@code name: value}; empty unless excerpts were asked
+   *     for
    * @param body null also unless bodies were asked for
    * @param excerpt null also unless excerpts were asked for
    */
   public record Content(
       @Nullable String type,
       @Nullable String matchingHeader,
+      boolean matchesOnlyByHeader,
+      List<String> headers,
       @Nullable BodyText body,
       @Nullable BodyExcerpt excerpt) {
-    static final Content NONE = new Content(null, null, null, null);
+    static final Content NONE = new Content(null, null, false, List.of(), null, null);
+
+    /** What must differ for a copy to be shown again. Places add headers of their own. */
+    public Content withoutHeaders() {
+      return new Content(type, matchingHeader, matchesOnlyByHeader, List.of(), body, excerpt);
+    }
+
+    /** Whether a part of the body or of the headers is left out. */
+    public boolean isCut() {
+      return (body != null && body.isCut())
+          || headers.stream().anyMatch(line -> line.endsWith("…"));
+    }
   }
 
   /** The position in the topic; null in all other places. */

@@ -3,7 +3,9 @@ package io.bowline.cli.find;
 
 import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.cli.text.SearchText;
 import io.bowline.jdbc.JdbcMessageSearch;
+import io.bowline.jdbc.JdbcMessageSearch.ExactMatches;
 import io.bowline.jdbc.JdbcMessageSearch.Found;
 import io.bowline.jdbc.JdbcMessageSearch.Match;
 import io.bowline.jdbc.JdbcMessageSearch.Query;
@@ -13,6 +15,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -67,7 +70,7 @@ final class TableMatches {
     final Map<String, BestMatches<Row>> rowsByTopic = new HashMap<>();
     long matchCount;
     boolean tableExists;
-    boolean comparedExactly;
+    boolean mayMissMatches;
     @Nullable RuntimeException failure;
   }
 
@@ -185,24 +188,43 @@ final class TableMatches {
     Consumer<Match> visitor = match -> recordIfMatching(table, match, scan);
     String typedTerm = matcher.criteria.anyOf() ? matcher.criteria.text() : null;
     time.failIfCancelledOrLate();
-    scan.comparedExactly =
-        typedTerm != null
-            && JdbcMessageSearch.findExactlyIfLarge(
-                database,
-                table.inDatabase,
-                MAX_ROWS_TO_COMPARE_LOOSELY,
-                typedTerm,
-                topics,
-                visitor);
-    return scan.comparedExactly
+    return (typedTerm != null && findExactlyIfLarge(table, typedTerm, scan))
         || JdbcMessageSearch.scan(
             database, table.inDatabase, topics, visitor, time::failIfCancelledOrLate);
+  }
+
+  /** Lets the database find a term, as typed and without its layout; false for a small table. */
+  private boolean findExactlyIfLarge(Table table, String term, Scan scan) {
+    Set<Found> ofEarlierSpelling = new HashSet<>();
+    for (String spelling : Stream.of(term, SearchText.withoutLayout(term)).distinct().toList()) {
+      List<Found> rows = new ArrayList<>();
+      ExactMatches found =
+          JdbcMessageSearch.findExactlyIfLarge(
+              database,
+              table.inDatabase,
+              MAX_ROWS_TO_COMPARE_LOOSELY,
+              spelling,
+              topics,
+              match -> {
+                rows.add(match.found());
+                if (!ofEarlierSpelling.contains(match.found())) {
+                  recordIfMatching(table, match, scan);
+                }
+              });
+      if (found == ExactMatches.NOT_SEARCHED) {
+        return !spelling.equals(term);
+      }
+      ofEarlierSpelling.addAll(rows);
+      boolean hasOneSpelling = term.matches("[0-9 ._-]+");
+      scan.mayMissMatches = found == ExactMatches.SOME || !hasOneSpelling;
+    }
+    return true;
   }
 
   /** The tables so far that were too large to look for other spellings of a typed term. */
   Stream<Table> comparedExactly() {
     return scans.entrySet().stream()
-        .filter(one -> one.getValue().comparedExactly)
+        .filter(one -> one.getValue().mayMissMatches)
         .map(Map.Entry::getKey);
   }
 

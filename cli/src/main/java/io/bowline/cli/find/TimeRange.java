@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
-import io.bowline.engine.Durations;
+import io.bowline.cli.text.TypedTime;
 import io.bowline.engine.LogSafeText;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
@@ -34,8 +31,8 @@ public record TimeRange(@Nullable Instant since, @Nullable Instant until, ZoneId
   public static TimeRange parse(
       @Nullable String since, @Nullable String until, @Nullable String zone, Instant now) {
     ZoneId in = zone == null ? ZoneId.systemDefault() : parseZone(zone.strip());
-    Instant first = since == null ? null : parseTime(since.strip(), in, now);
-    Instant end = until == null ? null : parseTime(until.strip(), in, now);
+    Instant first = since == null ? null : TypedTime.parse(since, in, now).instant();
+    Instant end = until == null ? null : TypedTime.parse(until, in, now).instant();
     TimeRange range = new TimeRange(first, end, in);
     if (first != null && end != null && !first.isBefore(end)) {
       throw new IllegalArgumentException(
@@ -53,30 +50,6 @@ public record TimeRange(@Nullable Instant since, @Nullable Instant until, ZoneId
               .formatted(LogSafeText.truncateAndEscape(text, MAX_QUOTED_CHARS)),
           unknown);
     }
-  }
-
-  private static Instant parseTime(String text, ZoneId zone, Instant now) {
-    String iso = text.replace(' ', 'T');
-    try {
-      if (iso.matches("\\d{4}-\\d\\d-\\d\\d")) {
-        return LocalDate.parse(iso).atStartOfDay(zone).toInstant();
-      }
-      if (iso.matches("\\d{4}-.*T[\\d:.]+")) {
-        return LocalDateTime.parse(iso).atZone(zone).toInstant();
-      }
-      return iso.matches("\\d{4}-.*")
-          ? OffsetDateTime.parse(iso).toInstant()
-          : now.minus(Durations.parse(text).orElseThrow(() -> notATime(text)));
-    } catch (DateTimeException unreadable) {
-      throw notATime(text);
-    }
-  }
-
-  private static IllegalArgumentException notATime(String text) {
-    return new IllegalArgumentException(
-        ("'%s' is not a time: write it like 2030-01-31 14:00, 2030-01-31, 2030-01-31T14:00+01:00,"
-                + " or 2h for two hours ago")
-            .formatted(LogSafeText.truncateAndEscape(text, MAX_QUOTED_CHARS)));
   }
 
   public boolean isBounded() {

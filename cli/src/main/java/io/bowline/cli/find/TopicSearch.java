@@ -113,13 +113,12 @@ final class TopicSearch {
           "the list of groups",
           Set.of(),
           () -> {
-            admin.groups(topic).stream()
-                .filter(group -> !TailCommand.isTailGroup(group))
-                .forEach(groups::add);
+            List<String> listed = admin.groups(topic);
+            listed.stream().filter(group -> !TailCommand.isTailGroup(group)).forEach(groups::add);
             feedsNoQueue =
-                groups.isEmpty()
+                listed.isEmpty()
                     && admin instanceof UnroutedMessageCheck broker
-                    && broker.feedsNoQueue(topic);
+                    && broker.feedsOnlyGroups(topic);
           });
     }
     for (String group : groups) {
@@ -217,7 +216,7 @@ final class TopicSearch {
         return false;
       }
       cursor.rewind(key);
-      narrowToTime(cursor, findings.request.criteria().time());
+      narrowToTime(cursor, key);
       skipToNewest(cursor);
       scan.read(topic, cursor, message -> recordIfMatching(message, cursor));
       return true;
@@ -241,12 +240,24 @@ final class TopicSearch {
                     .flatMap(other -> admin.browse(topic, other)));
   }
 
-  private void narrowToTime(BacklogCursor cursor, TimeRange time) {
-    if (time.isBounded() && !cursor.narrowToTime(time.since(), time.until())) {
-      findings.recordUnchecked(
-          "messages that were stored after the range of time",
-          "their producers set the times, so a late one may belong to the range. To read them,"
-              + " give a later end or none");
+  /**
+   * Where producers set the times, a message of the range may be stored after its end. So the rest
+   * of the topic is read too, if it fits into the limit.
+   */
+  private void narrowToTime(BacklogCursor cursor, @Nullable String key) {
+    TimeRange time = findings.request.criteria().time();
+    if (!time.isBounded() || cursor.narrowToTime(time.since(), time.until())) {
+      return;
+    }
+    long inRange = cursor.size();
+    long newest = findings.request.newest();
+    long maxRest = newest == Long.MAX_VALUE ? SearchRequest.DEFAULT_NEWEST : newest - inRange;
+    cursor.rewind(key);
+    cursor.narrowToTime(time.since(), null);
+    long rest = cursor.size() - inRange;
+    if (rest <= 0 || rest > maxRest) { // without a rest, the cursor has not undone its end
+      cursor.narrowToTime(time.since(), time.until());
+      findings.recordUnreadAfterRange();
     }
   }
 

@@ -2,7 +2,6 @@
 package io.bowline.cli.gaps;
 
 import io.bowline.cli.access.StoreConnector;
-import io.bowline.cli.command.DeadLetterFilterOptions;
 import io.bowline.cli.console.Store;
 import io.bowline.cli.repair.GroupGapSnapshot;
 import io.bowline.cli.repair.OutboxRepair;
@@ -10,6 +9,7 @@ import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.TypedTime;
 import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
@@ -22,7 +22,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -82,17 +84,15 @@ public final class GapResendCommand extends GapCommand {
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      converter = DeadLetterFilterOptions.TimeConverter.class,
       description =
           "For gaps without keys: what was sent since 2026-03-01T12:00Z, or with 2h since 2h ago.")
-  private @Nullable Instant since;
+  private @Nullable TypedTime since;
 
   @Option(
       names = "--until",
       paramLabel = "TIME",
-      converter = DeadLetterFilterOptions.TimeConverter.class,
       description = "The end of that time; a minute after the gap was noticed by default.")
-  private @Nullable Instant until;
+  private @Nullable TypedTime until;
 
   @Option(names = "--again", description = "Also resends gaps that were resent before.")
   private boolean resendAgain;
@@ -106,7 +106,10 @@ public final class GapResendCommand extends GapCommand {
     if (outboxAddress == null && outboxPasswordFile != null) {
       throw new WrongUsage("--outbox-password-file needs --outbox-store");
     }
-    if (until != null && (since == null || !since.isBefore(until))) {
+    Stream.of(since, until)
+        .filter(Objects::nonNull)
+        .forEach(time -> WrongUsage.wrapIllegalArgument(time::requireZone));
+    if (until != null && (since == null || !since.instant().isBefore(until.instant()))) {
       throw new WrongUsage("--until needs an earlier --since");
     }
     StoreConnector sender =
@@ -145,14 +148,14 @@ public final class GapResendCommand extends GapCommand {
     try {
       return since == null || ReportedGaps.namesAll(gap)
           ? resendByKeyNumbers(repair, gap)
-          : resendTimeRange(repair, gap, since);
+          : resendTimeRange(repair, gap, since.instant());
     } catch (IllegalArgumentException refused) {
       return new Outcome(false, String.valueOf(refused.getMessage()));
     }
   }
 
   private Outcome resendTimeRange(OutboxRepair repair, Gap gap, Instant from) {
-    Instant end = until == null ? gap.since().plus(DEFAULT_UNTIL_AFTER_DETECTION) : until;
+    Instant end = until == null ? gap.since().plus(DEFAULT_UNTIL_AFTER_DETECTION) : until.instant();
     Resent<String> result =
         repair.resendCandidates(
             gap,

@@ -38,7 +38,7 @@ public final class DeadLetterDiscardCommand extends DeadLetterChangeCommand<Disc
 
   @Override
   public Integer call() {
-    letterFilter.requireSelectionOrAll(all);
+    letterFilter.validateForChange(all);
     return runChange(
         letterFilter.ids(),
         letters -> letterFilter.applyTo(all ? letters.all() : letters).limit(limit));

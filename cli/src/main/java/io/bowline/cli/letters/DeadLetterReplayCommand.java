@@ -49,7 +49,7 @@ public final class DeadLetterReplayCommand extends DeadLetterResendCommand {
 
   @Override
   public Integer call() {
-    letterFilter.requireSelectionOrAll(all);
+    letterFilter.validateForChange(all);
     return runChange(
         letterFilter.ids(),
         letters -> {

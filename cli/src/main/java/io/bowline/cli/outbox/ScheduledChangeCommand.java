@@ -7,13 +7,13 @@ import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.TypedTime;
 import io.bowline.engine.Durations;
 import io.bowline.jdbc.JdbcOutbox;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -132,26 +132,15 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
 
     @Override
     public Integer call() throws Exception {
-      return rescheduleOrCancel(parseDueTime());
+      return rescheduleOrCancel(WrongUsage.wrapIllegalArgument(this::parseDueTime));
     }
 
-    /**
-     * Parses the new due time: {@code now}, a duration from now, or a time with its offset. A
-     * duration needs its unit, since a bare number may be meant as a time.
-     */
+    /** Parses the new due time, for which a duration counts forward from now. */
     private Instant parseDueTime() {
       Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-      try {
-        return dueTimeText.equals("now")
-            ? now
-            : Durations.parse(dueTimeText)
-                .map(now::plus)
-                .orElseGet(() -> OffsetDateTime.parse(dueTimeText).toInstant());
-      } catch (DateTimeParseException wrong) {
-        throw new WrongUsage(
-            "'%s' is not a time: write it like 2030-01-31T09:00Z, 2030-01-31T10:00+01:00, 2h or now"
-                .formatted(CommandOutput.escapeControls(dueTimeText)));
-      }
+      return Durations.parse(dueTimeText.strip())
+          .map(now::plus)
+          .orElseGet(() -> TypedTime.parse(dueTimeText, ZoneOffset.UTC, now).requireZone());
     }
   }
 }

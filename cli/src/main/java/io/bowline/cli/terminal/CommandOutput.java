@@ -3,6 +3,7 @@ package io.bowline.cli.terminal;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.bowline.cli.text.BidiControls;
 import io.bowline.engine.LogSafeText;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -131,7 +132,7 @@ public final class CommandOutput {
               ? JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields)
               : JSON.writeValueAsString(fields);
       return UNESCAPED_CONTROL_CHARS
-          .matcher(text)
+          .matcher(BidiControls.escape(text))
           .replaceAll(c -> "\\\\u%04X".formatted((int) c.group().charAt(0)));
     } catch (JsonProcessingException impossible) {
       throw new IllegalStateException("The output cannot be written as JSON", impossible);
@@ -217,6 +218,6 @@ public final class CommandOutput {
 
   /** Escapes text of other programs, so that it cannot control the terminal. */
   public static String escapeControls(String text) {
-    return LogSafeText.escape(text);
+    return BidiControls.escape(LogSafeText.escape(text));
   }
 }

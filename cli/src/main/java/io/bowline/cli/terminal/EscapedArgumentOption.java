@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.terminal;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import io.bowline.cli.text.BidiControls;
 import picocli.CommandLine.Option;
 
 /**
@@ -13,8 +12,6 @@ public final class EscapedArgumentOption {
   /** The hint that is appended to the error for an unknown key. */
   public static final String ESCAPED_OPTION_HINT =
       ". For a key that is listed with escapes like \\x0a, add --escaped";
-
-  private static final Pattern ESCAPE = Pattern.compile("\\\\x(\\p{XDigit}{2})");
 
   @Option(
       names = "--escaped",
@@ -28,12 +25,6 @@ public final class EscapedArgumentOption {
 
   /** Decodes the hexadecimal escapes in an argument, if {@code --escaped} was given. */
   public String unescape(String typed) {
-    return enabled
-        ? ESCAPE.matcher(typed).replaceAll(one -> hexToReplacement(one.group(1)))
-        : typed;
-  }
-
-  private static String hexToReplacement(String hex) {
-    return Matcher.quoteReplacement(Character.toString(Integer.parseInt(hex, 16)));
+    return enabled ? BidiControls.unescape(typed) : typed;
   }
 }

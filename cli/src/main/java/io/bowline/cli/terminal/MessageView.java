@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.terminal;
 
+import io.bowline.cli.text.BidiControls;
 import io.bowline.cli.text.BodyText;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -102,7 +103,7 @@ public final class MessageView {
   /** The body under a heading. A lone carriage return is escaped, or it would hide its line. */
   public String formatBody() {
     String lines = body.shown().replaceAll("\r(?!\n)", "\\\\x0d");
-    return "body (%s)\n%s".formatted(body.description(), lines);
+    return "body (%s)\n%s".formatted(body.description(), BidiControls.escape(lines));
   }
 
   private static void appendField(StringBuilder page, String name, String value) {

@@ -2,6 +2,7 @@
 package io.bowline.cli.text;
 
 import java.util.HexFormat;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -13,6 +14,10 @@ public final class BidiControls {
   private static final Pattern CONTROL =
       Pattern.compile("[\\x{202a}-\\x{202e}\\x{2066}-\\x{2069}]");
 
+  /** What {@link #escape} writes, and the escape of any other control character. */
+  private static final Pattern ESCAPE =
+      Pattern.compile("\\\\(?:u202[a-e]|u206[6-9]|x\\p{XDigit}{2})");
+
   private BidiControls() {}
 
   /** Writes each of them as JSON escapes it. */
@@ -20,5 +25,15 @@ public final class BidiControls {
     return CONTROL
         .matcher(text)
         .replaceAll(found -> "\\\\u" + HexFormat.of().toHexDigits(found.group().charAt(0)));
+  }
+
+  /** Restores the characters that commands and pages show as escapes, {@code \x0a} among them. */
+  public static String unescape(String shown) {
+    return ESCAPE
+        .matcher(shown)
+        .replaceAll(
+            found ->
+                Matcher.quoteReplacement(
+                    Character.toString(HexFormat.fromHexDigits(found.group().substring(2)))));
   }
 }

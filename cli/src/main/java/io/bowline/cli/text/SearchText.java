@@ -4,17 +4,25 @@ package io.bowline.cli.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.BodySearchText;
+import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** A text that is searched for in bodies and headers, exactly or as people type it. Immutable. */
 public final class SearchText {
   private static final char FIRST_NON_ASCII = 0x80;
 
-  private final String text;
+  /** The places at which a layout of JSON may add or remove white space. */
+  private static final Pattern BESIDE_PUNCTUATION =
+      Pattern.compile("(?=[{}\\[\\]:,])|(?<=[{}\\[\\]:,])");
+
+  /** The parts of the text, between which a match may have any white space. */
+  private final List<String> pieces;
+
   private final boolean ignoresCase;
-  private final boolean readsJsonEscapes;
+  private final boolean readsJson;
   private final BodySearchText exactBytes;
-  private final LenientPrefilter prefilter;
+  private final List<LenientPrefilter> prefilters;
 
   /** A range of characters; the end is exclusive. */
   public record Range(int start, int end) {
@@ -23,63 +31,94 @@ public final class SearchText {
 
   /**
    * @param text not empty
-   * @param readsJsonEscapes whether a body that is JSON is also searched without its escapes
+   * @param readsJson whether white space beside JSON's punctuation is ignored, and a body that is
+   *     JSON is also searched without its escapes
    */
-  public SearchText(String text, boolean ignoresCase, boolean readsJsonEscapes) {
-    this.text = text;
+  public SearchText(String text, boolean ignoresCase, boolean readsJson) {
+    this.pieces =
+        readsJson && BESIDE_PUNCTUATION.matcher(text).find()
+            ? BESIDE_PUNCTUATION
+                .splitAsStream(text)
+                .map(String::strip)
+                .filter(piece -> !piece.isEmpty())
+                .toList()
+            : List.of(readsJson ? withoutLayout(text) : text);
     this.ignoresCase = ignoresCase;
-    this.readsJsonEscapes = readsJsonEscapes;
+    this.readsJson = readsJson;
     this.exactBytes = new BodySearchText(text);
-    this.prefilter = new LenientPrefilter(text);
+    this.prefilters = pieces.stream().distinct().map(LenientPrefilter::new).toList();
+  }
+
+  /** Returns a line of laid-out JSON as a compact body has it. */
+  public static String withoutLayout(String line) {
+    return line.replaceFirst("^ {2,}(?=\\S)", "").replace("\": ", "\":");
   }
 
   /** Bytes that are no UTF-8 are passed over, so a string within a binary format is found too. */
   public boolean isInBody(byte[] body) {
-    return (ignoresCase || readsJsonEscapes)
-        ? prefilter.accepts(body) && locateInBody(new String(body, UTF_8)).isPresent()
-        : exactBytes.isIn(body);
+    if (!ignoresCase && !readsJson) {
+      return exactBytes.isIn(body);
+    }
+    for (LenientPrefilter prefilter : prefilters) {
+      if (!prefilter.accepts(body)) {
+        return false;
+      }
+    }
+    return locateInBody(new String(body, UTF_8)).isPresent();
   }
 
-  public boolean isIn(String value) {
-    return indexIn(value) >= 0;
+  /** Whether the text is in the value of a header, or begins its line {@code name: value}. */
+  public boolean isInHeader(String name, String value) {
+    return locate(value).isPresent()
+        || (pieces.get(0).startsWith(name) && endOfMatchAt(name + ": " + value, 0) > name.length());
   }
 
   /** Finds the first match, as a range of the stored text. */
   Optional<Range> locateInBody(String body) {
-    int at = indexIn(body);
-    if (at >= 0) {
-      return Optional.of(new Range(at, at + text.length()));
+    Optional<Range> asStored = locate(body);
+    if (asStored.isPresent() || !readsJson || body.indexOf('\\') < 0) {
+      return asStored;
     }
-    if (!readsJsonEscapes || body.indexOf('\\') < 0) {
-      return Optional.empty();
-    }
-    at = indexIn(JsonText.unescape(body));
     // Parsing costs the most, so only a body with a match is parsed.
-    return at < 0 || !JsonText.isValid(body)
-        ? Optional.empty()
-        : Optional.of(
-            new Range(
-                JsonText.toStoredIndex(body, at),
-                JsonText.toStoredIndex(body, at + text.length())));
+    return locate(JsonText.unescape(body))
+        .filter(match -> JsonText.isValid(body))
+        .map(
+            match ->
+                new Range(
+                    JsonText.toStoredIndex(body, match.start),
+                    JsonText.toStoredIndex(body, match.end)));
   }
 
-  private int indexIn(String value) {
-    if (!ignoresCase) {
-      return value.indexOf(text);
-    }
-    char first = foldCase(text.charAt(0));
+  private Optional<Range> locate(String value) {
+    char first = foldCase(pieces.get(0).charAt(0));
     char firstInCapitals = Character.toUpperCase(first);
-    int last = value.length() - text.length();
-    for (int at = 0; at <= last; at++) {
+    for (int at = 0; at < value.length(); at++) {
       char next = value.charAt(at);
-      if ((next == first
-              || next == firstInCapitals
-              || (next >= FIRST_NON_ASCII && foldCase(next) == first))
-          && value.regionMatches(true, at, text, 0, text.length())) {
-        return at;
+      if (next == first
+          || next == firstInCapitals
+          || (next >= FIRST_NON_ASCII && foldCase(next) == first)) {
+        int end = endOfMatchAt(value, at);
+        if (end >= 0) {
+          return Optional.of(new Range(at, end));
+        }
       }
     }
-    return -1;
+    return Optional.empty();
+  }
+
+  /** Returns -1 if no match starts there. */
+  private int endOfMatchAt(String value, int start) {
+    int at = start;
+    for (String piece : pieces) {
+      while (at > start && at < value.length() && Character.isWhitespace(value.charAt(at))) {
+        at++;
+      }
+      if (!value.regionMatches(ignoresCase, at, piece, 0, piece.length())) {
+        return -1;
+      }
+      at += piece.length();
+    }
+    return at;
   }
 
   static char foldCase(char letter) {

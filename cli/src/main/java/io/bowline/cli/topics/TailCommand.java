@@ -2,7 +2,6 @@
 package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
-import io.bowline.cli.command.DeadLetterFilterOptions;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
@@ -11,6 +10,7 @@ import io.bowline.cli.terminal.MessageView;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
+import io.bowline.cli.text.TypedTime;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
@@ -21,7 +21,6 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -95,9 +94,8 @@ public final class TailCommand extends Subcommand.BrokerCommand {
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      converter = DeadLetterFilterOptions.TimeConverter.class,
       description = "Begins at 2026-03-01T12:00Z, or 2h ago with 2h. Not on RabbitMQ.")
-  private @Nullable Instant since;
+  private @Nullable TypedTime since;
 
   @Option(
       names = "--bind",
@@ -164,7 +162,7 @@ public final class TailCommand extends Subcommand.BrokerCommand {
 
   private ConsumerBuilder withStartPosition(ConsumerBuilder consumer) {
     if (since != null) {
-      return consumer.from(since);
+      return consumer.from(since.instant());
     }
     return fromNewest ? consumer.fromNewest() : consumer;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +20,7 @@ import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
+import java.net.URLEncoder;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -142,7 +144,7 @@ final class ConsoleSearchTest {
 
   @Test
   void aLargeTableIsSearchedForTheExactSpellingAndTheResultSaysSo() throws Exception {
-    outbox.inTransaction(one -> outbox.append(one, Message.to("filler").key("k")));
+    outbox.inTransaction(one -> outbox.append(one, Message.to("filler").key("k").text("08-15")));
     try (Connection connection = orders.database.getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(
@@ -151,14 +153,21 @@ final class ConsoleSearchTest {
               + " topic, key_name, message_id, message, appended_at"
               + " from bowline_outbox, system_range(1, 50000)");
     }
-    Message order = Message.to(orders.topic).key("ille").id("m-1").text("for Müller");
+    Message order = Message.to(orders.topic).key("ille").id("m-1").text("{\"for\":\"Müller\"}");
     outbox.inTransaction(one -> outbox.append(one, order));
-    for (String term : List.of("m-1", "ille", "Müller")) { // "ille" is in each filler too
+    for (String term :
+        List.of("m-1", "ille", "Müller", "\"for\": \"Müller\"")) { // "ille" is in each filler too
       assertEquals(List.of("in the outbox"), way(console.search(term)), term);
     }
     console
         .search("müller")
         .says("Not checked other spellings in outboxes", "Not found in what was checked");
+
+    orders.send("anna", "47-11");
+    orders.rejectKey("nobody", orders.dead);
+    assertEquals(List.of("at the broker", "acknowledged"), way(console.search("anna")));
+    assertFalse(console.search("47-11").says("1 message found").text().contains("Not checked"));
+    console.search("08-15", "&topic=" + orders.topic).says("only the first exact matches");
   }
 
   @Test
@@ -252,13 +261,10 @@ final class ConsoleSearchTest {
   }
 
   /** Lets billing make a dead letter of each message, and delivery store each for a retry. */
-  @SuppressWarnings("try") // the consumers only have to run
   private void failInTwoGroups() {
     orders.bowline.admin().ensure(TopicSpec.of(orders.topic).lanes(2).groups("delivery"));
-    try (ReliableConsumer delivery = orders.startFailingConsumer("delivery")) {
-      failInBilling();
-      awaitAcknowledged("delivery");
-    }
+    failInBilling();
+    orders.moveToRetryStore("delivery");
   }
 
   @SuppressWarnings("try") // the consumer only has to run
@@ -363,6 +369,120 @@ final class ConsoleSearchTest {
     }
     assertTrue(console.search("köln").body().contains("<mark>K\\u00f6ln</mark>"));
     console.search("no such user").says("Not found");
+  }
+
+  @Test
+  void eachShownLineFindsItsMessageAgain() {
+    Message order = Message.to(orders.topic).key("anna");
+    orders.send(
+        List.of(
+            order
+                .id("json")
+                .header("tenant", "north\tgate")
+                .text("{\"customerId\":42,\"tags\" : [ ],\"note\":\"a: \\\"b\\\", \u202ec\"}"),
+            order.id("long").text("y".repeat(5_000) + " lost " + "z".repeat(5_000)),
+            order.id("binary").body(new byte[] {0, 1, 2, 3, 4, 5, 6, 7, -1})));
+    Answer shown = console.search("anna");
+    for (String line :
+        List.of(
+            "\"customerId\": 42,",
+            "\"tags\": [],",
+            "{ \"customerId\": 42, \"tags\"",
+            "\"note\": \"a: \\\"b\\\", \\u202ec\"",
+            "tenant: north\\x09gate",
+            "yyy…",
+            "0001020304050607ff")) {
+      shown.says(line);
+      console.search(line).says("1 message found");
+    }
+    console.search("\"customerId\": 4 2").says("Not found");
+    console.search("tenant").says("Not found");
+  }
+
+  @Test
+  void aFoundMessageShowsItsHeadersAndMoreOfItsBody() {
+    orders.aLetterIsFoundAsItIsShown();
+  }
+
+  @Test
+  void matchesInHeadersComeLastAlsoIfTheyFailedOrFillOtherTopics() {
+    orders.send(List.of(Message.to(orders.topic).key("anna").text("order 4711")));
+    for (int i = 0; i < 9; i++) {
+      String topic = i == 0 ? orders.topic : "earlier-" + i;
+      orders.bowline.admin().ensure(TopicSpec.of(topic).lanes(2).groups(orders.billing));
+      orders.send(Collections.nCopies(30, Message.to(topic).key("bert").header("trace", "a4711f")));
+    }
+    orders.rejectKey("bert", orders.dead);
+    String page = console.search("4711").says("order 4711", "further matches in headers").text();
+    assertTrue(page.indexOf("order 4711") < page.indexOf("a4711f"), page);
+  }
+
+  @Test
+  void aShownTimeIsInTheChosenZoneAndFindsItsMessage() {
+    orders.send("anna", "a");
+    String page = console.search("anna", "&zone=Asia/Tokyo").text();
+    String time =
+        Pattern.compile("\\S+ \\S+\\+09:00")
+            .matcher(page)
+            .results()
+            .findFirst()
+            .orElseThrow()
+            .group();
+    TravellingOrders.awaitNextMillisecond();
+    console
+        .search("", "&until=now&since=" + URLEncoder.encode(time, UTF_8))
+        .says("1 message found");
+  }
+
+  @Test
+  void aLetterIsLaidOutAndItsCorrectionIsStoredAsTyped() {
+    orders.send(List.of(Message.to(orders.topic).key("anna").text("{\"sum\":1.10}")));
+    failInBilling();
+    Answer letter = console.open(console.search("anna").target("/dead-letters/letter"));
+    letter.says("{ \"sum\": 1.10 }", "Corrected body {\"sum\":1.10}");
+    String typed = "{\"sum\" :\n 2.50}";
+    console.confirm(
+        console.submit(
+            letter.target("/dead-letters/correct"), "body=" + URLEncoder.encode(typed, UTF_8)));
+    assertEquals(
+        typed, orders.find("--text=2.50", "--bodies", "--json").json().findValue("body").asText());
+  }
+
+  @Test
+  void badInputShowsItsFormAgain() throws Exception {
+    orders.travel();
+    Answer search =
+        console.send("GET /search/start?q=%3Cb%3E&until=noon&range=1", "", console.cookie);
+    assertHasMarkup(
+        search.says("2030-01-31"), "value=\"&lt;b&gt;\"", "value=\"noon\"", "\"1\" selected");
+    Answer group = console.send("GET /dead-letters/causes?topic=typed&group=+", "", console.cookie);
+    assertHasMarkup(group.says("such as billing"), "name=\"topic\" value=\"typed\"");
+    console.open("/dead-letters/causes?topic=missing&group=g").says("such as orders.dead");
+    console.open("/keys/key?topic=t&group=g&key=missing").says("such as customer-42");
+    for (String path : List.of("/gaps/dismiss", "/keys/edit", "/outbox/correct")) {
+      Answer refused =
+          console.send(
+              "POST " + path + "?topic=t&group=g&gap=1&key=k&id=1&outbox=o&parked=p",
+              "reason=+&body=+",
+              console.cookie,
+              console.origin);
+      assertEquals(400, refused.says("must not be empty", "such as").status());
+    }
+    Answer failed =
+        console.submit("/outbox/correct?outbox=trades&parked=00&id=1", "body=%3Cb%3E&source=typed");
+    assertHasMarkup(failed.says("Nothing was changed"), "&lt;b&gt;</textarea>", "value=\"typed\"");
+
+    String correct = "/dead-letters/correct";
+    Answer letter = console.open(console.search("bad-kept").target("/dead-letters/letter"));
+    Answer blank =
+        console.send("POST " + letter.target(correct), "body=+", console.cookie, console.origin);
+    console.confirm(console.submit(blank.target(correct), "body=1")).says("1 message replayed");
+  }
+
+  private static void assertHasMarkup(Answer page, String... parts) {
+    for (String part : parts) {
+      assertTrue(page.body().contains(part), () -> "No " + part + " in: " + page.body());
+    }
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
+import io.bowline.cli.ConsoleVisit;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.terminal.ExitStatus;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -69,6 +71,20 @@ public final class TravellingOrders implements AutoCloseable {
       Stream.of(ids)
           .forEach(id -> shop.send(Message.to(topic).key(key).id(id).text(body(id))).join());
     }
+  }
+
+  public void send(List<Message> messages) {
+    try (ReliableProducer shop = bowline.producer("shop").open()) {
+      assertTrue(shop.sendAll(messages).join().allConfirmed());
+    }
+  }
+
+  /** Starts a console for the topic, its dead letters and the store. */
+  public ConsoleVisit openConsole(String... furtherTopics) {
+    List<String> words = new ArrayList<>(List.of(broker, topic));
+    words.addAll(List.of(furtherTopics));
+    words.addAll(List.of("--dead-letters", dead, "--store", store));
+    return new ConsoleVisit(Map.of(), Shell.patient(words.toArray(String[]::new)));
   }
 
   /** Sends three messages of a key, each to another lane as the topic grows; returns the key. */
@@ -181,7 +197,6 @@ public final class TravellingOrders implements AutoCloseable {
   }
 
   /** Fills each table with more rows than a scan reads at once, and finds all by their text. */
-  @SuppressWarnings("try") // the consumer only has to run
   public void eachPageOfATableIsScanned() throws Exception {
     List<Message> messages =
         IntStream.range(0, 1_100)
@@ -192,11 +207,8 @@ public final class TravellingOrders implements AutoCloseable {
                         .id("page-" + i)
                         .text(i % 100 == 99 ? "x".repeat(i * 10) + "Müller" : "Meier"))
             .toList();
-    try (ReliableProducer shop = bowline.producer("shop").open();
-        ReliableConsumer failing = startFailingConsumer(billing)) {
-      assertTrue(shop.sendAll(messages).join().allConfirmed());
-      Patience.until("all are in the retry store", () -> backlog(topic, billing) == 0);
-    }
+    send(messages);
+    moveToRetryStore(billing);
     JdbcOutbox outbox = JdbcOutbox.in(database, topic).scheduling();
     outbox.inTransaction(connection -> outbox.append(connection, messages));
     outbox.inTransaction(
@@ -213,16 +225,20 @@ public final class TravellingOrders implements AutoCloseable {
     }
   }
 
-  /** Starts a group that moves every message to the retry store. */
-  public ReliableConsumer startFailingConsumer(String group) {
-    return bowline
-        .consumer(topic, group)
-        .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
-        .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
-        .start(
-            order -> {
-              throw new IllegalStateException("the partner is down");
-            });
+  /** Lets a group move every message to the retry store. */
+  @SuppressWarnings("try") // the consumer only has to run
+  public void moveToRetryStore(String group) {
+    try (ReliableConsumer failing =
+        bowline
+            .consumer(topic, group)
+            .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
+            .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
+            .start(
+                order -> {
+                  throw new IllegalStateException("the partner is down");
+                })) {
+      Patience.until("all are in the retry store", () -> backlog(topic, group) == 0);
+    }
   }
 
   /** Lets billing make dead letters of the orders of a key, and process all others. */
@@ -242,6 +258,27 @@ public final class TravellingOrders implements AutoCloseable {
     }
   }
 
+  /** Finds a dead letter by a line of its layout, and opens the rest of its body. */
+  public void aLetterIsFoundAsItIsShown() {
+    send(
+        List.of(
+            Message.to(topic)
+                .key("emil")
+                .header("tenant", "north")
+                .text("{\"customerId\":42,\"note\":\"" + "x".repeat(9_000) + " the end\"}")));
+    Patience.until("it is counted", () -> backlog(topic, billing) > 0);
+    rejectKey("emil", dead);
+    Patience.until("its letter is counted", () -> backlog(dead, billing + ".replay") > 0);
+    try (ConsoleVisit console = openConsole()) {
+      ConsoleVisit.Answer found = console.search("\"customerId\": 42,");
+      if (found.text().contains("Read the dead letters too")) {
+        found = console.submit(found.target("/search/join"), "");
+      }
+      found.says("1 message found", "no such user", "tenant: north", "a part");
+      console.submit(found.target("/search/message"), "").says("1 message found", "x the end");
+    }
+  }
+
   /** For a broker that stores times. Its clock is that of this machine. */
   public void onlyARangeOfTimeIsFound() {
     send("dora", "before");
@@ -251,6 +288,8 @@ public final class TravellingOrders implements AutoCloseable {
     send("dora", "after");
     Result found = find("--key=dora", "--since=" + since, "--until=" + until, "--json");
     assertEquals(List.of("within WAITING"), places(found), found::toString);
+    Instant shown = Instant.parse(found.json().at("/places/0/storedAt").asText());
+    assertTrue(!shown.isBefore(since) && shown.isBefore(until), found::toString);
   }
 
   public static Instant awaitNextMillisecond() {

@@ -39,14 +39,14 @@ final class MovingMessageTest {
   void aMessageIsFollowedIntoTheRetryStore() {
     assertEquals(
         List.of("ACKNOWLEDGED FAILED", "RETRYING FAILED"),
-        search(this::moveToRetryStore, () -> {}));
+        search(() -> orders.moveToRetryStore(orders.billing), () -> {}));
   }
 
   @Test
   void aMessageIsFollowedFromTheRetryStoreToTheDeadLetters() {
     assertEquals(
         List.of("ACKNOWLEDGED FAILED", "DEAD_LETTER FAILED"),
-        search(this::moveToRetryStore, this::moveToDeadLetters));
+        search(() -> orders.moveToRetryStore(orders.billing), this::moveToDeadLetters));
   }
 
   @Test
@@ -55,15 +55,6 @@ final class MovingMessageTest {
     Runnable acknowledgeAll = () -> orders.rejectKey("bert", orders.dead);
     assertEquals(List.of("ACKNOWLEDGED ACKNOWLEDGED"), search(acknowledgeAll, () -> {}));
     assertEquals(List.of(orders.dead), reads.stream().filter(orders.dead::equals).toList());
-  }
-
-  @SuppressWarnings("try") // the consumer only has to run
-  private void moveToRetryStore() {
-    try (ReliableConsumer billing = orders.startFailingConsumer(orders.billing)) {
-      Patience.until(
-          "it is acknowledged",
-          () -> orders.bowline.admin().backlog(orders.topic, orders.billing).messages() == 0);
-    }
   }
 
   @SuppressWarnings("try") // the consumer only has to run

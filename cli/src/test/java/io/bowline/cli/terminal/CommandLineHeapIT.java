@@ -120,6 +120,29 @@ final class CommandLineHeapIT {
   }
 
   @Test
+  void messagesWithLargeHeadersAreFound() {
+    Message order = Message.to(topic).text("order").header("baggage", "x".repeat(LARGE));
+    try (Bowline bowline = Patience.connect(address);
+        ReliableProducer producer = bowline.producer("shop").open()) {
+      for (int i = 0; i < 200; i++) {
+        producer.send(order).join();
+      }
+    }
+    JsonNode found =
+        fine(
+            "find",
+            address,
+            topic,
+            "--no-dead-letters",
+            "--text=order",
+            "--limit=200",
+            "--bodies",
+            "--pretty",
+            "--json");
+    assertEquals(200, found.get("places").size());
+  }
+
+  @Test
   void manyIdsAreReadAndChanged() throws IOException {
     die(100_000, new byte[100]);
     assertEquals(100_000, letters("list", "--limit=100001").get("letters").size());

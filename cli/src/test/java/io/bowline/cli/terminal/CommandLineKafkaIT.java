@@ -177,14 +177,20 @@ final class CommandLineKafkaIT {
   }
 
   @Test
-  void aRangeOfTimeIsIncompleteIfALateRecordMayFollowIt() throws Exception {
+  void aRangeOfTimeIsIncompleteOnlyIfTheRestExceedsTheLimit() throws Exception {
     long noon = Instant.now().minusSeconds(7_200).toEpochMilli();
     KafkaTools.sendAt(address, topic, 0, noon, noon + 600_000, noon + 1);
-    Result cut = Shell.run(find("--until=" + Instant.ofEpochMilli(noon + 10), "--json"));
+    String until = "--until=" + Instant.ofEpochMilli(noon + 10);
+    Result cut = Shell.run(find(until, "--last=2", "--json"));
     assertEquals(1, cut.json().get("places").size(), cut::toString);
     assertFalse(cut.json().get("complete").asBoolean(), cut::toString);
-    assertTrue(cut.err().contains("stored after the range of time"), cut::toString);
-    Result whole = Shell.run(find("--until=" + Instant.ofEpochMilli(noon + 600_000), "--json"));
+    assertTrue(cut.json().get("notes").toString().contains("after the range"), cut::toString);
+    assertEquals(ExitStatus.OK, cut.status(), cut::toString);
+    Result none = Shell.run(find(until, "--last=2", "--text=at " + (noon + 1)));
+    assertTrue(none.err().contains("after the range"), none::toString);
+    assertEquals(ExitStatus.PROBLEMS_FOUND, none.status(), none::toString);
+    Result whole = Shell.run(find(until, "--json"));
+    assertTrue(whole.json().get("complete").asBoolean(), whole::toString);
     assertEquals(2, whole.json().get("places").size(), whole::toString);
     assertEquals(ExitStatus.OK, whole.status(), whole::toString);
   }

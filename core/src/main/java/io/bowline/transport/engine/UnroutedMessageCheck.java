@@ -13,11 +13,10 @@ public interface UnroutedMessageCheck {
   boolean newGroupMayTakeUnrouted(String topic);
 
   /**
-   * Whether a topic is known to feed no queue, so that the broker has none of its messages. Changes
-   * nothing.
+   * Whether a topic is known to feed only the queues of its groups, so that without a group the
+   * broker has none of its messages. Changes nothing.
    *
-   * @throws io.bowline.transport.TransportException REFUSED if the topic does not exist, or its
-   *     queues cannot be listed
+   * @throws io.bowline.transport.TransportException REFUSED if the topic does not exist
    */
-  boolean feedsNoQueue(String topic);
+  boolean feedsOnlyGroups(String topic);
 }

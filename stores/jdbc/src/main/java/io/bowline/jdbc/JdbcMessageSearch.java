@@ -242,17 +242,31 @@ public final class JdbcMessageSearch {
   }
 
   /**
+   * What {@link #findExactlyIfLarge} has found.
+   *
+   * @hidden for the command line
+   */
+  @Internal
+  public enum ExactMatches {
+    /** The table is small, or does not exist. */
+    NOT_SEARCHED,
+    /** There may be more: the limit was reached, or the table's headers cannot be compared. */
+    SOME,
+    /** No other row has the term. */
+    ALL
+  }
+
+  /**
    * Finds up to 1,000 messages of all topics whose id or key is a term, or that contain exactly
    * that term, if their table is too large for a quick {@link #scan}. The database reads the table
    * once.
    *
    * @param maxRowsToScan the size up to which nothing is searched
    * @param topics selects those of the messages that the visitor receives
-   * @return false if the table is small, or does not exist
    * @hidden for the command line
    */
   @Internal
-  public static boolean findExactlyIfLarge(
+  public static ExactMatches findExactlyIfLarge(
       DataSource database,
       Place table,
       int maxRowsToScan,
@@ -260,11 +274,11 @@ public final class JdbcMessageSearch {
       Predicate<String> topics,
       Consumer<Match> visitor) {
     RequiredTable required = requiredTable(table);
-    JdbcTransactionRunner.TransactionWork<Boolean> search =
+    JdbcTransactionRunner.TransactionWork<ExactMatches> search =
         transaction -> {
           String allRows = "select 1 as one from " + required.name();
           if (transaction.countWithLimit(allRows, maxRowsToScan + 1) <= maxRowsToScan) {
-            return false;
+            return ExactMatches.NOT_SEARCHED;
           }
           List<SearchedRow> rows =
               table == Place.RETRYING
@@ -276,10 +290,12 @@ public final class JdbcMessageSearch {
               visitor.accept(readMatch(row));
             }
           }
-          return true;
+          return table == Place.RETRYING || rows.size() == SCAN_PAGE_ROWS
+              ? ExactMatches.SOME
+              : ExactMatches.ALL;
         };
     return runIfTableExists(database, required, "Searching " + required.name(), search)
-        .orElse(false);
+        .orElse(ExactMatches.NOT_SEARCHED);
   }
 
   private static final class TableScan {

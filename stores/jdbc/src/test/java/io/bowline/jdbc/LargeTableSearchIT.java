@@ -2,9 +2,8 @@
 package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.JdbcMessageSearch.ExactMatches;
 import io.bowline.jdbc.JdbcMessageSearch.Place;
 import io.bowline.message.Message;
 import java.time.Instant;
@@ -34,7 +33,8 @@ final class LargeTableSearchIT {
     }
     for (Place table : List.of(Place.OUTBOX, Place.SCHEDULED)) {
       assertEquals(List.of("by-key", "anna", "by-text"), findIds(database, table), table::name);
-      assertFalse(
+      assertEquals(
+          ExactMatches.NOT_SEARCHED,
           JdbcMessageSearch.findExactlyIfLarge(database, table, 5, "anna", any -> true, any -> {}));
     }
     new RetryFixture(database, "a")
@@ -47,7 +47,8 @@ final class LargeTableSearchIT {
 
   private static List<String> findIds(DataSource database, Place table) {
     List<String> ids = new ArrayList<>();
-    assertTrue(
+    assertEquals(
+        table == Place.RETRYING ? ExactMatches.SOME : ExactMatches.ALL,
         JdbcMessageSearch.findExactlyIfLarge(
             database,
             table,

@@ -170,8 +170,8 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
 
   /** The exchange of another program may feed queues through further exchanges. */
   @Override
-  public boolean feedsNoQueue(String topic) {
-    return topics.reloadTopic(topic).createdByBowline() && groups(topic).isEmpty();
+  public boolean feedsOnlyGroups(String topic) {
+    return topics.reloadTopic(topic).createdByBowline();
   }
 
   public EnsuredGroups ensuredGroups() {

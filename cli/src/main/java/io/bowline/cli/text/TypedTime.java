@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.text;
+
+import io.bowline.engine.Durations;
+import io.bowline.engine.LogSafeText;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.TypeConversionException;
+
+/**
+ * A time as an operator types it, in any command or form: {@code now}, a duration such as {@code
+ * 2h} for so long ago, a date, or a date and time with an optional offset or zone.
+ *
+ * @param lacksZone whether the instant depends on a zone that the text does not name
+ */
+public record TypedTime(String text, Instant instant, boolean lacksZone) {
+  private static final Pattern DATE_TIME_ZONE =
+      Pattern.compile("([+-]?\\d{4,}-\\d\\d-\\d\\d)(?:[Tt ](\\d[\\d:.]*+) ?(.+)?)?");
+  private static final int MAX_QUOTED_CHARS = 60;
+
+  /**
+   * Reads a time. A duration needs its unit, since a bare number could be a year.
+   *
+   * @throws IllegalArgumentException with examples, if the text is not a time
+   */
+  public static TypedTime parse(String typed, ZoneId defaultZone, Instant now) {
+    String text = typed.strip();
+    Matcher parts = DATE_TIME_ZONE.matcher(text);
+    if (!parts.matches()) {
+      Duration ago =
+          text.equalsIgnoreCase("now")
+              ? Duration.ZERO
+              : Durations.parse(text).orElseThrow(() -> notATime(text));
+      return new TypedTime(text, now.minus(ago), false);
+    }
+    try {
+      LocalTime time =
+          parts.group(2) == null ? LocalTime.MIDNIGHT : LocalTime.parse(parts.group(2));
+      String named = parts.group(3);
+      ZoneId zone = named == null ? defaultZone : ZoneId.of(named.equals("z") ? "Z" : named);
+      return new TypedTime(
+          text,
+          LocalDate.parse(parts.group(1)).atTime(time).atZone(zone).toInstant(),
+          named == null);
+    } catch (DateTimeException unreadable) {
+      throw notATime(text);
+    }
+  }
+
+  /** Reads an argument of a command, with this machine's zone as the default. */
+  public static TypedTime parseArgument(String typed) {
+    try {
+      return parse(typed, ZoneId.systemDefault(), Instant.now());
+    } catch (IllegalArgumentException unreadable) {
+      throw new TypeConversionException(unreadable.getMessage());
+    }
+  }
+
+  private static IllegalArgumentException notATime(String text) {
+    return new IllegalArgumentException(
+        ("'%s' is not a time: write it like 2030-01-31 14:00 UTC, 2030-01-31T14:00+01:00, now,"
+                + " or a duration such as 2h")
+            .formatted(LogSafeText.truncateAndEscape(text, MAX_QUOTED_CHARS)));
+  }
+
+  /**
+   * Returns the instant for a command that changes something, which must not guess a zone.
+   *
+   * @throws IllegalArgumentException if the text names none
+   */
+  public Instant requireZone() {
+    if (lacksZone) {
+      throw new IllegalArgumentException(
+          ("'%s' needs a zone or an offset, since this command changes something: write it like"
+               + " 2030-01-31T14:00Z, 2030-01-31T14:00+01:00 or '2030-01-31 14:00 Europe/Berlin'")
+              .formatted(text));
+    }
+    return instant;
+  }
+}
