@@ -17,7 +17,7 @@ public final class SettingTextCleaner {
   private static final Pattern SPLIT_PASSWORD =
       Pattern.compile(
           "(?is)[^/]*//[^/?:]*:[^/?]*@[^/?:@]*(?:/[^?]*)?\\?(?:[^@]*&)?"
-              + "(?![^=&]*(?:\\.|management|name|user|url|auth|password|secret|token))[^=&]*=[^&]*@");
+              + "(?![^=&]*(?:\\.|management|name|user|url|ssl|auth|password|secret|token))[^=&]*=[^&]*@");
 
   private SettingTextCleaner() {}
 

@@ -127,7 +127,10 @@ final class ConsoleRouter implements AutoCloseable {
     PageContext page = new PageContext(parameters, formatter);
     String state = monitor.reportConnectionState(page);
     int status = 200;
-    Map<String, Object> form = RepeatedForm.modelOf(method, path, parameters);
+    Map<String, Object> form =
+        changeWorkflow != null && path.equals("/confirm")
+            ? changeWorkflow.formOf(parameters, user)
+            : RepeatedForm.modelOf(method, path, parameters);
     PageView view;
     try {
       boolean changing = path.equals("/confirm") || changeActionsByPath.containsKey(path);

@@ -61,9 +61,17 @@ final class ConsoleSearch implements SearchControl {
       boolean join,
       @Nullable String messageId) {}
 
-  /** A range of time, with the texts that it was read from; each is null if it was left empty. */
+  /**
+   * A range of time, with the texts that it was read from; each is null if it was left empty.
+   *
+   * @param zoneError why a search without a time has not used the zone
+   */
   record TypedTimes(
-      @Nullable String since, @Nullable String until, @Nullable String zone, TimeRange range) {}
+      @Nullable String since,
+      @Nullable String until,
+      @Nullable String zone,
+      TimeRange range,
+      @Nullable String zoneError) {}
 
   /** How many messages of a topic were read so far; the total is 0 if it is not known. */
   record Progress(String topic, long done, long total) {}

@@ -54,7 +54,7 @@ final class OperatorChangeWorkflow implements AutoCloseable {
   /**
    * Starts the dry run, and returns the page of the change.
    *
-   * @param form is shown again if the dry run or the change fails
+   * @param form is shown again if the change fails, is refused, or finds no message
    */
   synchronized ConsoleLink startDryRun(
       ChangePlan.Request request, String operatorName, @Nullable Map<String, Object> form) {
@@ -115,6 +115,13 @@ final class OperatorChangeWorkflow implements AutoCloseable {
     return new ConsoleLink("/change").withParameter("change", id);
   }
 
+  /** The form with which this operator has proposed a change; null if there is none. */
+  synchronized @Nullable Map<String, Object> formOf(
+      HttpRequestParameters parameters, String operatorName) {
+    ProposedChange change = changesById.get(String.valueOf(parameters.optional("change")));
+    return change == null || !change.operatorName.equals(operatorName) ? null : change.form;
+  }
+
   private synchronized ProposedChange requireChange(String id) {
     ProposedChange change = changesById.get(id);
     if (change == null) {
@@ -143,7 +150,12 @@ final class OperatorChangeWorkflow implements AutoCloseable {
       title = change.result == null ? "Counting the messages" : "Making the change";
     } else if (answer.value() instanceof ChangePlan plan) {
       title = plan.applyChange() == null ? "Nothing to change" : plan.actionLabel() + "?";
-      model.put("plan", planModel(page, plan, id));
+      model.putAll(
+          PageView.model(
+              "plan",
+              planModel(page, plan, id),
+              "form",
+              plan.applyChange() == null ? change.form : null));
     } else if (answer.value() instanceof ChangePlan.Result result) {
       title = result.warnings().isEmpty() ? "Done" : "Done, with warnings";
       model.put(

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -171,12 +172,14 @@ final class PageFormatter {
         "body",
         text,
         "laidOut",
-        BodyExcerpt.of(fullBody, null, body.shown().length())
-            .map(excerpt -> formatText(excerpt.text()))
-            .orElse(text),
+        body.isCut() ? text : layOut(fullBody).orElse(text),
         "bodyKind",
         body.description(),
         "editable",
         editable);
+  }
+
+  private Optional<String> layOut(byte[] body) {
+    return BodyExcerpt.of(body, null, body.length).map(excerpt -> formatText(excerpt.text()));
   }
 }

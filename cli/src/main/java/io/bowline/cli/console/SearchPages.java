@@ -87,11 +87,17 @@ final class SearchPages implements AutoCloseable {
     String until = readField(page, "until");
     String zone = readField(page, "zone");
     try {
-      return new TypedTimes(since, until, zone, TimeRange.parse(since, until, zone, Instant.now()));
+      return new TypedTimes(
+          since, until, zone, TimeRange.parse(since, until, zone, Instant.now()), null);
     } catch (IllegalArgumentException unreadable) {
       if (since == null && until == null) {
         // The browser fills in its zone, which must not fail a search that has no time.
-        return new TypedTimes(null, null, null, new TimeRange(null, null, ZoneId.systemDefault()));
+        return new TypedTimes(
+            null,
+            null,
+            zone,
+            new TimeRange(null, null, ZoneId.systemDefault()),
+            unreadable.getMessage());
       }
       throw new Refusal(400, unreadable.getMessage() + ".");
     }
@@ -257,12 +263,20 @@ final class SearchPages implements AutoCloseable {
     Map<String, Object> model = emptyFormModel(String.valueOf(RANGES.indexOf(question.newest())));
     model.putAll(
         PageView.model(
-            "term", question.term(),
-            "rawTopic", question.topic(),
-            "since", times.since(),
-            "until", times.until(),
-            "zone", times.zone(),
-            "period", times.range().isBounded() ? times.range().describe() : null));
+            "term",
+            question.term(),
+            "rawTopic",
+            question.topic(),
+            "since",
+            times.since(),
+            "until",
+            times.until(),
+            "zone",
+            times.zone(),
+            "refusal",
+            PageFormatter.formatName(times.zoneError()),
+            "period",
+            times.range().isBounded() ? times.range().describe() : null));
     return model;
   }
 

@@ -47,6 +47,7 @@ import picocli.CommandLine.Parameters;
       "group's position on, so it may be running or done), ACKNOWLEDGED; RETRYING, RETRY_PARKED;",
       "DEAD_LETTER, REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED; APPLIED (inbox or dedupe store).",
       "AT: when it is due, if SCHEDULED or RETRYING; otherwise when it was stored, or failed.",
+      "It is in UTC, or in the zone of a range of time.",
       "ACKNOWLEDGED is only the group's position, and APPLIED only a record of the id. A group's",
       "verdict is WAITING, FAILED, APPLIED, POSSIBLY_SKIPPED (as a duplicate), ACKNOWLEDGED (and",
       "nothing more was found) or UNKNOWN (a place was not searched). REASON names the doubtful"
@@ -116,7 +117,7 @@ public final class FindCommand extends Subcommand.BrokerCommand {
   @Option(
       names = "--zone",
       paramLabel = "ZONE",
-      description = "The zone of --since, --until and AT, such as UTC; this machine's by default.")
+      description = "The time zone of --since and --until, such as UTC; this machine's by default.")
   private @Nullable String zone;
 
   @Option(

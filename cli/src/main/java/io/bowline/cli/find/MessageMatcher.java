@@ -5,12 +5,12 @@ import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.text.BidiControls;
 import io.bowline.cli.text.BodyExcerpt;
 import io.bowline.cli.text.BodyText;
+import io.bowline.cli.text.HexSearchText;
 import io.bowline.cli.text.SearchText;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,8 +54,7 @@ public final class MessageMatcher {
 
   private final List<SearchText> texts;
 
-  /** A typed term that may be copied from a binary body, and is too long to match by chance. */
-  private final @Nullable String hexDigits;
+  private final @Nullable HexSearchText hexDigits;
 
   private final boolean searchesHeaders;
   private final OptionalInt bodyBytes;
@@ -92,8 +91,7 @@ public final class MessageMatcher {
                         leniency.contains(SearchRequest.Leniency.IGNORE_CASE),
                         leniency.contains(SearchRequest.Leniency.JSON_ESCAPES)))
             .toList();
-    this.hexDigits =
-        text != null && criteria.anyOf() && text.matches("[0-9a-f]{16,}") ? text : null;
+    this.hexDigits = text != null && criteria.anyOf() ? HexSearchText.of(text).orElse(null) : null;
   }
 
   /** Removes what a page adds to a text: escapes, and an ellipsis where it is cut. */
@@ -146,10 +144,7 @@ public final class MessageMatcher {
   }
 
   private boolean isInBody(byte[] body) {
-    return findTextIn(body) != null
-        || (hexDigits != null
-            && !BodyText.of(body, body.length).isText()
-            && HexFormat.of().formatHex(body).contains(hexDigits));
+    return findTextIn(body) != null || (hexDigits != null && hexDigits.isInBody(body));
   }
 
   private @Nullable SearchText findTextIn(byte[] body) {

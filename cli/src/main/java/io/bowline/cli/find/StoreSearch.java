@@ -104,11 +104,11 @@ public abstract sealed class StoreSearch {
           String.format(
               Locale.ROOT,
               "the table has more than %,d rows, so only the first exact matches were read. The"
-                  + " command find with --ignore-case reads it all",
+                  + " command find with --ignore-case and --headers reads it all",
               TableMatches.MAX_ROWS_TO_COMPARE_LOOSELY);
       tables
           .comparedExactly()
-          .forEach(table -> unchecked.accept("other spellings in " + nameOfPart(table.label), why));
+          .forEach(table -> unchecked.accept("other matches in " + nameOfPart(table.label), why));
     }
 
     @Override

@@ -14,7 +14,12 @@ public final class SearchText {
 
   /** The places at which a layout of JSON may add or remove white space. */
   private static final Pattern BESIDE_PUNCTUATION =
-      Pattern.compile("(?=[{}\\[\\]:,])|(?<=[{}\\[\\]:,])");
+      Pattern.compile("(?<=[{}\\[\\]:,])\\s*|\\s*(?=[{}\\[\\]:,])");
+
+  /** What distinguishes a piece of JSON from a text like {@code 12,50}, whose spaces count. */
+  private static final Pattern SIGN_OF_JSON = Pattern.compile("[\"{}\\[\\]]|,\\s\\s");
+
+  private final boolean hasColon;
 
   /** The parts of the text, between which a match may have any white space. */
   private final List<String> pieces;
@@ -35,14 +40,12 @@ public final class SearchText {
    *     JSON is also searched without its escapes
    */
   public SearchText(String text, boolean ignoresCase, boolean readsJson) {
+    this.hasColon = text.contains(":");
+    String line = readsJson ? withoutLayout(text) : text;
     this.pieces =
-        readsJson && BESIDE_PUNCTUATION.matcher(text).find()
-            ? BESIDE_PUNCTUATION
-                .splitAsStream(text)
-                .map(String::strip)
-                .filter(piece -> !piece.isEmpty())
-                .toList()
-            : List.of(readsJson ? withoutLayout(text) : text);
+        readsJson && SIGN_OF_JSON.matcher(line).find()
+            ? BESIDE_PUNCTUATION.splitAsStream(line).filter(piece -> !piece.isEmpty()).toList()
+            : List.of(line);
     this.ignoresCase = ignoresCase;
     this.readsJson = readsJson;
     this.exactBytes = new BodySearchText(text);
@@ -67,10 +70,11 @@ public final class SearchText {
     return locateInBody(new String(body, UTF_8)).isPresent();
   }
 
-  /** Whether the text is in the value of a header, or begins its line {@code name: value}. */
+  /** Whether the text is in the line {@code name: value} of a header, and not only in the name. */
   public boolean isInHeader(String name, String value) {
     return locate(value).isPresent()
-        || (pieces.get(0).startsWith(name) && endOfMatchAt(name + ": " + value, 0) > name.length());
+        || (hasColon
+            && locate(name + ": " + value).filter(match -> match.end > name.length()).isPresent());
   }
 
   /** Finds the first match, as a range of the stored text. */

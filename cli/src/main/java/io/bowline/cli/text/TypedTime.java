@@ -7,6 +7,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.regex.Matcher;
@@ -17,11 +18,15 @@ import picocli.CommandLine.TypeConversionException;
  * A time as an operator types it, in any command or form: {@code now}, a duration such as {@code
  * 2h} for so long ago, a date, or a date and time with an optional offset or zone.
  *
- * @param lacksZone whether the instant depends on a zone that the text does not name
+ * @param isAmbiguous whether the text names no zone, or may mean another instant
  */
-public record TypedTime(String text, Instant instant, boolean lacksZone) {
+public record TypedTime(String text, Instant instant, boolean isAmbiguous) {
   private static final Pattern DATE_TIME_ZONE =
-      Pattern.compile("([+-]?\\d{4,}-\\d\\d-\\d\\d)(?:[Tt ](\\d[\\d:.]*+) ?(.+)?)?");
+      Pattern.compile("([+-]?\\d{4,}-\\d\\d-\\d\\d)(?:[Tt ](\\d[\\d:.]*+) ?| (?=\\D)|$)(.+)?");
+
+  /** {@code 2030-01-31 09:00-10:00} has an offset, but may be meant as one hour. */
+  private static final Pattern LIKE_A_RANGE = Pattern.compile("\\S+ \\d\\d:\\d\\d ?-.*");
+
   private static final int MAX_QUOTED_CHARS = 60;
 
   /**
@@ -44,10 +49,12 @@ public record TypedTime(String text, Instant instant, boolean lacksZone) {
           parts.group(2) == null ? LocalTime.MIDNIGHT : LocalTime.parse(parts.group(2));
       String named = parts.group(3);
       ZoneId zone = named == null ? defaultZone : ZoneId.of(named.equals("z") ? "Z" : named);
-      return new TypedTime(
-          text,
-          LocalDate.parse(parts.group(1)).atTime(time).atZone(zone).toInstant(),
-          named == null);
+      LocalDateTime local = LocalDate.parse(parts.group(1)).atTime(time);
+      boolean isAmbiguous =
+          named == null
+              || zone.getRules().getValidOffsets(local).size() != 1
+              || LIKE_A_RANGE.matcher(text).matches();
+      return new TypedTime(text, local.atZone(zone).toInstant(), isAmbiguous);
     } catch (DateTimeException unreadable) {
       throw notATime(text);
     }
@@ -72,13 +79,14 @@ public record TypedTime(String text, Instant instant, boolean lacksZone) {
   /**
    * Returns the instant for a command that changes something, which must not guess a zone.
    *
-   * @throws IllegalArgumentException if the text names none
+   * @throws IllegalArgumentException if the text is ambiguous
    */
   public Instant requireZone() {
-    if (lacksZone) {
+    if (isAmbiguous) {
       throw new IllegalArgumentException(
-          ("'%s' needs a zone or an offset, since this command changes something: write it like"
-               + " 2030-01-31T14:00Z, 2030-01-31T14:00+01:00 or '2030-01-31 14:00 Europe/Berlin'")
+          ("'%s' is ambiguous. A command that changes something needs a zone or an offset, and"
+                  + " an offset where the clocks change: write it like 2030-01-31T14:00Z,"
+                  + " 2030-01-31T14:00-05:00 or '2030-01-31 14:00 Europe/Berlin'")
               .formatted(text));
     }
     return instant;

@@ -161,7 +161,7 @@ final class ConsoleSearchTest {
     }
     console
         .search("müller")
-        .says("Not checked other spellings in outboxes", "Not found in what was checked");
+        .says("Not checked other matches in outboxes", "Not found in what was checked");
 
     orders.send("anna", "47-11");
     orders.rejectKey("nobody", orders.dead);
@@ -378,7 +378,7 @@ final class ConsoleSearchTest {
         List.of(
             order
                 .id("json")
-                .header("tenant", "north\tgate")
+                .header("app:tenant", "north\tgate")
                 .text("{\"customerId\":42,\"tags\" : [ ],\"note\":\"a: \\\"b\\\", \u202ec\"}"),
             order.id("long").text("y".repeat(5_000) + " lost " + "z".repeat(5_000)),
             order.id("binary").body(new byte[] {0, 1, 2, 3, 4, 5, 6, 7, -1})));
@@ -389,14 +389,16 @@ final class ConsoleSearchTest {
             "\"tags\": [],",
             "{ \"customerId\": 42, \"tags\"",
             "\"note\": \"a: \\\"b\\\", \\u202ec\"",
-            "tenant: north\\x09gate",
+            "app:tenant: north\\x09gate",
             "yyy…",
             "0001020304050607ff")) {
       shown.says(line);
       console.search(line).says("1 message found");
     }
     console.search("\"customerId\": 4 2").says("Not found");
-    console.search("tenant").says("Not found");
+    console.search("TENANT: north").says("1 message found");
+    console.search("001020304050607ff").says("1 message found");
+    console.search("app:tenant").says("Not found");
   }
 
   @Test
@@ -455,6 +457,8 @@ final class ConsoleSearchTest {
         console.send("GET /search/start?q=%3Cb%3E&until=noon&range=1", "", console.cookie);
     assertHasMarkup(
         search.says("2030-01-31"), "value=\"&lt;b&gt;\"", "value=\"noon\"", "\"1\" selected");
+    assertHasMarkup(
+        console.search("anna", "&zone=Berlin").says("like Europe/Berlin"), "value=\"Berlin\"");
     Answer group = console.send("GET /dead-letters/causes?topic=typed&group=+", "", console.cookie);
     assertHasMarkup(group.says("such as billing"), "name=\"topic\" value=\"typed\"");
     console.open("/dead-letters/causes?topic=missing&group=g").says("such as orders.dead");
@@ -477,6 +481,9 @@ final class ConsoleSearchTest {
     Answer blank =
         console.send("POST " + letter.target(correct), "body=+", console.cookie, console.origin);
     console.confirm(console.submit(blank.target(correct), "body=1")).says("1 message replayed");
+    console
+        .submit(blank.target(correct), "body=too+late")
+        .says("Nothing to change", "100} too late");
   }
 
   private static void assertHasMarkup(Answer page, String... parts) {

@@ -68,7 +68,8 @@ final class TypedArgumentsTest {
 
   @Test
   void allCommandsThatReadTakeTheSameTimes() {
-    for (String time : List.of("2020-01-31", "2020-01-31 14:00", "2020-01-31 14:00 UTC", "9d")) {
+    for (String time :
+        List.of("2020-01-31", "2020-01-31 14:00", "2020-01-31 14:00 UTC", "2020-01-31 UTC", "9d")) {
       String since = "--since=" + time;
       assertSays("+09:00", ExitStatus.OK, orders.find(since, "--zone=Asia/Tokyo"));
       assertSays("no such user", ExitStatus.OK, letters("list", since));
@@ -82,6 +83,8 @@ final class TypedArgumentsTest {
     for (Result refused :
         List.of(
             letters("replay", since),
+            letters("replay", since + "-15:00"),
+            letters("replay", "--since=2020-10-25 02:30 Europe/Berlin"),
             letters("discard", "--until=2100-01-31"),
             Shell.run("gap", "resend", orders.store, "t", "g", "--all", "--outbox=shop", since),
             Shell.run("outbox", "reschedule", orders.store, "shop", "a", "2100-01-31 14:00"))) {

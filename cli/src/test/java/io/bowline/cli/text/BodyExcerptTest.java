@@ -63,6 +63,14 @@ final class BodyExcerptTest {
   }
 
   @Test
+  void onlyTheSpacesOfALayoutAreIgnored() {
+    assertTrue(typed("1,    2").isInBody("[1,2]".getBytes(UTF_8)));
+    assertTrue(typed("  \"a\": [ 1 ]").isInBody("{\"a\" :[1]}".getBytes(UTF_8)));
+    assertFalse(typed("[order]: 42 ").isInBody("[order]: 421 paid".getBytes(UTF_8)));
+    assertFalse(typed("12,50").isInBody("12, 50".getBytes(UTF_8)));
+  }
+
+  @Test
   void aMatchFarIntoABodyIsInView() {
     for (String end : List.of("]", "")) {
       BodyExcerpt part =

@@ -22,6 +22,12 @@ final class RedisAddressParser {
   private static final Pattern UNESCAPED_LOGIN = Pattern.compile("://[^/?#@]+[/?#][^=@]*@");
 
   /**
+   * Matches a login that seems to end early, since a fragment or a setting's name has an {@code @}.
+   */
+  private static final Pattern SECOND_END_OF_LOGIN =
+      Pattern.compile("://[^/?#]*@[^/?#:@]*(?=[/?#]).*(?:#|[?&][^=&@]*(?=@)).*@");
+
+  /**
    * Matches an address with several hosts. Its groups are the scheme with the login, the
    * comma-separated hosts, and the rest.
    */
@@ -37,7 +43,8 @@ final class RedisAddressParser {
    */
   static List<RedisURI> parse(String rawAddress) {
     String address = SettingTextCleaner.cleanAddress(rawAddress);
-    if (SettingTextCleaner.hasPasswordInPlaceOfHost(address)) {
+    if (SettingTextCleaner.hasPasswordInPlaceOfHost(address)
+        || SECOND_END_OF_LOGIN.matcher(address).find()) {
       throw malformedAddressError();
     }
     Matcher several = MULTI_HOST_ADDRESS.matcher(address);

@@ -51,11 +51,12 @@ final class RedisAddressParserTest {
     RedisAccess.connect(address).close();
   }
 
-  @Test
-  void aPasswordThatLooksLikeAHostWithASettingIsRefused() {
+  @ParameterizedTest
+  @ValueSource(strings = {"?a=b", "?ab", "#x", "?a=b&c"})
+  void aPasswordThatLooksLikeAHostWithASettingIsRefused(String end) {
     assertThrows(
         IllegalArgumentException.class,
-        () -> RedisAddressParser.parse("redis://me:p@s3cret?a=b@h"));
+        () -> RedisAddressParser.parse("redis://me:p@s3cret" + end + "@h"));
   }
 
   @Test
