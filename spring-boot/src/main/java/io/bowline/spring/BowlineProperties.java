@@ -21,8 +21,9 @@ import org.springframework.core.env.Environment;
  * @param connectTimeout Longest wait for the first answer of the broker.
  * @param confirmTimeout Longest wait for the answer to one attempt to send.
  * @param topics Topics that are created at the start if they are missing.
- * @param audit Whether the start checks the broker's settings for these topics. With warn, settings
- *     that can lose messages are logged; with enforce, the application fails to start.
+ * @param audit Whether the start checks the broker's settings for the service's topics. Settings
+ *     that can lose messages are logged. With enforce, they end the start if bowline.topics lists
+ *     the topic.
  * @param outbox The outbox of this service.
  * @param createTables Whether Bowline's tables are created at the start. With embedded, they are
  *     created only in an H2 database in memory.

@@ -2,22 +2,32 @@
 package io.bowline.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
+import io.bowline.audit.Audited;
 import io.bowline.consumer.Handler;
 import io.bowline.dedupe.Remembers;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.LocalRabbitCluster;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
-/** {@code bowline.audit} in a service whose topics only the code names, on a single broker. */
+/** {@code bowline.audit} in a service whose topics only the code names. */
 final class DeclaredTopicAuditIT {
   private final String topic = "declared-" + UUID.randomUUID();
   private final ApplicationContextRunner service =
@@ -79,6 +89,49 @@ final class DeclaredTopicAuditIT {
             context.getBean(BowlineSender.class).send(new CreatedTopicsTest.Shipped()).join();
             awaitFindings(log, "parcels");
           });
+    }
+  }
+
+  static class ReadingAQueue {
+    @BowlineListener(topic = "${topic}", queues = "expiring", group = "billing")
+    void on(String text) {}
+  }
+
+  @Test
+  @Tag("long")
+  void theQueueThatAListenerNamesIsNotTakenForSomebodyElses() throws Exception {
+    try (LocalRabbitCluster cluster = LocalRabbitCluster.startNewest();
+        ConnectionLog log = new ConnectionLog()) {
+      ConnectionFactory factory = new ConnectionFactory();
+      factory.setUri(cluster.address().replace("rabbitmq:", "amqp:").replaceAll(",.*", ""));
+      try (Connection plain = factory.newConnection();
+          Channel channel = plain.createChannel()) {
+        channel.exchangeDeclare(topic, "fanout", true);
+        channel.queueDeclare("expiring", true, false, false, Map.of("x-message-ttl", 1000));
+        channel.queueBind("expiring", topic, "");
+      }
+      ApplicationContextRunner unlisted =
+          service.withPropertyValues("bowline.address=" + cluster.address());
+      unlisted
+          .withUserConfiguration(ReadingAQueue.class)
+          .run(
+              context -> {
+                Patience.until(
+                    "it advises", () -> log.all().contains("ApplicationRunner"), log::all);
+                Bowline bowline = context.getBean(Bowline.class);
+                assertThatThrownBy(
+                        () -> bowline.audit(AuditMode.ENFORCE, List.of(Audited.topic(topic))))
+                    .hasMessageContaining("message-ttl");
+              });
+      ApplicationContextRunner listed =
+          unlisted.withPropertyValues(
+              "bowline.topics[0].name=" + topic, "bowline.topics[0].groups=shipping");
+      listed.run(context -> assertThat(context).hasNotFailed());
+      listed
+          .withUserConfiguration(ReadingAQueue.class)
+          .run(
+              context ->
+                  assertThat(context).getFailure().hasStackTraceContaining("CRITICAL message-ttl"));
     }
   }
 

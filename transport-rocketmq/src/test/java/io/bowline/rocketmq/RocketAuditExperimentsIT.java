@@ -254,7 +254,7 @@ final class RocketAuditExperimentsIT {
       group.awaitTopicOnAllMembers();
       runWithout(group, group.master(), group::awaitConfirm);
     } else {
-      assertEquals("While the master is down, no send is confirmed.", finding.meaning());
+      assertTrue(finding.meaning().contains("while the master is down"), finding::toString);
       runWithout(group, group.replicas().get(0), group::awaitConfirm);
     }
   }
@@ -364,6 +364,7 @@ final class RocketAuditExperimentsIT {
 
   private boolean electsLaggingReplica(RocketBrokerGroup group, Duration limit) {
     awaitInSyncCount(group, 2);
+    group.awaitTopicOnAllMembers();
     Member master = group.master();
     Member replica = group.replicas().get(0);
     group.kill(replica);

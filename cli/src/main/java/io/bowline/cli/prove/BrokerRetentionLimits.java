@@ -43,6 +43,8 @@ final class BrokerRetentionLimits {
   private static Stream<String> limitsWithStatus(TopicAudit audit, Finding.Status status) {
     return audit.findings().stream()
         .filter(one -> one.status() == status && LIMIT_CHECK_NAMES.contains(one.check().name()))
+        // A limit of a dead-letter queue, or of somebody else's, explains no loss in the topic.
+        .filter(one -> !one.check().where().endsWith("queues of topic " + audit.topic()))
         .map(Finding::read);
   }
 

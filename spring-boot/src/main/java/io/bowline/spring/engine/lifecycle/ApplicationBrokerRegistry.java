@@ -152,7 +152,7 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
   private void auditWaitingEventTopics() {
     for (String topic : List.copyOf(unauditedEventTopics)) {
       unauditedEventTopics.remove(topic);
-      topics.auditor().auditInBackground("", connection, Audited.topic(topic));
+      topics.auditor().auditInBackground("", connection, Audited.topic(topic), false);
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
+import io.bowline.audit.AuditRefused;
 import io.bowline.audit.AuditReport;
 import io.bowline.audit.Audited;
 import io.bowline.audit.Finding;
@@ -11,6 +12,7 @@ import io.bowline.engine.Threads;
 import io.bowline.transport.engine.TopicAuditor;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -50,6 +52,7 @@ public final class ServiceTopicAuditor {
       Threads.newPool("bowline-audit", 1, Duration.ofSeconds(1));
   private final Set<Use> auditedUses = ConcurrentHashMap.newKeySet();
   private final Set<LoggedFinding> logged = ConcurrentHashMap.newKeySet();
+  private final Map<Audited, TopicAudit> configuredAudits = new ConcurrentHashMap<>();
   private volatile boolean loggedInMemory;
 
   ServiceTopicAuditor(AuditMode mode) {
@@ -60,20 +63,48 @@ public final class ServiceTopicAuditor {
   void auditConfigured(Bowline broker, List<Audited> topics) {
     if (mode != AuditMode.OFF && !skipIfInMemory(broker)) {
       AuditReport report = broker.audit(mode, topics);
-      topics.forEach(topic -> auditedUses.add(new Use("", topic)));
-      for (TopicAudit topic : report.topics()) {
-        topic.findings().forEach(one -> logged.add(new LoggedFinding(report.broker(), one)));
+      for (int i = 0; i < topics.size(); i++) {
+        TopicAudit audit = report.topics().get(i);
+        auditedUses.add(new Use("", topics.get(i)));
+        configuredAudits.put(topics.get(i), audit);
+        audit.findings().forEach(one -> logged.add(new LoggedFinding(report.broker(), one)));
       }
     }
+  }
+
+  /**
+   * Repeats the audit of a listed topic once a listener has named its queue, which the first audit
+   * took for somebody else's.
+   *
+   * @throws AuditRefused if the mode is ENFORCE, and a warning of the first audit is critical now
+   */
+  public void enforceOnNamedQueue(Bowline broker, String topic) {
+    configuredAudits.forEach(
+        (use, first) -> {
+          List<String> warned =
+              first.findings(Finding.Status.FAIL).stream().map(one -> one.check().name()).toList();
+          if (mode != AuditMode.ENFORCE || !use.topic().equals(topic) || warned.isEmpty()) {
+            return;
+          }
+          TopicAudit again = TopicAuditor.auditDespiteFailures(broker.admin(), use);
+          if (again.critical().stream()
+              .anyMatch(
+                  one ->
+                      one.status() == Finding.Status.FAIL && warned.contains(one.check().name()))) {
+            throw new AuditRefused(new AuditReport(addressOf(broker), List.of(again)));
+          }
+        });
   }
 
   /**
    * Starts the audit of a topic that the code names, unless an earlier audit covers that use.
    *
    * @param brokerBeanName empty for the only or primary broker
+   * @param readsNamedQueue whether the group reads an existing queue, so that {@code
+   *     bowline.topics} must not list it
    */
   public synchronized void auditInBackground(
-      String brokerBeanName, Supplier<Bowline> broker, Audited topic) {
+      String brokerBeanName, Supplier<Bowline> broker, Audited topic, boolean readsNamedQueue) {
     Use use = new Use(brokerBeanName, topic);
     if (!isActive() || auditedUses.stream().anyMatch(earlier -> earlier.covers(use))) {
       return;
@@ -82,7 +113,7 @@ public final class ServiceTopicAuditor {
     background.execute(
         () -> {
           try {
-            auditAndWarn(broker.get(), use);
+            auditAndWarn(broker.get(), topic, brokerBeanName.isEmpty() && !readsNamedQueue);
           } catch (RuntimeException failure) {
             if (isActive()) {
               log.warn("Topic {} could not be audited (bowline.audit)", topic.topic(), failure);
@@ -91,12 +122,12 @@ public final class ServiceTopicAuditor {
         });
   }
 
-  private void auditAndWarn(Bowline broker, Use use) {
+  private void auditAndWarn(Bowline broker, Audited topic, boolean canBeListed) {
     if (skipIfInMemory(broker)) {
       return;
     }
     // Bowline.audit would record the retention, for which a consumer can refuse to start.
-    TopicAudit audit = TopicAuditor.auditDespiteFailures(broker.admin(), use.audited());
+    TopicAudit audit = TopicAuditor.auditDespiteFailures(broker.admin(), topic);
     String address = addressOf(broker);
     List<Finding> fresh =
         audit.findings().stream()
@@ -109,15 +140,15 @@ public final class ServiceTopicAuditor {
         AuditMode.WARN,
         new AuditReport(
             address, List.of(new TopicAudit(audit.topic(), audit.durability(), fresh))));
-    if (mode == AuditMode.ENFORCE) {
+    if (mode == AuditMode.ENFORCE && audit.critical().stream().anyMatch(fresh::contains)) {
       log.warn(
           "These findings about topic {} only warn, since bowline.audit=enforce applies to what"
               + " bowline.topics lists. To enforce them, {}",
           audit.topic(),
-          use.brokerBeanName().isEmpty()
-              ? "list the topic there, with the groups and dead-letters to check"
-              : "call audit(AuditMode.ENFORCE, ...) on the builder of bean "
-                  + use.brokerBeanName());
+          canBeListed
+              ? "list the topic there, with its dead-letters. An entry also creates what is missing"
+              : "call audit(AuditMode.ENFORCE, ...) on the listener's Bowline in an"
+                    + " ApplicationRunner");
     }
   }
 

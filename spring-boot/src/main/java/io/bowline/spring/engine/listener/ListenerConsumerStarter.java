@@ -238,6 +238,14 @@ public record ListenerConsumerStarter(
     return opener;
   }
 
+  private void useQueue(
+      Bowline broker, ListenerSettings.AnnotationValues listener, String topic, String queue) {
+    broker.admin().useQueue(topic, listener.group(), queue);
+    if (listener.brokerBeanName().isEmpty()) {
+      brokers.topics().auditor().enforceOnNamedQueue(broker, topic);
+    }
+  }
+
   /** Audits a topic after its consumer has started, since that may create or map the group. */
   private void auditTopic(Bowline broker, String topic, ListenerSettings listener) {
     ListenerSettings.AnnotationValues declared = listener.annotationValues();
@@ -252,7 +260,8 @@ public record ListenerConsumerStarter(
                 .deadLetters()
                 .filter(dead -> !dead.isBlank())
                 .map(use::deadLetters)
-                .orElse(use));
+                .orElse(use),
+            declared.topics().queueOf(topic).isPresent());
   }
 
   private RunningListener startListener(
@@ -294,7 +303,7 @@ public record ListenerConsumerStarter(
             declared
                 .topics()
                 .queueOf(topic)
-                .ifPresent(queue -> broker.admin().useQueue(topic, declared.group(), queue));
+                .ifPresent(queue -> useQueue(broker, declared, topic, queue));
             ConsumerBuilder builder = broker.consumer(topic, declared.group());
             settings.applyTo(builder, isNew);
             concurrency.ifPresent(builder::concurrency);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The queues that one audit judges, by their role. The settings of each role are read apart, since
@@ -19,11 +20,13 @@ import java.util.Set;
  * @param others the remaining queues of the topic
  * @param deadLetters those to which the broker dead-letters from the own ones, also in several
  *     steps
+ * @param temporary the names of all exclusive and auto-delete queues
  */
 record AuditedQueues(
     Fact<List<RabbitQueueInfo>> own,
     Fact<List<RabbitQueueInfo>> others,
-    Fact<List<RabbitQueueInfo>> deadLetters) {
+    Fact<List<RabbitQueueInfo>> deadLetters,
+    Set<String> temporary) {
 
   /**
    * Reads the queues of a topic for a service with these groups, or with unknown ones if none is
@@ -46,7 +49,11 @@ record AuditedQueues(
                       settings,
                       api.readSettings(
                           ofTopic.stream().filter(queue -> !own.contains(queue)).toList()),
-                      readDeadLetterQueues(api, all, settings.value().orElse(List.of()), routing)));
+                      readDeadLetterQueues(api, all, settings.value().orElse(List.of()), routing),
+                      all.stream()
+                          .filter(ListedQueue::isTemporary)
+                          .map(ListedQueue::name)
+                          .collect(Collectors.toSet())));
             });
   }
 

@@ -51,7 +51,8 @@ public final class RabbitAudit {
         .ifPresent(
             all -> {
               findings.addAll(checksOf.apply(all.others()).checkAsQueuesOfOthers());
-              findings.addAll(checksOf.apply(all.deadLetters()).checkAsDeadLetterQueues());
+              findings.addAll(
+                  checksOf.apply(all.deadLetters()).checkAsDeadLetterQueues(all.temporary()));
             });
     findings.addAll(cluster.checkAll(api.then(one -> one.alternateExchange(topic))));
     Durability durability =

@@ -101,24 +101,45 @@ final class RabbitQueueChecks {
         checkDeadLetterStrategy());
   }
 
-  /** Warnings about queues that are temporary, or belong to no group. */
+  /**
+   * Warnings about queues that are temporary, or belong to no group. The usual remedies would harm
+   * the service, since a full queue with reject-publish stops its senders.
+   */
   List<Finding> checkAsQueuesOfOthers() {
-    return toWarnings(checkAll(), "other queues", "That concerns only their own readers.");
+    return toWarnings(
+        checkAll(),
+        "other queues",
+        "if nobody relies on that queue, leave or unbind it; otherwise tell its owner");
   }
 
   /**
    * Warnings about queues behind a dead-letter exchange. One that dead-letters in turn, as for a
    * delayed retry, loses nothing by a TTL or a length limit.
    */
-  List<Finding> checkAsDeadLetterQueues() {
+  List<Finding> checkAsDeadLetterQueues(Set<String> temporaryQueues) {
     Predicate<RabbitQueueInfo> isLast = queue -> deadLetterReach.apply(queue) == Reach.NONE;
     return toWarnings(
-        List.of(checkOverflow(isLast), checkMessageTtl(isLast), checkExpires()),
+        List.of(
+            checkOverflow(isLast),
+            checkMessageTtl(isLast),
+            checkExpires(),
+            checkLasting(temporaryQueues)),
         "the dead-letter queues",
-        "That concerns the messages that RabbitMQ dead-letters.");
+        "keep the dead letters in a durable queue without a TTL, an expiry or a length limit");
   }
 
-  private List<Finding> toWarnings(List<Finding> findings, String role, String scope) {
+  private Finding checkLasting(Set<String> temporaryQueues) {
+    return checkNoQueueHas(
+        Check.warning("durable", findingLocation),
+        "The queue outlasts its clients and a restart.",
+        new Fault<>(
+            queue -> !queue.durable() || temporaryQueues.contains(queue.name()),
+            "exclusive, auto-delete or not durable",
+            "It is deleted with its messages when its client leaves or its node restarts.",
+            NEW_QUEUE_ADVICE + "durable"));
+  }
+
+  private List<Finding> toWarnings(List<Finding> findings, String role, String remedy) {
     return findings.stream()
         .filter(one -> !one.isFine())
         .map(
@@ -127,8 +148,8 @@ final class RabbitQueueChecks {
                     Check.warning(one.check().name(), role + " of " + findingLocation),
                     one.status(),
                     one.read(),
-                    one.meaning() + " " + scope,
-                    one.remedy()))
+                    one.meaning(),
+                    queues.value().isPresent() ? remedy : one.remedy()))
         .toList();
   }
 

@@ -482,6 +482,7 @@ final class RabbitAuditIT {
     TopicAudit audit = audit(use);
     assertEquals(List.of("members"), criticalChecks(audit));
     assertEquals("not a quorum queue: " + other, audit.finding("queue-type").read());
+    assertTrue(audit.finding("queue-type").remedy().endsWith("tell its owner"));
     assertEquals(Durability.LOCAL_SYNC, audit.durability());
     assertEquals(TopicAudit.FOR_EVER, audit.retention().value().orElseThrow());
     assertEquals(Status.PASS, status(audit, "dead-letters"));
@@ -501,6 +502,8 @@ final class RabbitAuditIT {
     }
     Audited use = Audited.topic(topic).groups("billing").deadLetters(dead);
     assertTrue(criticalChecks(audit(use)).contains("dead-letters"));
+    String source = queue(true, Map.of("x-dead-letter-exchange", dead));
+    assertEquals(Status.FAIL, status(audit(source), "durable"));
   }
 
   @ParameterizedTest

@@ -179,35 +179,29 @@ public final class RocketBrokerChecks {
   /** Checks that a broker which waits for replicas still confirms while one member is down. */
   private Finding checkSpareReplica() {
     Check check = Check.warning("min-insync-below-replicas", findingLocation);
-    String passText = "Waiting for replicas stops no sends while one broker is down.";
-    Predicate<RocketBrokerInfo> fault = RocketBrokerInfo::needsEveryReplica;
-    Finding finding =
-        checkNoBrokerHas(
-            check,
-            REPLICATION_SETTINGS,
-            passText,
-            new Fault<>(
-                fault,
-                "the master waits for all its running replicas, or for more",
-                "While one of these brokers is down, the others confirm no send.",
-                formatRemedies(
-                    fault,
-                    one ->
-                        "give the master %d replicas, and start those that are down"
-                            .formatted(one.fewestConfirmedCopies()))));
-    // The lanes of an absent master move to another one, if the topic has several.
-    if (finding.status() == Status.FAIL || brokers.value().orElse(List.of()).size() > 1) {
-      return finding;
-    }
+    Predicate<RocketBrokerInfo> fault =
+        one -> one.needsEveryReplica() || one.replicatesWithoutFailover();
     return checkNoBrokerHas(
         check,
         REPLICATION_SETTINGS,
-        passText,
+        "Waiting for replicas stops no sends while one broker is down.",
         new Fault<>(
-            RocketBrokerInfo::replicatesWithoutFailover,
-            "no replica can take the place of the only master",
-            "While the master is down, no send is confirmed.",
-            "let a controller elect the master"));
+            fault,
+            "the master has no replica to spare, or none that can take its place",
+            "No send to it is confirmed while the master is down, or a replica that it needs is"
+                + " missing.",
+            formatRemedies(fault, RocketBrokerChecks::spareReplicaRemedy)));
+  }
+
+  /** The settings come first, or a controller could elect a replica that was not waited for. */
+  private static String spareReplicaRemedy(RocketBrokerInfo broker) {
+    if (broker.usesDLedger()) {
+      return replicationRemedy(broker) + "; start those that are down";
+    }
+    return "start the replicas that are down. Make sure of allAckInSyncStateSet=true and"
+               + " minInSyncReplicas=2 in the broker.conf of the master and of each replica, and"
+               + " restart those that change. Only then give the master two replicas"
+        + (broker.hasController() ? "" : " and a controller");
   }
 
   private Finding checkTransientStorePool() {

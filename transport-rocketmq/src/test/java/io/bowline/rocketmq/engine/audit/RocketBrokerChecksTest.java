@@ -281,4 +281,14 @@ final class RocketBrokerChecksTest {
       assertTrue(finding(check, pair).remedy().startsWith("give the master two replicas"), check);
     }
   }
+
+  @ParameterizedTest
+  @CsvSource({"2, enableControllerMode=true", "3, enableControllerMode=false"})
+  void theRemedyForAvailabilityLosesNoSafety(int members, String mode) {
+    String remedy = finding("min-insync-below-replicas", broker(members, WAITING, mode)).remedy();
+    RocketBrokerInfo remedied = broker(3, WAITING, "enableControllerMode=true", remedy);
+    for (String check : List.of("replication", "unclean-election", "min-insync-below-replicas")) {
+      assertEquals(Status.PASS, status(check, remedied), check);
+    }
+  }
 }
