@@ -4,9 +4,6 @@ package io.bowline.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
 import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
 import io.bowline.audit.Audited;
@@ -18,12 +15,18 @@ import io.bowline.testkit.servers.LocalRabbitCluster;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.amqp.core.BindingBuilder;
+import org.springframework.amqp.core.FanoutExchange;
+import org.springframework.amqp.core.Queue;
+import org.springframework.amqp.core.QueueBuilder;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
+import org.springframework.amqp.rabbit.core.RabbitAdmin;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
@@ -102,13 +105,17 @@ final class DeclaredTopicAuditIT {
   void theQueueThatAListenerNamesIsNotTakenForSomebodyElses() throws Exception {
     try (LocalRabbitCluster cluster = LocalRabbitCluster.startNewest();
         ConnectionLog log = new ConnectionLog()) {
-      ConnectionFactory factory = new ConnectionFactory();
-      factory.setUri(cluster.address().replace("rabbitmq:", "amqp:").replaceAll(",.*", ""));
-      try (Connection plain = factory.newConnection();
-          Channel channel = plain.createChannel()) {
-        channel.exchangeDeclare(topic, "fanout", true);
-        channel.queueDeclare("expiring", true, false, false, Map.of("x-message-ttl", 1000));
-        channel.queueBind("expiring", topic, "");
+      String node = cluster.address().replace("rabbitmq:", "amqp:").replaceAll(",.*", "");
+      CachingConnectionFactory factory = new CachingConnectionFactory(URI.create(node));
+      try {
+        RabbitAdmin admin = new RabbitAdmin(factory);
+        FanoutExchange exchange = new FanoutExchange(topic);
+        Queue queue = QueueBuilder.durable("expiring").ttl(1000).build();
+        admin.declareExchange(exchange);
+        admin.declareQueue(queue);
+        admin.declareBinding(BindingBuilder.bind(queue).to(exchange));
+      } finally {
+        factory.destroy();
       }
       ApplicationContextRunner unlisted =
           service.withPropertyValues("bowline.address=" + cluster.address());

@@ -120,6 +120,7 @@ final class ArchitectureTest {
                   "io.bowline.kafka..",
                   "io.bowline.rabbitmq..",
                   "io.bowline.rocketmq..",
+                  "io.bowline.spring.engine.lifecycle",
                   "io.bowline.testkit..")),
           Map.entry("io.bowline.jdbc", List.of("io.bowline.spring..", "io.bowline.cli.tables")),
           Map.entry("io.bowline.testkit", List.of("io.bowline.testkit..")));
