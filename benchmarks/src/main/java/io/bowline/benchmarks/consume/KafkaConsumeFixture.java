@@ -49,17 +49,16 @@ final class KafkaConsumeFixture implements ConsumeBenchmarkFixture {
             10_000,
             Duration.ZERO,
             List.of(
-                NamedContestant.baseline(SPRING_LABEL, SpringConsumerAdapters.kafka(kafka.address)),
+                NamedContestant.baseline(
+                    AUTO_COMMIT_LABEL, PlainKafkaConsumerAdapter.opener(kafka.address, true)),
                 new NamedContestant<>(
                     "bare, commitSync per poll",
-                    SPRING_LABEL,
+                    AUTO_COMMIT_LABEL,
                     PlainKafkaConsumerAdapter.opener(kafka.address, false)),
                 new NamedContestant<>(
-                    AUTO_COMMIT_LABEL,
-                    SPRING_LABEL,
-                    PlainKafkaConsumerAdapter.opener(kafka.address, true)),
+                    SPRING_LABEL, AUTO_COMMIT_LABEL, SpringConsumerAdapters.kafka(kafka.address)),
                 new NamedContestant<>(
-                    "Bowline", SPRING_LABEL, BowlineConsumerAdapter.opener(kafka.address)))));
+                    "Bowline", AUTO_COMMIT_LABEL, BowlineConsumerAdapter.opener(kafka.address)))));
     all.add(
         new Comparison(
             "5 ms of work, 4 partitions, 1,000 keys",

@@ -168,7 +168,8 @@ public final class BenchmarkResultsUpdater {
           page + " has no table that begins with\n" + ReadmePerformanceTable.TABLE_HEADER);
     }
 
-    String rest = text.substring(start).replaceFirst("(\\|.*\n)+", "");
+    // The paragraph below the table is replaced with it.
+    String rest = text.substring(start).replaceFirst("(\\|.*\n)+\n.*\n", "");
     Files.writeString(page, text.substring(0, start) + table.toMarkdown() + rest);
   }
 }

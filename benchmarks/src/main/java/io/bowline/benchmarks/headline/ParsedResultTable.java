@@ -2,11 +2,15 @@
 package io.bowline.benchmarks.headline;
 
 import java.util.List;
-import java.util.OptionalDouble;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A table that a benchmark has printed. A line is named by its first cells. */
 record ParsedResultTable(String title, List<String> lines) {
+  static final int RATE_COLUMN = 0;
+  static final int RATIO_COLUMN = 1;
+  static final int CPU_COLUMN = 2;
+
   /**
    * Finds the first table whose title has the given prefix. The result has no lines if there is no
    * such table.
@@ -20,32 +24,34 @@ record ParsedResultTable(String title, List<String> lines) {
     return new ParsedResultTable(title, table.lines().toList());
   }
 
-  /**
-   * Returns the number in one cell of the row with this label. Columns are counted from 0 after the
-   * label.
-   */
-  OptionalDouble findNumber(String rowLabel, int column) {
-    String start = "| " + rowLabel + " | ";
-    return lines.stream()
-        .filter(line -> line.startsWith(start))
-        .map(line -> line.substring(start.length()).split("\\|", -1)[column])
-        .mapToDouble(number -> Double.parseDouble(number.replace(",", "")))
-        .findFirst();
+  boolean hasLine(String rowLabel) {
+    return findCell(rowLabel, 0).isPresent();
   }
 
-  double requireNumber(String rowLabel, int column) {
-    return findNumber(rowLabel, column)
+  /** Returns one cell of the line with this label. Columns are counted from 0 after the label. */
+  String cell(String rowLabel, int column) {
+    return findCell(rowLabel, column)
         .orElseThrow(
             () ->
                 new IllegalStateException(
                     "Table '" + title + "' of the results has no line " + rowLabel));
   }
 
-  double rate(String rowLabel) {
-    return requireNumber(rowLabel, 0);
+  /** Returns the number with which a cell begins. */
+  double number(String rowLabel, int column) {
+    return Double.parseDouble(cell(rowLabel, column).replaceAll(",| .*", ""));
   }
 
-  double cpuMicros(String rowLabel) {
-    return requireNumber(rowLabel, 2);
+  /** The ratio as printed. A division of the rounded rates could give another one. */
+  double ratio(String rowLabel) {
+    return number(rowLabel, RATIO_COLUMN);
+  }
+
+  private Optional<String> findCell(String rowLabel, int column) {
+    String start = "| " + rowLabel + " | ";
+    return lines.stream()
+        .filter(line -> line.startsWith(start))
+        .map(line -> line.substring(start.length()).split("\\|", -1)[column].strip())
+        .findFirst();
   }
 }

@@ -26,7 +26,7 @@ record PublishedBenchmark(
       List.of(
           new PublishedBenchmark(
               "spring",
-              "spring none --seconds 2 --rounds 7 --warm-ups 14",
+              "spring none --seconds 5 --rounds 7 --warm-ups 3",
               "^An order",
               List.of(
                   new ChartBarSpec(
@@ -34,24 +34,22 @@ record PublishedBenchmark(
                       "hand-written, unordered",
                       "An order",
                       "Bowline's starter",
-                      "hand-written",
                       List.of("gruelbox", "Spring Modulith")))),
           new PublishedBenchmark(
               "spring-backlog",
-              "spring none --seconds 2 --rounds 3 --warm-ups 4",
+              "spring none --seconds 2 --rounds 5 --warm-ups 4",
               "^A backlog",
               List.of()),
           new PublishedBenchmark(
               "outbox",
-              "outbox none --seconds 1 --rounds 3 --warm-ups 2",
-              "^Draining.* 2 ms away.*(1 key|10,000 keys)",
+              "outbox none --seconds 3 --rounds 7 --warm-ups 5",
+              "^Draining.* 2 ms away.*: (poller|Bowline), (1 key|10,000 keys)",
               List.of(
                   new ChartBarSpec(
                       "draining an outbox",
                       "a poller with equal batches, unordered",
                       "Draining",
-                      "Bowline, 10,000 keys",
-                      "poller, 10,000 keys"))),
+                      "Bowline, 10,000 keys"))),
           new PublishedBenchmark(
               "inbox",
               "effects kafka --seconds 1 --rounds 7 --warm-ups 7",
@@ -61,25 +59,16 @@ record PublishedBenchmark(
                       "from Kafka to a local PostgreSQL, inbox with batches",
                       "hand-written batches with deduplication",
                       "From Kafka",
-                      "Bowline's inbox, across keys, JDBC batches",
-                      "plain threads, JDBC batches with deduplication"))),
+                      "Bowline's inbox, across keys, JDBC batches"))),
           new PublishedBenchmark(
               "send-kafka",
-              "send kafka --sizes 100,1024 --seconds 1 --rounds 9 --warm-ups 4",
+              "send kafka --sizes 100,1024 --seconds 1 --rounds 9 --warm-ups 7",
               "^pipelined:",
               List.of(
                   new ChartBarSpec(
-                      "sending to Kafka",
-                      BARE_KAFKA_LABEL,
-                      "pipelined",
-                      BOWLINE_1_KIB_LABEL,
-                      "1,024 | bare, tuned"),
+                      "sending to Kafka", BARE_KAFKA_LABEL, "pipelined", BOWLINE_1_KIB_LABEL),
                   new ChartBarSpec(
-                      "sending to Kafka, 100 B",
-                      BARE_KAFKA_LABEL,
-                      "pipelined",
-                      "100 | Bowline",
-                      "100 | bare, tuned"))),
+                      "sending to Kafka, 100 B", BARE_KAFKA_LABEL, "pipelined", "100 | Bowline"))),
           new PublishedBenchmark(
               "send-metrics",
               "send kafka --sizes 100 --seconds 1 --rounds 7 --warm-ups 3",
@@ -87,15 +76,11 @@ record PublishedBenchmark(
               List.of()),
           new PublishedBenchmark(
               "send-rabbitmq",
-              "send rabbitmq --sizes 1024 --seconds 1 --rounds 5 --warm-ups 3",
+              "send rabbitmq --sizes 1024 --seconds 2 --rounds 7 --warm-ups 6",
               "window 1,000: [^,]*$",
               List.of(
                   new ChartBarSpec(
-                      "sending to RabbitMQ",
-                      "the bare client",
-                      "pipelined",
-                      BOWLINE_1_KIB_LABEL,
-                      "1,024 | bare"))),
+                      "sending to RabbitMQ", "the bare client", "pipelined", BOWLINE_1_KIB_LABEL))),
           new PublishedBenchmark(
               "consume-kafka",
               "consume kafka --sizes 1024 --seconds 1 --rounds 7 --warm-ups 7",
@@ -105,8 +90,7 @@ record PublishedBenchmark(
                       "consuming from Kafka, empty handler",
                       "the bare client, automatic commits",
                       "nothing to do",
-                      BOWLINE_1_KIB_LABEL,
-                      "1,024 | bare, automatic commits"))),
+                      BOWLINE_1_KIB_LABEL))),
           new PublishedBenchmark(
               "handlers",
               "consume kafka --sizes 1024 --seconds 2 --rounds 3 --warm-ups 2",
@@ -116,8 +100,7 @@ record PublishedBenchmark(
                       "consuming from Kafka, 64 handlers of 5 ms",
                       "the Parallel Consumer, 64 threads",
                       "5 ms",
-                      BOWLINE_1_KIB_LABEL + ", 64 handlers",
-                      "1,024 | Parallel Consumer, 64"))),
+                      BOWLINE_1_KIB_LABEL + ", 64 handlers"))),
           new PublishedBenchmark(
               "consume-far-kafka",
               "consume kafka --sizes 1024 --seconds 1 --rounds 5 --warm-ups 2",
@@ -142,7 +125,7 @@ record PublishedBenchmark(
               List.of()),
           new PublishedBenchmark(
               "send-rocketmq",
-              "send rocketmq --sizes 1024 --seconds 2 --rounds 5 --warm-ups 4",
+              "send rocketmq --sizes 1024 --seconds 2 --rounds 7 --warm-ups 12",
               "^pipelined, 64",
               List.of()),
           new PublishedBenchmark(

@@ -1,109 +1,113 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.headline;
 
-import java.util.Locale;
+import static io.bowline.benchmarks.headline.ParsedResultTable.CPU_COLUMN;
+import static io.bowline.benchmarks.headline.ParsedResultTable.RATE_COLUMN;
+import static io.bowline.benchmarks.headline.ParsedResultTable.RATIO_COLUMN;
 
-/** Builds the README's table from the text of RESULTS.md, with one figure in a cell. */
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** Builds the README's table of rates, and the paragraph below it, from the text of RESULTS.md. */
 record ReadmePerformanceTable(String resultsMarkdown) {
   static final String TABLE_HEADER =
       """
-      | what is measured | Bowline | compared with | its figure | ratio |
-      |---|--:|---|--:|--:|
+      | what is measured | per second | compared with | ratio (least to most) |
+      |---|--:|---|--:|
       """;
 
+  private static final String STARTER = "Bowline's starter";
+  private static final String BOWLINE_1_KIB = "1,024 | Bowline";
   private static final int MEDIAN_DELAY_COLUMN = 0;
-  private static final int IDLE_ROUND_TRIPS_COLUMN = 5;
+
+  /**
+   * A row of the README.
+   *
+   * @param baseline the baseline of the run's table, for readers
+   * @param line the first cells of Bowline's line in that table
+   */
+  private record Row(String workload, String baseline, String run, String title, String line) {}
+
+  private static final List<Row> ROWS =
+      List.of(
+          new Row(
+              "Orders through outbox and inbox",
+              "hand-written code",
+              "spring",
+              "An order",
+              STARTER),
+          new Row(
+              "Messages that leave a full outbox",
+              "a poller without order",
+              "outbox",
+              "Draining",
+              "Bowline, 10,000 keys"),
+          new Row(
+              "Messages of 100 bytes sent to Kafka",
+              "the bare client, tuned alike",
+              "send-kafka",
+              "pipelined",
+              "100 | Bowline"),
+          new Row(
+              "Messages from Kafka, empty handler",
+              "the bare client, automatic commits",
+              "consume-kafka",
+              "nothing to do",
+              BOWLINE_1_KIB),
+          new Row(
+              "Messages sent to RabbitMQ",
+              "the bare client",
+              "send-rabbitmq",
+              "pipelined",
+              BOWLINE_1_KIB),
+          new Row(
+              "Messages sent to RocketMQ",
+              "the bare client, in order",
+              "send-rocketmq",
+              "pipelined",
+              BOWLINE_1_KIB));
 
   String toMarkdown() {
-    return TABLE_HEADER + orderRows() + drainRows() + bareClientRows() + quietServiceRows();
+    return ROWS.stream()
+        .map(this::formatRow)
+        .collect(Collectors.joining("", TABLE_HEADER, "\n" + describeOrders()));
   }
 
-  private String orderRows() {
+  private String formatRow(Row row) {
+    ParsedResultTable table = findResultTable(row.run, row.title);
+    return "| "
+        + String.join(
+            " | ",
+            row.workload,
+            table.cell(row.line, RATE_COLUMN),
+            row.baseline,
+            table.cell(row.line, RATIO_COLUMN))
+        + " |\n";
+  }
+
+  private String describeOrders() {
     ParsedResultTable orders = findResultTable("spring", "An order");
-    String starter = "Bowline's starter";
-    double rate = orders.rate(starter);
-    String perSecond = "Orders a second, through outbox and inbox";
-    return compare(perSecond, rate, "hand-written code", orders.rate("hand-written"))
-        + compare("", rate, "the same, with order per key", orders.rate("hand-written, in order"))
-        + compare("", rate, "gruelbox", orders.rate("gruelbox"))
-        + compare("", rate, "Spring Modulith", orders.rate("Spring Modulith"))
-        + alone("The same with JPA instead of JDBC", orders.rate(starter + ", JPA"))
-        + alone("The same in plain Java", orders.rate("Bowline in plain Java"))
-        + compare(
-            "Microseconds of processor time for an order",
-            orders.cpuMicros(starter),
-            "hand-written code",
-            orders.cpuMicros("hand-written"));
-  }
-
-  private String drainRows() {
-    ParsedResultTable drains = findResultTable("outbox", "Draining");
-    String poller = "a poller without order";
-    return compare(
-            "Messages a second that leave a full outbox",
-            drains.rate("Bowline, 10,000 keys"),
-            poller,
-            drains.rate("poller, 10,000 keys"))
-        + compare(
-            "The same if all have one key",
-            drains.rate("Bowline, 1 key"),
-            poller,
-            drains.rate("poller, 1 key"));
-  }
-
-  private String bareClientRows() {
-    ParsedResultTable sends = findResultTable("send-kafka", "pipelined");
-    ParsedResultTable reads = findResultTable("consume-kafka", "nothing to do");
-    String bare = "the bare client";
-    return compare(
-            "Messages a second sent to Kafka",
-            sends.rate("1,024 | Bowline"),
-            bare,
-            sends.rate("1,024 | bare, tuned"))
-        + compare(
-            "The same with messages of 100 bytes",
-            sends.rate("100 | Bowline"),
-            bare,
-            sends.rate("100 | bare, tuned"))
-        + compare(
-            "Messages a second received from Kafka by an empty handler",
-            reads.rate("1,024 | Bowline"),
-            bare,
-            reads.rate("1,024 | bare, automatic commits"));
-  }
-
-  private String quietServiceRows() {
-    ParsedResultTable trickle = findResultTable("trickle", "A trickle");
-    String oneInstance = "Bowline, 1 instance";
-    return alone(
-            "Milliseconds from a commit to the consumer, in a quiet service",
-            trickle.requireNumber(oneInstance, MEDIAN_DELAY_COLUMN))
-        + alone(
-            "The same with three instances",
-            trickle.requireNumber("Bowline, 3 instances", MEDIAN_DELAY_COLUMN))
-        + alone(
-            "Round trips a second of an idle outbox",
-            trickle.requireNumber(oneInstance, IDLE_ROUND_TRIPS_COLUMN));
+    return String.format(
+        Locale.ROOT,
+        "For orders, the ratio is %.2f in the first minute after a start, %.2f with JPA, and %.2f"
+            + " with [immediate appends](docs/guides/speed.md). The same service reaches %.2f with"
+            + " gruelbox's outbox, and %.2f with Spring Modulith. An order takes %.1f ms of"
+            + " processor time, against %.1f ms by hand. In a quiet service, a message reaches its"
+            + " consumer %.0f ms after the commit.\n",
+        findResultTable("spring", "The first minute").ratio(STARTER),
+        orders.ratio(STARTER + ", JPA"),
+        orders.ratio(STARTER + ", immediate appends"),
+        orders.ratio("gruelbox"),
+        orders.ratio("Spring Modulith"),
+        orders.number(STARTER, CPU_COLUMN) / 1_000,
+        orders.number("hand-written", CPU_COLUMN) / 1_000,
+        findResultTable("trickle", "A trickle").number("Bowline, 1 instance", MEDIAN_DELAY_COLUMN));
   }
 
   private ParsedResultTable findResultTable(String run, String title) {
     return ParsedResultTable.findInOutput(
         BenchmarkResultsUpdater.findBenchmark(run).findResultsSection(resultsMarkdown).group(1),
         title);
-  }
-
-  private static String compare(String what, double own, String baseline, double ofBaseline) {
-    return String.format(
-        Locale.ROOT,
-        "| %s | %,.0f | %s | %,.0f | %.2f |\n",
-        what,
-        own,
-        baseline,
-        ofBaseline,
-        own / ofBaseline);
-  }
-
-  private static String alone(String what, double own) {
-    return String.format(Locale.ROOT, "| %s | %,.0f | | | |\n", what, own);
   }
 }

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.headline;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.OptionalDouble;
 
 /**
  * Bowline's median rate divided by that of the baseline, for one bar of the chart.
@@ -20,21 +18,15 @@ record ThroughputRatio(ChartBarSpec row, double ratio, List<String> peerRatioLab
    */
   static Optional<ThroughputRatio> parseFromOutput(ChartBarSpec row, String output) {
     ParsedResultTable table = ParsedResultTable.findInOutput(output, row.tableTitlePrefix());
-    OptionalDouble own = table.findNumber(row.bowlineLinePrefix(), 0);
-    OptionalDouble baseline = table.findNumber(row.baselineLinePrefix(), 0);
-    if (own.isEmpty() || baseline.isEmpty()) {
+    if (!table.hasLine(row.bowlineLinePrefix())
+        || !row.otherLibraryLabels().stream().allMatch(table::hasLine)) {
       return Optional.empty();
     }
-    List<String> peers = new ArrayList<>();
-    for (String peer : row.otherLibraryLabels()) {
-      OptionalDouble rate = table.findNumber(peer, 0);
-      if (rate.isEmpty()) {
-        return Optional.empty();
-      }
-      peers.add(
-          String.format(Locale.ROOT, "%s %.2f", peer, rate.getAsDouble() / baseline.getAsDouble()));
-    }
-    return Optional.of(new ThroughputRatio(row, own.getAsDouble() / baseline.getAsDouble(), peers));
+    List<String> peers =
+        row.otherLibraryLabels().stream()
+            .map(peer -> String.format(Locale.ROOT, "%s %.2f", peer, table.ratio(peer)))
+            .toList();
+    return Optional.of(new ThroughputRatio(row, table.ratio(row.bowlineLinePrefix()), peers));
   }
 
   /**

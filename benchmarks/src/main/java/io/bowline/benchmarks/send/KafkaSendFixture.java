@@ -21,7 +21,7 @@ import org.apache.kafka.common.config.ConfigResource;
  */
 final class KafkaSendFixture implements SendBenchmarkFixture {
   private static final int WINDOW = 10_000;
-  private static final String SPRING_LABEL = "Spring";
+  private static final String TUNED_LABEL = "bare, tuned";
   private static final String METERS_ONLY_LABEL = "meters only";
   private static final int LANES = 8;
 
@@ -44,29 +44,29 @@ final class KafkaSendFixture implements SendBenchmarkFixture {
 
   @Override
   public List<Comparison> comparisons() {
-    NamedContestant<ProducerUnderTest.Opener> spring =
-        NamedContestant.baseline(
-            SPRING_LABEL,
+    var spring =
+        new NamedContestant<>(
+            "Spring",
+            TUNED_LABEL,
             SpringKafkaProducerAdapter.opener(kafka.bootstrapServers, Map.of(), WINDOW));
     var bare =
         new NamedContestant<>(
             "bare",
-            SPRING_LABEL,
+            TUNED_LABEL,
             PlainKafkaProducerAdapter.opener(
                 kafka.bootstrapServers, Map.of(), WINDOW, AddedOverhead.NOTHING));
-    var tuned =
-        new NamedContestant<>("bare, tuned", SPRING_LABEL, tunedPlainClient(AddedOverhead.NOTHING));
+    var tuned = NamedContestant.baseline(TUNED_LABEL, tunedPlainClient(AddedOverhead.NOTHING));
     var bowline =
         new NamedContestant<>(
-            "Bowline", SPRING_LABEL, BowlineProducerAdapter.opener(kafka.address, WINDOW));
+            "Bowline", TUNED_LABEL, BowlineProducerAdapter.opener(kafka.address, WINDOW));
     var sendAll =
         new NamedContestant<>(
             "Bowline, sendAll",
-            SPRING_LABEL,
+            TUNED_LABEL,
             BowlineBatchProducerAdapter.opener(kafka.address, WINDOW));
     return List.of(
-        new Comparison("pipelined", false, List.of(spring, bare, tuned, bowline, sendAll)),
-        new Comparison("one by one", true, List.of(spring, bare, tuned, bowline)),
+        new Comparison("pipelined", false, List.of(tuned, bare, spring, bowline, sendAll)),
+        new Comparison("one by one", true, List.of(tuned, bare, spring, bowline)),
         new Comparison(
             "with metrics",
             false,

@@ -29,14 +29,14 @@ final class RabbitSendFixture implements SendBenchmarkFixture {
   private List<NamedContestant<ProducerUnderTest.Opener>> contestantsWithWindow(int window) {
     return List.of(
         NamedContestant.baseline(
-            "Spring", SpringRabbitProducerAdapter.opener(rabbit, LANES, window)),
+            "bare", PlainRabbitProducerAdapter.opener(rabbit.address, LANES, window)),
         new NamedContestant<>(
-            "bare", "Spring", PlainRabbitProducerAdapter.opener(rabbit.address, LANES, window)),
+            "Spring", "bare", SpringRabbitProducerAdapter.opener(rabbit, LANES, window)),
         new NamedContestant<>(
-            "Bowline", "Spring", BowlineProducerAdapter.opener(rabbit.address, window)),
+            "Bowline", "bare", BowlineProducerAdapter.opener(rabbit.address, window)),
         new NamedContestant<>(
             "Bowline, pipelined order",
-            "Spring",
+            "bare",
             BowlineProducerAdapter.opener(rabbit.address, window, Order.PIPELINED)));
   }
 

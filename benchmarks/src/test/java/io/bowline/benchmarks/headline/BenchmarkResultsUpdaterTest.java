@@ -24,10 +24,9 @@ final class BenchmarkResultsUpdaterTest {
       """
       ### pipelined, window 1,000
       | 100 | Bowline | 5 | 9.11 (9.10 to 9.12) | 1 |
-      | 1,024 | Spring | 500 | 1.00 (1.00 to 1.00) | 1 |
-      | 1,024 | bare | 1,000 | 2.00 (1.90 to 2.10) | 1 |
+      | 1,024 | bare | 100 | 1.00 (1.00 to 1.00) | 1 |
       | 1,024 | Bowline, pipelined order | 5 | 9.21 (9.20 to 9.22) | 1 |
-      | 1,024 | Bowline | 9,310 | 18.62 (18.60 to 18.64) | 1 |
+      | 1,024 | Bowline | 930 | 9.31 (9.30 to 9.32) | 1 |
       """;
 
   @TempDir Path copy;
@@ -41,7 +40,7 @@ final class BenchmarkResultsUpdaterTest {
   }
 
   @Test
-  void aRowIsRenewedInResultsAndChartAndTheOthersStay() throws Exception {
+  void aRowIsRenewedWithItsPrintedRatioAndTheOthersStay() throws Exception {
     BenchmarkResultsUpdater.Runner runner =
         arguments -> {
           BenchmarkOptions options = BenchmarkOptions.parse(arguments.toArray(String[]::new));
@@ -54,7 +53,10 @@ final class BenchmarkResultsUpdaterTest {
     new BenchmarkResultsUpdater(copy, "9.8.7", runner)
         .measureAndUpdateResults(List.of("send-rabbitmq", "--rounds", "9"));
     assertEquals(
-        Files.readString(REPOSITORY.resolve("README.md")),
+        Files.readString(REPOSITORY.resolve("README.md"))
+            .replaceFirst(
+                "sent to RabbitMQ \\|.*",
+                "sent to RabbitMQ | 930 | the bare client | 9.31 (9.30 to 9.32) |"),
         Files.readString(copy.resolve("README.md")));
     assertTrue(Files.readString(copy.resolve(FILES.get(1))).contains("--rounds 9`\n\n" + PRINTED));
     assertTrue(Files.readString(copy.resolve(FILES.get(2))).contains(">9.31<"));
@@ -73,9 +75,7 @@ final class BenchmarkResultsUpdaterTest {
         .measureAndUpdateResults(List.of("trickle"));
 
     String readme = Files.readString(copy.resolve("README.md"));
-    assertTrue(readme.contains("in a quiet service | 701 |"));
-    assertTrue(readme.contains("with three instances | 801 |"));
-    assertTrue(readme.contains("of an idle outbox | 706 |"));
+    assertTrue(readme.contains("its consumer 701 ms after the commit"));
     assertTrue(
         Files.readString(copy.resolve(FILES.get(1)))
             .contains("<!-- measured: trickle -->\nBowline 9.8.7: `benchmarks/run outbox"));
