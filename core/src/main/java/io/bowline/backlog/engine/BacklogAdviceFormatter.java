@@ -74,7 +74,7 @@ final class BacklogAdviceFormatter {
           if (more > 0
               && lanes.isEmpty()
               && more + 1 < constraints.maxBusyMembers().orElse(Integer.MAX_VALUE)) {
-            ways.add(more + " more members");
+            ways.add(describeMoreMembers(more));
           }
         });
     String now =
@@ -126,7 +126,7 @@ final class BacklogAdviceFormatter {
   private String describeLaneShortage(int moreMembers, int neededLanes) {
     return " It would take %s members, but the topic has %s lanes, and no more members get work."
             .formatted(neededLanes, groupCapacity.lanes())
-        + (moreMembers > 0 ? " %s more members, batches".formatted(moreMembers) : " Batches")
+        + (moreMembers > 0 ? " " + describeMoreMembers(moreMembers) + ", batches" : " Batches")
         + " and shedding help now. More lanes do not drain what is stored, so add them"
         + " only after the backlog"
         + describeHowToAddLanes(neededLanes);
@@ -148,8 +148,14 @@ final class BacklogAdviceFormatter {
       return additionalWorkers + " more workers over all members (concurrency)";
     }
     long each = concurrencyOfEachMember(additionalWorkers);
-    return "concurrency %d instead of %d in each of %d members"
-        .formatted(each, groupCapacity.concurrency(), groupCapacity.members());
+    return "concurrency %d instead of %d".formatted(each, groupCapacity.concurrency())
+        + (groupCapacity.members() == 1
+            ? ""
+            : " in each of " + groupCapacity.members() + " members");
+  }
+
+  private static String describeMoreMembers(int count) {
+    return count + (count == 1 ? " more member" : " more members");
   }
 
   private String describeKeyBottleneck() {

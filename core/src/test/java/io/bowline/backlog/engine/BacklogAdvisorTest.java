@@ -72,7 +72,7 @@ class BacklogAdvisorTest {
     assertEquals(OptionalInt.of(8), advice.moreWorkers(), "15 / 20 of 10 workers");
     assertEquals(OptionalInt.of(1), advice.moreMembers());
     assertEquals(OptionalInt.empty(), advice.lanes());
-    assertSays(advice, "concurrency 18 instead of 10", "1 more members", "grows by 5.0");
+    assertSays(advice, "concurrency 18 instead of 10, or 1 more member.", "grows by 5.0");
   }
 
   @Test
@@ -95,7 +95,7 @@ class BacklogAdvisorTest {
     assertEquals(OptionalInt.of(0), full.moreMembers());
     assertEquals(OptionalInt.of(9), full.lanes());
     assertSays(
-        some, "1 more members, batches and shedding help now", "grow ADDRESS orders --lanes 8");
+        some, "1 more member, batches and shedding help now", "grow ADDRESS orders --lanes 8");
     assertSays(
         full,
         "It would take 9 members, but the topic has 4 lanes",
