@@ -170,7 +170,8 @@ final class BenchmarksIT {
             "gruelbox",
             "Spring Modulith",
             "Bowline's starter, JPA",
-            "Bowline in plain Java");
+            "Bowline in plain Java",
+            "hand-written, again");
     List<String> backlogs =
         List.of(
             "hand-written", "Bowline's starter", "Bowline's starter, 16 messages in a transaction");

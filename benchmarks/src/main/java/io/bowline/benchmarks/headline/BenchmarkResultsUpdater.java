@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import io.bowline.benchmarks.measure.BenchmarkJvm;
+import io.bowline.benchmarks.spring.ShopScenario;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
@@ -100,6 +101,7 @@ public final class BenchmarkResultsUpdater {
       List<String> command = Stream.concat(run.arguments().stream(), options.stream()).toList();
       String printed = runner.runAndCaptureOutput(command);
       if (printed.contains("### ")
+          && !printed.contains(ShopScenario.NOT_WARM)
           && run.chartRows().stream()
               .allMatch(row -> ThroughputRatio.parseFromOutput(row, printed).isPresent())) {
         writeResults(run, command, printed);

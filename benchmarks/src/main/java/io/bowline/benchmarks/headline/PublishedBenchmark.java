@@ -26,7 +26,7 @@ record PublishedBenchmark(
       List.of(
           new PublishedBenchmark(
               "spring",
-              "spring none --seconds 5 --rounds 7 --warm-ups 3",
+              "spring none --seconds 5 --rounds 7 --warm-ups 6",
               "^An order",
               List.of(
                   new ChartBarSpec(
@@ -37,7 +37,7 @@ record PublishedBenchmark(
                       List.of("gruelbox", "Spring Modulith")))),
           new PublishedBenchmark(
               "spring-backlog",
-              "spring none --seconds 2 --rounds 5 --warm-ups 4",
+              "spring none --seconds 2 --rounds 5 --warm-ups 10",
               "^A backlog",
               List.of()),
           new PublishedBenchmark(

@@ -26,8 +26,15 @@ record ReadmePerformanceTable(String resultsMarkdown) {
    *
    * @param baseline the baseline of the run's table, for readers
    * @param line the first cells of Bowline's line in that table
+   * @param baselineLine those of the baseline's line
    */
-  private record Row(String workload, String baseline, String run, String title, String line) {}
+  private record Row(
+      String workload,
+      String baseline,
+      String run,
+      String title,
+      String line,
+      String baselineLine) {}
 
   private static final List<Row> ROWS =
       List.of(
@@ -36,37 +43,43 @@ record ReadmePerformanceTable(String resultsMarkdown) {
               "hand-written code",
               "spring",
               "An order",
-              STARTER),
+              STARTER,
+              "hand-written"),
           new Row(
               "Messages that leave a full outbox",
               "a poller without order",
               "outbox",
               "Draining",
-              "Bowline, 10,000 keys"),
+              "Bowline, 10,000 keys",
+              "poller, 10,000 keys"),
           new Row(
               "Messages of 100 bytes sent to Kafka",
               "the bare client, tuned alike",
               "send-kafka",
               "pipelined",
-              "100 | Bowline"),
+              "100 | Bowline",
+              "100 | bare, tuned"),
           new Row(
               "Messages from Kafka, empty handler",
               "the bare client, automatic commits",
               "consume-kafka",
               "nothing to do",
-              BOWLINE_1_KIB),
+              BOWLINE_1_KIB,
+              "1,024 | bare, automatic commits"),
           new Row(
               "Messages sent to RabbitMQ",
               "the bare client",
               "send-rabbitmq",
               "pipelined",
-              BOWLINE_1_KIB),
+              BOWLINE_1_KIB,
+              "1,024 | bare"),
           new Row(
               "Messages sent to RocketMQ",
               "the bare client, in order",
               "send-rocketmq",
               "pipelined",
-              BOWLINE_1_KIB));
+              BOWLINE_1_KIB,
+              "1,024 | bare, in order"));
 
   String toMarkdown() {
     return ROWS.stream()
@@ -76,6 +89,13 @@ record ReadmePerformanceTable(String resultsMarkdown) {
 
   private String formatRow(Row row) {
     ParsedResultTable table = findResultTable(row.run, row.title);
+    if (table.ratio(row.baselineLine) != 1) {
+      throw new IllegalStateException(
+          "The baseline of the stored results is not '"
+              + row.baselineLine
+              + "'. Renew them with: benchmarks/run headline "
+              + row.run);
+    }
     return "| "
         + String.join(
             " | ",

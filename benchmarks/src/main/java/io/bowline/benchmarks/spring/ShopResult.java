@@ -77,7 +77,7 @@ record ShopResult(
             minute.ordersPerSecond() / baseline.warmUp.firstMinute().ordersPerSecond(),
             minute.cpuMicrosPerOrder(),
             minute.compilerMicrosPerOrder(),
-            warmUp.isWarm() ? "" : "NOT WARM after ",
+            warmUp.isWarm() ? "" : ShopScenario.NOT_WARM + " after ",
             warmUp.elapsed().toSeconds());
   }
 }

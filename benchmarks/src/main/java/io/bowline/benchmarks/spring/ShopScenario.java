@@ -17,6 +17,9 @@ import java.util.List;
  * during its turns.
  */
 public final class ShopScenario {
+  /** Marks a service whose compilers were still busy when it was measured. */
+  public static final String NOT_WARM = "NOT WARM";
+
   /**
    * A service that is still not warm after this many turns for each of {@code --warm-ups} is
    * measured as it is.
@@ -37,7 +40,9 @@ public final class ShopScenario {
           new Variant("gruelbox", "gruelbox"),
           new Variant("Spring Modulith", "modulith"),
           new Variant("Bowline's starter, JPA", "starter-jpa"),
-          new Variant("Bowline in plain Java", "plain-java"));
+          new Variant("Bowline in plain Java", "plain-java"),
+          // This row shows how much the speed of the machine has changed during the run.
+          new Variant("hand-written, again", "hand-written"));
 
   private static final List<Variant> LISTENERS =
       List.of(
