@@ -95,7 +95,7 @@ final class SingleMethodTypeFilter {
     String shown = LogSafeText.truncateAndEscape(type, MAX_SHOWN_TYPE_LENGTH);
     if (isDeclaredEvent || settings.hasUnknownTypesSetting()) {
       throw new Unprocessable(
-          "Message %s of %s has the type '%s', but %s takes %s, whose types are %s. Add a method for it, which may be empty. Only if it is the same event under another name, add that name to %s"
+          "Message %s of %s has the type '%s', but %s takes %s, whose types are %s. Add a method for it, which may be empty; for batches, take a List of a sealed interface of all types instead. Only if it is the same event under another name, add that name to %s"
               .formatted(
                   message.id(),
                   message.topic(),
