@@ -42,7 +42,7 @@ record PublishedBenchmark(
               List.of()),
           new PublishedBenchmark(
               "outbox",
-              "outbox none --seconds 3 --rounds 7 --warm-ups 5",
+              "outbox none --seconds 2 --rounds 7 --warm-ups 5",
               "^Draining.* 2 ms away.*: (poller|Bowline), (1 key|10,000 keys)",
               List.of(
                   new ChartBarSpec(
