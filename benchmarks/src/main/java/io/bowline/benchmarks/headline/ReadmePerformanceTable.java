@@ -46,12 +46,12 @@ record ReadmePerformanceTable(String resultsMarkdown) {
               STARTER,
               "hand-written"),
           new Row(
-              "Messages that leave a full outbox",
+              "Messages of one key from a full outbox to Kafka",
               "a poller without order",
               "outbox",
               "Draining",
-              "Bowline, 10,000 keys",
-              "poller, 10,000 keys"),
+              "Bowline, 1 key",
+              "poller, 1 key"),
           new Row(
               "Messages of 100 bytes sent to Kafka",
               "the bare client, tuned alike",

@@ -211,7 +211,6 @@ public final class MessageMatcher {
     List<String> lines = new ArrayList<>();
     int left = maxBytes;
     for (Map.Entry<String, String> header : new TreeMap<>(headers).entrySet()) {
-
       if (left <= 0) {
         lines.add("…");
         break;
