@@ -148,7 +148,7 @@ public final class ServiceTopicAuditor {
           canBeListed
               ? "list the topic there, with its dead-letters. An entry also creates what is missing"
               : "call audit(AuditMode.ENFORCE, ...) on the listener's Bowline in an"
-                    + " ApplicationRunner");
+                  + " ApplicationRunner");
     }
   }
 

@@ -199,8 +199,8 @@ public final class RocketBrokerChecks {
       return replicationRemedy(broker) + "; start those that are down";
     }
     return "start the replicas that are down. Make sure of allAckInSyncStateSet=true and"
-               + " minInSyncReplicas=2 in the broker.conf of the master and of each replica, and"
-               + " restart those that change. Only then give the master two replicas"
+        + " minInSyncReplicas=2 in the broker.conf of the master and of each replica, and"
+        + " restart those that change. Only then give the master two replicas"
         + (broker.hasController() ? "" : " and a controller");
   }
 
