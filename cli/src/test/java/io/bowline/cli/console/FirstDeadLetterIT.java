@@ -40,20 +40,18 @@ final class FirstDeadLetterIT {
         new ConsoleSettings.Named(List.of(orders.topic), List.of(), List.of(dead), "");
     ConsoleSearch.TypedTimes always =
         new ConsoleSearch.TypedTimes(
-            null, null, null, TimeRange.parse(null, null, null, Instant.EPOCH));
+            null, null, null, TimeRange.parse(null, null, null, Instant.EPOCH), null);
     try (LazyBrokerConnection connection = new LazyBrokerConnection("", () -> orders.bowline);
         ConsoleStores stores = new ConsoleStores(List.of(store), new PageFormatter(text -> text))) {
       ConsoleSearch search =
           new ConsoleSearch(
-              new ConsoleSearch.Question("anna", orders.topic, always, 10, false),
+              new ConsoleSearch.Question("anna", orders.topic, always, 10, false, null),
               new DeadLetterAccess(connection, new DeadLetterGroupFinder(connection, List.of())),
               stores,
               named,
               ConsoleTopology.fromConfiguredNames(named));
       search.run();
-      return search.results.get(0).found().sightings().stream()
-          .map(one -> one.place().state())
-          .toList();
+      return search.messages.get(0).sightings().stream().map(one -> one.place().state()).toList();
     }
   }
 
