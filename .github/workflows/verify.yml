@@ -13,6 +13,28 @@ permissions:
   contents: read
 
 jobs:
+  unit:
+    strategy:
+      fail-fast: false
+      matrix:
+        java: [17, 25]
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.java }}
+          cache: maven
+      # Linting and the comparison with releases are part of the full check below.
+      - run: mvn -B -ntp -T 2 package
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-reports-unit-jdk${{ matrix.java }}
+          path: "**/target/*-reports/*.txt"
+
   verify:
     strategy:
       fail-fast: false
@@ -40,6 +62,13 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # scripts/released builds earlier commits
+      - name: Cache Maven's downloads
+        uses: actions/cache@v4
+        with:
+          # Not ~, which is /github/home in a container: Java takes root's home from /etc/passwd.
+          path: /root/.m2/repository
+          key: maven-${{ matrix.part }}-${{ hashFiles('**/pom.xml') }}
+          restore-keys: maven-${{ matrix.part }}-
       - name: Install micromamba, with which scripts/mongodb installs MongoDB
         uses: mamba-org/setup-micromamba@v2
         with:
