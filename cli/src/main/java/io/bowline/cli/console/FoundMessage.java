@@ -8,6 +8,7 @@ import io.bowline.cli.find.Place.Fate;
 import io.bowline.cli.find.Place.State;
 import io.bowline.cli.find.SearchResult;
 import io.bowline.cli.find.Sighting;
+import io.bowline.cli.text.CredentialHeaders;
 import io.bowline.engine.LogSafeText;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -149,9 +150,13 @@ record FoundMessage(
           Map<String, Object> model =
               formatter.markedBodyModel(Objects.requireNonNull(content.body()), content.excerpt());
           model.put("from", firstStepByContent.size() > 1 ? describe(step).label : "");
-          model.put("header", formatter.formatLine(content.matchingHeader()));
+          String header = content.matchingHeader();
           model.put(
-              "headerLines", formatter.formatText(String.join("\n", step.content().headers())));
+              "header",
+              formatter.formatLine(header == null ? null : CredentialHeaders.shownLine(header)));
+          List<String> headers =
+              step.content().headers().stream().map(CredentialHeaders::shownLine).toList();
+          model.put("headerLines", formatter.formatText(String.join("\n", headers)));
           bodies.add(model);
         });
     return PageView.model(

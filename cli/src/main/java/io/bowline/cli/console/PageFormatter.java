@@ -4,6 +4,7 @@ package io.bowline.cli.console;
 import io.bowline.cli.text.BidiControls;
 import io.bowline.cli.text.BodyExcerpt;
 import io.bowline.cli.text.BodyText;
+import io.bowline.cli.text.CredentialHeaders;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.LogSafeText;
 import java.time.Duration;
@@ -162,7 +163,7 @@ final class PageFormatter {
                             "name",
                             formatLine(one.getKey()),
                             "value",
-                            formatMultiline(one.getValue())))
+                            formatMultiline(CredentialHeaders.shownValue(one))))
                 .toList(),
         "headerCount",
         headers.isEmpty()

@@ -14,7 +14,7 @@ public final class SearchText {
 
   /** The places at which a layout of JSON may add or remove white space. */
   private static final Pattern BESIDE_PUNCTUATION =
-      Pattern.compile("(?<=[{}\\[\\]:,])\\s*|\\s*(?=[{}\\[\\]:,])");
+      Pattern.compile("(?<=[{}\\[\\]:,])\\p{javaWhitespace}*|\\p{javaWhitespace}*(?=[{}\\[\\]:,])");
 
   /** What distinguishes a piece of JSON from a text like {@code 12,50}, whose spaces count. */
   private static final Pattern SIGN_OF_JSON = Pattern.compile("[\"{}\\[\\]]|,\\s\\s");

@@ -568,4 +568,23 @@ final class ConsoleSearchTest {
         new Shell().onTerminal().execute("outbox", "scheduled", orders.store, "trades").out();
     assertTrue(line.contains("\u001b[33m") && line.contains("no relay is running"), line);
   }
+
+  @Test
+  void credentialsInHeadersAreMaskedAlsoIfTheyMatch() {
+    Map<String, String> headers =
+        Map.of(
+            "Authorization",
+            "Bearer hidden-4711",
+            "X-Api-Key",
+            "hidden",
+            "cookie",
+            "hidden",
+            "author",
+            "Bert");
+    orders.send(List.of(Message.to(orders.topic).key("anna").headers(headers).text("order")));
+    for (String term : List.of("anna", "4711")) {
+      String page = console.search(term).says("Authorization: ***", "author: Bert").text();
+      assertFalse(page.contains("hidden"), page);
+    }
+  }
 }

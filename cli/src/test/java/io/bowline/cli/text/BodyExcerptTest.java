@@ -99,4 +99,12 @@ final class BodyExcerptTest {
     assertTrue(typed("MÜLLER").isInBody(body));
     assertEquals(Optional.empty(), BodyExcerpt.of(body, typed("MÜLLER"), 400));
   }
+
+  @Test
+  void anyKindOfSpaceBesidePunctuationIsFound() {
+    for (String space : List.of(" ", "\u00a0", "\u2009", "\u3000")) {
+      String body = "{\"name\":\"Sato," + space + "Ken\"}";
+      assertTrue(typed(body).isInBody(body.getBytes(UTF_8)), body);
+    }
+  }
 }
