@@ -36,6 +36,9 @@ public final class LeasedLocks implements KeyLock {
 
   private static final Logger log = LoggerFactory.getLogger(LeasedLocks.class);
 
+  /** How long an interrupted thread waits for the release of its locks. */
+  private static final Duration CANCELLED_RELEASE_TIMEOUT = Duration.ofSeconds(1);
+
   /** The first pause between attempts to take a lock that others hold; later pauses are longer. */
   private static final Duration FIRST_RETRY_DELAY = Duration.ofMillis(10);
 
@@ -137,7 +140,7 @@ public final class LeasedLocks implements KeyLock {
       if (!Thread.interrupted()) {
         throw failure;
       }
-      releaseInStore(new LockLease(name, owner, 0));
+      releaseForCancelledThread(() -> releaseInStore(new LockLease(name, owner, 0)));
       InterruptedException interrupted =
           new InterruptedException("Interrupted while the lock of " + name + " was requested");
       interrupted.addSuppressed(failure);
@@ -226,15 +229,42 @@ public final class LeasedLocks implements KeyLock {
   }
 
   private void releaseInStore(LockLease lease) {
-    try {
-      Threads.runDespiteInterrupt(() -> store.giveBack(lease));
-    } catch (RuntimeException failure) {
-      log.warn(
-          "The lock of {} could not be released; its lease ends within {}",
-          lease.name(),
-          leaseDuration,
-          failure);
+    if (!Thread.currentThread().isInterrupted()) {
+      try {
+        store.giveBack(lease);
+        return;
+      } catch (RuntimeException failure) {
+        if (!Thread.currentThread().isInterrupted()) {
+          warnOfFailedRelease(lease, failure);
+          return;
+        }
+      }
     }
+    releaseForCancelledThread(
+        () -> {
+          try {
+            store.giveBack(lease);
+          } catch (RuntimeException failure) {
+            warnOfFailedRelease(lease, failure);
+          }
+        });
+  }
+
+  /**
+   * Pools and clients refuse an interrupted thread, so another one releases. The wait is short,
+   * since the store may be away, and a lease ends by itself.
+   */
+  private static void releaseForCancelledThread(Runnable release) {
+    Thread releasing = Threads.start("bowline-lock-release", release);
+    Threads.runDespiteInterrupt(() -> Threads.join(releasing, CANCELLED_RELEASE_TIMEOUT));
+  }
+
+  private void warnOfFailedRelease(LockLease lease, RuntimeException failure) {
+    log.warn(
+        "The lock of {} could not be released; its lease ends within {}",
+        lease.name(),
+        leaseDuration,
+        failure);
   }
 
   @Override
@@ -243,6 +273,11 @@ public final class LeasedLocks implements KeyLock {
     removeLeaseEndListener.run();
     // The timer is not interrupted: H2 closes its file when a writing thread is interrupted.
     renewalTimer.shutdown();
-    heldLeases.forEach(LeasedLockHandle::close);
+    Runnable releaseAll = () -> heldLeases.forEach(LeasedLockHandle::close);
+    if (Thread.currentThread().isInterrupted()) {
+      releaseForCancelledThread(releaseAll);
+    } else {
+      releaseAll.run();
+    }
   }
 }

@@ -7,11 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.machine.LastingWork;
+import io.bowline.transport.Await;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,7 @@ final class LeasedLocksTest {
 
   /** A store whose clock is stopped: what is taken is taken until it is given back. */
   private static final class Store implements LockLeases {
-    final Map<String, LockLease> leases = new HashMap<>();
+    final Map<String, LockLease> leases = new ConcurrentHashMap<>();
     final AtomicInteger renewals = new AtomicInteger();
     private long token;
     private boolean down;
@@ -247,7 +248,7 @@ final class LeasedLocksTest {
     InterruptedException interrupted =
         assertThrows(InterruptedException.class, () -> locks.take("u1", Duration.ofMinutes(1)));
     assertEquals(1, interrupted.getSuppressed().length, "what the store said");
-    assertTrue(store.leases.isEmpty());
+    Await.until("it is released", store.leases::isEmpty);
     assertFalse(Thread.currentThread().isInterrupted());
   }
 
@@ -303,6 +304,22 @@ final class LeasedLocksTest {
     locks.close();
 
     assertTrue(Thread.interrupted());
-    assertEquals(Map.of(), store.leases);
+    Await.until("both are released", store.leases::isEmpty);
+  }
+
+  @Test
+  void aCancelledHolderEndsWhileTheStoreHangs() {
+    HeldLock lock = taken("u1");
+    Thread holder =
+        new Thread(
+            () -> {
+              Thread.currentThread().interrupt();
+              lock.close();
+            });
+    synchronized (store) {
+      holder.start();
+      Await.until("the holder has ended", () -> !holder.isAlive());
+    }
+    Await.until("the release has gone on", store.leases::isEmpty);
   }
 }

@@ -33,7 +33,7 @@ final class RedisKeyLockIT extends KeyLockConformance {
     try (KeyLock locks =
         LeasedLocks.in(RedisLockLeases.in(redis, "interrupted-" + UUID.randomUUID()))) {
       for (int i = 0; i < 200; i++) {
-        HeldLock lock = locks.take("anna", Duration.ZERO).orElseThrow();
+        HeldLock lock = locks.take("anna", LeasedLocks.DEFAULT_LEASE.dividedBy(2)).orElseThrow();
         Thread.currentThread().interrupt();
         lock.close();
         assertTrue(Thread.interrupted());
