@@ -287,7 +287,9 @@ final class RocketAuditExperimentsIT {
   }
 
   /** Does what a remedy says, and fails if it is worded in another way. */
-  private void applyRemedy(RocketBrokerGroup group, String remedy) throws Exception {
+  private void applyRemedy(RocketBrokerGroup group, String advice) throws Exception {
+    // Failover has experiments of its own.
+    String remedy = advice.replaceFirst("\\. For failover, .*", "");
     Matcher command = CONTROLLER_COMMAND.matcher(remedy);
     if (command.find()) {
       // The controller's file does not have the setting, so it needs no change.

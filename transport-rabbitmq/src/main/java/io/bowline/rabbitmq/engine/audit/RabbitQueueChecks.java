@@ -25,6 +25,10 @@ import java.util.stream.Collectors;
 final class RabbitQueueChecks {
   private static final int RECOMMENDED_REPLICAS = 3;
   private static final int MAX_LISTED_QUEUES = 3;
+
+  /** The time that an operator gets to replay a dead letter. */
+  private static final Duration MIN_DEAD_LETTER_TTL = Duration.ofDays(7);
+
   private static final String NEW_QUEUE_ADVICE =
       "an argument cannot be changed, so declare a new queue with ";
 
@@ -121,11 +125,14 @@ final class RabbitQueueChecks {
     return toWarnings(
         List.of(
             checkOverflow(isLast),
-            checkMessageTtl(isLast),
+            checkMessageTtl(
+                isLast.and(
+                    queue -> retentionOf(List.of(queue)).compareTo(MIN_DEAD_LETTER_TTL) < 0)),
             checkExpires(),
             checkLasting(temporaryQueues)),
         "the dead-letter queues",
-        "keep the dead letters in a durable queue without a TTL, an expiry or a length limit");
+        "keep the dead letters in a durable queue without an expiry, a length limit or a TTL below"
+            + " 7 days");
   }
 
   private Finding checkLasting(Set<String> temporaryQueues) {

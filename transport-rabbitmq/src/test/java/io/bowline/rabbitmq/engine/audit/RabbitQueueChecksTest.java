@@ -10,10 +10,12 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
 import io.bowline.rabbitmq.engine.audit.ExchangeRouter.Reach;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -208,5 +210,15 @@ final class RabbitQueueChecksTest {
     assertEquals(Optional.of("reject-publish"), both.effectiveSetting("overflow"));
     assertEquals(Optional.of(7), both.effectiveSetting("expires"));
     assertEquals(Optional.empty(), both.effectiveSetting("message-ttl"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"6, 1", "7, 0", "30, 0"})
+  void aDeadLetterQueueMayExpireMessagesAfterAWeek(int days, int warnings) {
+    RabbitQueueInfo letters = queueWith("message-ttl=" + Duration.ofDays(days).toMillis());
+    RabbitQueueChecks checks =
+        new RabbitQueueChecks(
+            "t", Fact.of(List.of(letters)), Fact.of("4.3.6"), queue -> Reach.NONE);
+    assertEquals(warnings, checks.checkAsDeadLetterQueues(Set.of()).size());
   }
 }

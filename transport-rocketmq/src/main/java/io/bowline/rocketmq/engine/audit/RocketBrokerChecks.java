@@ -166,7 +166,16 @@ public final class RocketBrokerChecks {
             ? "allAckInSyncStateSet=true"
             : "brokerRole=SYNC_MASTER, inSyncReplicas=2")
         + " and minInSyncReplicas=2"
-        + IN_BROKER_CONF_ADVICE;
+        + IN_BROKER_CONF_ADVICE
+        + controllerAdvice(broker);
+  }
+
+  /** What must follow, so that a replica can take the master's place. */
+  private static String controllerAdvice(RocketBrokerInfo broker) {
+    return broker.hasController()
+        ? ""
+        : ". For failover, give each member allAckInSyncStateSet=true and minInSyncReplicas=2 in"
+            + " the same way, and only then add a controller";
   }
 
   /** What must precede a setting that makes the master wait for a replica. */
@@ -234,7 +243,11 @@ public final class RocketBrokerChecks {
             "While replicas lag, a message is confirmed that only the master has.",
             formatRemedies(
                 fault,
-                one -> replicasAdvice(one) + "minInSyncReplicas=2" + IN_BROKER_CONF_ADVICE)));
+                one ->
+                    replicasAdvice(one)
+                        + "minInSyncReplicas=2"
+                        + IN_BROKER_CONF_ADVICE
+                        + controllerAdvice(one))));
   }
 
   private Finding checkUncleanElection() {

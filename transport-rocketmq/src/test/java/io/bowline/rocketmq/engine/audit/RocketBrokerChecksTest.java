@@ -291,4 +291,17 @@ final class RocketBrokerChecksTest {
       assertEquals(Status.PASS, status(check, remedied), check);
     }
   }
+
+  @Test
+  void theRemedyForAPairLeavesNoWarning() {
+    String remedy = finding("replication", broker(2)).remedy();
+    RocketBrokerInfo remedied =
+        broker(
+            3,
+            remedy.replace(",", ""),
+            "enableControllerMode=" + remedy.contains("add a controller"));
+    for (String check : List.of("replication", "unclean-election", "min-insync-below-replicas")) {
+      assertEquals(Status.PASS, status(check, remedied), check);
+    }
+  }
 }
