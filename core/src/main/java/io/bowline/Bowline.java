@@ -184,7 +184,9 @@ public final class Bowline implements AutoCloseable {
   /**
    * Configures a consumer.
    *
-   * @param group the members of a group share the messages; each group receives all of them
+   * @param group the members of a group share the messages; each group receives all of them. The
+   *     name is stored data, like a table's: under a new one, messages are handled again, also with
+   *     an inbox
    */
   public ConsumerBuilder consumer(String topic, String group) {
     return new ConsumerBuilder(broker, topic, group);
@@ -194,6 +196,7 @@ public final class Bowline implements AutoCloseable {
    * Configures a consumer for one of the groups of a topic, with the dead-letter topic of the spec
    * if it has one. Nothing is created: {@code admin().ensure(topic)} does that.
    *
+   * @param group its name is stored data, like a table's: see {@link #consumer(String, String)}
    * @throws IllegalArgumentException if the spec does not name this group
    */
   public ConsumerBuilder consumer(TopicSpec topic, String group) {
@@ -263,6 +266,9 @@ public final class Bowline implements AutoCloseable {
         mode == AuditMode.WARN
             ? auditEach(topicUses, TopicAuditor::auditDespiteFailures)
             : audit(topicUses);
+    if (mode == AuditMode.ENFORCE) {
+      report.topics().forEach(broker.retentions()::enforce);
+    }
     TopicAuditor.logAndEnforce(mode, report);
     return report;
   }

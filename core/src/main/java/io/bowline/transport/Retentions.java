@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 @Internal
 public final class Retentions {
   private final Map<String, Duration> retentionByTopic = new ConcurrentHashMap<>();
+  private final Map<String, Duration> enforcedByTopic = new ConcurrentHashMap<>();
 
   /** Creates an instance that knows no topic's retention yet. */
   public Retentions() {}
@@ -33,5 +34,17 @@ public final class Retentions {
   public Optional<Duration> of(String topic) {
     return Optional.ofNullable(retentionByTopic.get(topic))
         .filter(kept -> kept.compareTo(TopicAudit.FOR_EVER) < 0);
+  }
+
+  /**
+   * Records that an audit was enforced, so that a consumer must cover the retention that it read.
+   */
+  public void enforce(TopicAudit audit) {
+    audit.retention().value().ifPresent(kept -> enforcedByTopic.put(audit.topic(), kept));
+  }
+
+  /** Whether an enforced audit has read the retention that {@link #of} returns. */
+  public boolean isEnforced(String topic) {
+    return of(topic).filter(kept -> kept.equals(enforcedByTopic.get(topic))).isPresent();
   }
 }

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
+import io.bowline.audit.AuditRefused;
 import io.bowline.audit.Audited;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
@@ -153,10 +155,14 @@ final class KafkaUseAuditIT {
   }
 
   @Test
-  void aConsumerThatForgetsBeforeTheTopicDoesIsNotStartedOnceThatIsKnown() {
+  void onlyAnEnforcedAuditRefusesAConsumerThatForgetsBeforeTheTopicDoes() {
     String two = made(Map.of("retention.ms", Long.toString(Duration.ofDays(14).toMillis())));
     bowline.consumer(two, group).start(new Once()).close();
     audit(Audited.topic(two));
+    bowline.consumer(two, group).start(new Once()).close();
+    // A single broker fails the audit, which has read the retention all the same.
+    assertThrows(
+        AuditRefused.class, () -> bowline.audit(AuditMode.ENFORCE, List.of(Audited.topic(two))));
     IllegalStateException refused =
         assertThrows(
             IllegalStateException.class, () -> bowline.consumer(two, group).start(new Once()));

@@ -38,6 +38,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class HandlerCompatibilityCheck {
   private static final Logger log = LoggerFactory.getLogger(HandlerCompatibilityCheck.class);
+  private static final Logger retentionLog =
+      LoggerFactory.getLogger("io.bowline.consumer.LongRetention");
 
   /**
    * The most inboxes and version guards inside the user's handler that are checked; a handler might
@@ -88,6 +90,8 @@ public final class HandlerCompatibilityCheck {
           handler, bound.registerConsumer(settings.topic(), settings.group()));
     }
     recordIfVersionGuard(handler);
+    warnOfAuditedRetention(handler);
+    warnOfAuditedRetention(settings.dedupeStore());
     RetryStoreSettings retries = settings.retryStore();
     Stream.of(
             settings.dedupeStore(),
@@ -120,7 +124,8 @@ public final class HandlerCompatibilityCheck {
         .or(
             () ->
                 handlerOrStore instanceof Remembers memory
-                    ? describeTooShortRetention(memory)
+                    ? describeTooShortRetention(
+                        memory, broker.retentions().isEnforced(settings.topic()))
                     : Optional.empty());
   }
 
@@ -213,13 +218,28 @@ public final class HandlerCompatibilityCheck {
     return stores.stream().mapToDouble(Purging::lagSeconds).max().orElse(0);
   }
 
-  private Optional<String> describeTooShortRetention(Remembers memory) {
+  /**
+   * A refusal would stop the service just when an operator extends the retention to save a backlog.
+   */
+  private void warnOfAuditedRetention(@Nullable Object handlerOrStore) {
+    if (handlerOrStore instanceof Remembers memory && findRefusalReason(memory).isEmpty()) {
+      describeTooShortRetention(memory, true)
+          .filter(throttledLog::allows)
+          .ifPresent(
+              why -> retentionLog.warn("{} risks doubled effects: {}", describeConsumer(), why));
+    }
+  }
+
+  private Optional<String> describeTooShortRetention(Remembers memory, boolean countsAudit) {
     boolean copies =
         settings.deadLetterTopic() != null
             || settings.shedding() != null
             || settings.retryStore() != null;
     RedeliveryWindow window =
-        settings.redeliveryWindow().extendedToRetention(broker.retentions().of(settings.topic()));
+        settings
+            .redeliveryWindow()
+            .extendedToRetention(
+                broker.retentions().of(settings.topic()).filter(any -> countsAudit));
     return new RedeliveryWindowCheck(settings.retry(), settings.stuckAfter(), window, copies)
         .findRefusalReason(memory);
   }
@@ -250,6 +270,7 @@ public final class HandlerCompatibilityCheck {
     }
     stores.addAll(List.of(nestedHandler, nestedHandler.database()));
     recordIfVersionGuard(nestedHandler);
+    warnOfAuditedRetention(nestedHandler);
     findRefusalReason(nestedHandler)
         .filter(why -> throttledLog.allows("hidden"))
         .ifPresent(

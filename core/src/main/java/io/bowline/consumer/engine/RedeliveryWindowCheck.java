@@ -72,8 +72,26 @@ record RedeliveryWindowCheck(
                     format(maxRedeliveryDelay()))
             + " then be processed twice: "
             + describeDelayParts()
-            + ". Increase the time that it remembers, or set redeliveredFor and replayedFor to your"
-            + " values");
+            + ". "
+            + describeRemedy());
+  }
+
+  private String describeRemedy() {
+    if (!window.isFromAudit()) {
+      return "Increase the time that it remembers, or set redeliveredFor and replayedFor to your"
+          + " values";
+    }
+    // The time to remember must also cover the rounding of the retention.
+    long retentionDays = roundUpToDays(window.redeliveredFor());
+    long daysToRemember =
+        retentionDays + roundUpToDays(maxRedeliveryDelay().minus(window.redeliveredFor()));
+    return ("Set remembers to %1$s d and redeliveredFor to %2$s d (for an inbox in Spring Boot"
+            + " bowline.inbox.remembers=%1$sd and bowline.listener.redelivered-for=%2$sd)")
+        .formatted(daysToRemember, retentionDays);
+  }
+
+  private static long roundUpToDays(Duration span) {
+    return span.plusDays(1).minusNanos(1).toDays();
   }
 
   private String describeDelayParts() {

@@ -126,7 +126,7 @@ public final class ServiceTopicAuditor {
     if (skipIfInMemory(broker)) {
       return;
     }
-    // Bowline.audit would record the retention, for which a consumer can refuse to start.
+    // Bowline.audit would log findings again that an earlier audit has logged.
     TopicAudit audit = TopicAuditor.auditDespiteFailures(broker.admin(), topic);
     String address = addressOf(broker);
     List<Finding> fresh =
