@@ -81,6 +81,8 @@ public interface ReliableConsumer extends AutoCloseable {
    * Returns at once, and logs the change. The new rate also applies to messages that wait already.
    *
    * @throws IllegalArgumentException unless it is above 0 and at most a million
+   * @throws IllegalStateException if it belongs to a Spring listener whose messages share
+   *     transactions
    * @throws UnsupportedOperationException in another implementation that cannot change it
    */
   default void setRateLimit(double perSecond) {

@@ -43,6 +43,15 @@ public final class CallLimits {
     return perSecond;
   }
 
+  /** The refusal of a rate limit for a consumer or listener whose messages share transactions. */
+  public static IllegalStateException rateOfSharedTransactionsError(String subject) {
+    return new IllegalStateException(
+        subject
+            + " cannot have a rate limit: its messages share transactions, which the limit would"
+            + " count instead of messages. Lower its concurrency, pause it, or restart it with"
+            + " messages-per-transaction=1");
+  }
+
   /** The concurrency as the user has set it, which with bulkheads counts for each resource. */
   public int concurrency() {
     return concurrency;

@@ -110,4 +110,9 @@ public final class HandlerCallContext {
     CallingConsumer checks = CURRENT_CONSUMER.get();
     return checks == null ? null : checks.fatalClassOf(failure);
   }
+
+  /** Whether this thread runs a call of a handler. */
+  public static boolean isInCall() {
+    return CURRENT_CONSUMER.get() != null;
+  }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,6 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ConsumerLimitChangeTest {
   /** After its first call, this rate allows none for the rest of a test. */
   private static final double ONE_A_DAY = 1.0 / 86_400;
+
+  private static final ThreadLocal<String> LOGIN = new InheritableThreadLocal<>();
 
   private final ConsumerFixture fixture = new ConsumerFixture();
   private final Queue<CompletableFuture<Void>> openCalls = new ConcurrentLinkedQueue<>();
@@ -140,5 +143,40 @@ final class ConsumerLimitChangeTest {
     }
     assertEquals(4, consumer.concurrency());
     assertEquals(OptionalDouble.of(7), consumer.rateLimit());
+  }
+
+  @Test
+  void handlersInheritFromTheStartAndNotFromALaterCall() throws InterruptedException {
+    Queue<String> logins = new ConcurrentLinkedQueue<>();
+    LOGIN.set("service");
+    try (ReliableConsumer consumer =
+        fixture
+            .builder
+            .concurrency(1)
+            .start(
+                message -> {
+                  logins.add(String.valueOf(LOGIN.get()));
+                  openCall().get();
+                })) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      List.of("a", "b", "c", "d").forEach(key -> member.deliver(key, key + 1));
+      Await.until("one call runs", () -> openCalls.size() == 1 && member.handedOut() == 4);
+      ConsumerFixture.turns(member, 2);
+      LOGIN.set("operator");
+      consumer.setConcurrency(4);
+      Await.until("four calls run", () -> openCalls.size() == 4);
+      openCalls.forEach(call -> call.complete(null));
+    } finally {
+      LOGIN.remove();
+    }
+    assertEquals(Set.of("service"), Set.copyOf(logins));
+  }
+
+  @Test
+  void sharedTransactionsRefuseARateLimit() {
+    try (ReliableConsumer consumer = start(Kind.SHARED_TRANSACTIONS)) {
+      assertThrows(IllegalStateException.class, () -> consumer.setRateLimit(10));
+      assertEquals(OptionalDouble.empty(), consumer.rateLimit());
+    }
   }
 }

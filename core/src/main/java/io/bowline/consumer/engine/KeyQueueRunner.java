@@ -91,6 +91,10 @@ final class KeyQueueRunner {
     return handler.maxBatchSize();
   }
 
+  boolean isSharingTransactions() {
+    return handler.isSharingTransactions();
+  }
+
   /**
    * Adds messages that arrived together; called in the order of arrival.
    *

@@ -470,7 +470,11 @@ public final class ReceiveEngine
 
   @Override
   public void setRateLimit(double perSecond) {
-    changeRate(CallLimits.requireValidRate(perSecond));
+    CallLimits.requireValidRate(perSecond);
+    if (parts.queueRunner().isSharingTransactions()) {
+      throw CallLimits.rateOfSharedTransactionsError("Consumer " + group() + " of " + topic());
+    }
+    changeRate(perSecond);
   }
 
   @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.InheritedThreadContext;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.machine.TracingAgent;
@@ -38,6 +40,7 @@ public final class HandlerThreadPool {
   private final String threadNameSuffix;
   private final ThreadPoolExecutor handlerPool;
   private final ConsumerTimer timer;
+  private final InheritedThreadContext contextOfStart = new InheritedThreadContext();
   private volatile @Nullable ScheduledExecutorService leaseTimer;
   private final AtomicInteger waitingTaskCount = new AtomicInteger();
   private volatile boolean isShrinking;
@@ -56,10 +59,20 @@ public final class HandlerThreadPool {
             concurrency,
             task ->
                 configureDaemonThread(
-                    threadFactory.newThread(() -> runAsHandlerThread(task)),
+                    newThread(threadFactory, () -> runAsHandlerThread(task)),
                     "bowline-handler-" + threadNameSuffix),
             new ThreadPoolExecutor.DiscardPolicy());
     timer = new ConsumerTimer(machine);
+  }
+
+  /**
+   * Any thread can make the pool grow, such as that of an operator's request, and must not pass its
+   * login on. A handler thread between two calls has the right context, which saves a thread start.
+   */
+  private Thread newThread(ThreadFactory factory, Runnable task) {
+    return ownsCurrentThread() && !HandlerCallContext.isInCall()
+        ? factory.newThread(task)
+        : contextOfStart.newThread(factory, task);
   }
 
   /** How many threads a handler of this kind needs. */
