@@ -67,7 +67,8 @@ module io.bowline.core {
       io.bowline.cli,
       io.bowline.jdbc,
       io.bowline.mongodb,
-      io.bowline.redis;
+      io.bowline.redis,
+      io.bowline.spring;
   exports io.bowline.outbox.engine.store to
       io.bowline.jdbc,
       io.bowline.mongodb,

@@ -7,6 +7,7 @@ import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.engine.ConsumerAssembler;
 import io.bowline.consumer.engine.ConsumerSettingChecks;
 import io.bowline.consumer.engine.ConsumerSettings;
+import io.bowline.consumer.engine.EarlierReleaseCheck;
 import io.bowline.consumer.engine.GroupStartPosition;
 import io.bowline.consumer.engine.HandlerCompatibilityCheck;
 import io.bowline.consumer.engine.ReceiveEngine;
@@ -32,6 +33,8 @@ import io.bowline.gap.GapStore;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryStore;
@@ -120,6 +123,7 @@ public final class ConsumerBuilder {
   private Duration replayedFor = DEFAULT_REPLAYED_FOR;
   private @Nullable GapListener gapListener;
   private @Nullable GapStore gapStore;
+  private EarlierReleaseCheck.@Nullable Service service;
   private @Nullable SentLog sentLog;
   private double maxCallsPerSecond = Double.POSITIVE_INFINITY;
   private @Nullable CircuitBreaker breaker;
@@ -511,7 +515,8 @@ public final class ConsumerBuilder {
    * its acknowledgement was lost. Set it to the retention time of the topic. The consumer refuses
    * to start with an inbox or a {@link #dedupe(DedupeStore)} store that {@linkplain Remembers
    * remembers} messages for a shorter time, since a late duplicate would take effect twice. If an
-   * audit found a longer retention, that counts instead. The default is 7 days.
+   * audit found a longer retention, it warns, and refuses only if that audit was enforced. The
+   * default is 7 days.
    *
    * @throws IllegalArgumentException unless it is above 0
    */
@@ -807,6 +812,37 @@ public final class ConsumerBuilder {
   }
 
   /**
+   * Describes the consumer's service, for the warnings about what its earlier releases have stored.
+   *
+   * @param hasGroup whether the service declares a group, running or not
+   * @param availableRetryStore the store that its consumers get if they ask for one
+   * @hidden for Spring listeners
+   */
+  @Internal
+  public void describeService(
+      Predicate<String> hasGroup, @Nullable RetryStore availableRetryStore) {
+    this.service = new EarlierReleaseCheck.Service(hasGroup, availableRetryStore);
+  }
+
+  /**
+   * With the in-memory broker, replaces the retry store and the gap store if they belong to a real
+   * broker.
+   *
+   * @hidden for the listeners of Spring's test contexts
+   */
+  @Internal
+  public void replaceStoresOfRealBroker(RetryStore otherRetryStore, GapStore otherGapStore) {
+    var owner = TopicBrokerPlacement.GroupOrOutbox.group(group, topic);
+    if (broker.isInMemory()
+        && (PlacementStore.recordsRealBroker(retryStore, owner)
+            || PlacementStore.recordsRealBroker(gapStore, owner))) {
+      retryStore = PlacementStore.of(retryStore).isPresent() ? otherRetryStore : retryStore;
+      gapStore = PlacementStore.of(gapStore).isPresent() ? otherGapStore : gapStore;
+      ConsumerStartLogger.logStoresReplaced(topic, group);
+    }
+  }
+
+  /**
    * As {@link #start}, but the {@link #concurrency} applies to each of several resources. This must
    * be the last call of the builder.
    *
@@ -830,12 +866,19 @@ public final class ConsumerBuilder {
       Object handler, Function<InterceptorChain, HandlerAdapter> callFactory) {
     ConsumerSettings settings = buildSettings(handler);
     HandlerCompatibilityCheck checks = new HandlerCompatibilityCheck(broker, settings, handler);
+    EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(settings, handler, service);
+    Runnable closeChecks =
+        () -> {
+          earlierRelease.close();
+          checks.close();
+        };
     ReceiveEngine consumer;
     try {
-      consumer = new ConsumerAssembler(broker, settings).createEngine(callFactory, checks);
-      consumer.start(checks::close);
+      consumer =
+          new ConsumerAssembler(broker, settings, earlierRelease).createEngine(callFactory, checks);
+      consumer.start(closeChecks);
     } catch (RuntimeException | Error failure) {
-      checks.close();
+      closeChecks.run();
       throw failure;
     }
     ConsumerStartLogger.logConsumerStarted(settings, handler);

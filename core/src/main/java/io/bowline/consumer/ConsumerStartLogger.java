@@ -29,6 +29,14 @@ final class ConsumerStartLogger {
         describeDeadLetters(settings));
   }
 
+  static void logStoresReplaced(String topic, String group) {
+    log.info(
+        "The stores of group {} of {} belong to a real broker, so this test keeps retries and gaps"
+            + " in memory",
+        group,
+        topic);
+  }
+
   private static String describeConcurrency(ConsumerSettings settings) {
     Bulkheads.BulkheadSettings bulkheads = settings.bulkheads();
     return bulkheads == null

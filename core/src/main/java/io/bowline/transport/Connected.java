@@ -58,4 +58,9 @@ public record Connected(
   public String system() {
     return Transports.system(config.address());
   }
+
+  /** Whether this is the in-memory broker, whose messages end with its process. */
+  public boolean isInMemory() {
+    return config.address().scheme().equals("memory");
+  }
 }

@@ -54,6 +54,11 @@ public final class BowlineHealthAutoConfiguration {
     BowlineListenersEndpoint bowlineListenersEndpoint(ListenerRegistry listeners) {
       return new BowlineListenersEndpoint(listeners);
     }
+
+    @Bean
+    static UnknownEndpointFieldCheck bowlineUnknownEndpointFields() {
+      return new UnknownEndpointFieldCheck();
+    }
   }
 
   /** The health indicator for Spring Boot 3. */

@@ -32,6 +32,7 @@ import io.bowline.spring.engine.transaction.append.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -298,12 +299,16 @@ public final class BowlineJdbcAutoConfiguration {
         DataSource database,
         BowlineTableCreator tables,
         TestContextOutboxIsolation names,
+        Optional<BowlineDatabases> several,
         BowlineProperties settings,
         Environment environment,
         BeanFactory beans) {
       String name =
           names.reserveUniqueOutboxName(
-              settings, () -> SpringTransactionConnections.readJdbcUrl(database));
+              settings,
+              () -> SpringTransactionConnections.readJdbcUrl(database),
+              configured ->
+                  poolsOf(database, several).map(pool -> JdbcOutbox.in(pool, configured)));
       return new JdbcOutboxFactory(
           database, name, settings.source(environment), settings.outbox(), beans);
     }
@@ -354,6 +359,13 @@ public final class BowlineJdbcAutoConfiguration {
                   + " use a DataSource that enlists its connections");
         }
       };
+    }
+
+    private static Stream<? extends DataSource> poolsOf(
+        DataSource database, Optional<BowlineDatabases> several) {
+      return several.isEmpty()
+          ? Stream.of(database)
+          : several.get().poolsByName.get().values().stream();
     }
 
     private static void requireOneDatabase(

@@ -76,6 +76,9 @@ public @interface BowlineListener {
    * The consumer group. Each group receives every message, and its members share the work. The
    * default is the name of the first queue, or without queues {@code
    * spring.kafka.consumer.group-id}.
+   *
+   * <p>The name is stored data, like a table's: under a new one, messages are handled again, also
+   * with an inbox. To rename a listener, change its {@link #id}.
    */
   String group() default "";
 

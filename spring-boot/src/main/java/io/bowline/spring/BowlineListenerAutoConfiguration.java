@@ -35,6 +35,7 @@ import io.bowline.spring.engine.listener.ListenerMethodScanner;
 import io.bowline.spring.engine.listener.ListenerPlaceholderResolver;
 import io.bowline.spring.engine.listener.ListenerProperties;
 import io.bowline.spring.engine.listener.ListenerRetryStoreSettings;
+import io.bowline.spring.engine.listener.ListenerStartContext;
 import io.bowline.spring.engine.listener.ListenerStoreProvider;
 import io.bowline.spring.engine.listener.ListenerTopicOverlapCheck;
 import io.bowline.spring.engine.listener.ListenerValueDecoderFactory;
@@ -126,7 +127,8 @@ public final class BowlineListenerAutoConfiguration {
             beans.getBeanProvider(ConsumerCustomizer.class),
             beans.getBeanProvider(HandlerInterceptor.class),
             environment,
-            new ListenerTopicOverlapCheck()),
+            new ListenerTopicOverlapCheck(),
+            new ListenerStartContext()),
         events);
   }
 

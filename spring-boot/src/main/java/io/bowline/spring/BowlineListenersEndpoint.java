@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
-import io.bowline.engine.CallLimits;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +18,10 @@ import org.springframework.lang.Nullable;
  * and resumes them. Like {@code shutdown}, it is off until {@code
  * management.endpoint.bowlinelisteners.access} permits it. Thread-safe.
  */
-@WebEndpoint(id = "bowlinelisteners", defaultAccess = Access.NONE)
+@WebEndpoint(id = BowlineListenersEndpoint.ID, defaultAccess = Access.NONE)
 final class BowlineListenersEndpoint {
+  static final String ID = "bowlinelisteners";
+
   private final ListenerRegistry listeners;
 
   BowlineListenersEndpoint(ListenerRegistry listeners) {
@@ -76,7 +77,8 @@ final class BowlineListenersEndpoint {
     OptionalDouble rate =
         rateLimit == null || rateLimit.equals("none")
             ? OptionalDouble.empty()
-            : OptionalDouble.of(CallLimits.requireValidRate(Double.parseDouble(rateLimit)));
+            : OptionalDouble.of(Double.parseDouble(rateLimit));
+    rate.ifPresent(perSecond -> listeners.requireRateAllowed(id, perSecond));
     if (concurrency != null) {
       listeners.setConcurrency(id, Integer.parseInt(concurrency));
     }
@@ -87,7 +89,7 @@ final class BowlineListenersEndpoint {
     }
   }
 
-  private static WebEndpointResponse<Map<String, Object>> refusal(String id, String reason) {
+  static WebEndpointResponse<Map<String, Object>> refusal(String id, String reason) {
     return new WebEndpointResponse<>(
         Map.of("error", "Listener %s is not changed: %s".formatted(id, reason)),
         WebEndpointResponse.STATUS_BAD_REQUEST);

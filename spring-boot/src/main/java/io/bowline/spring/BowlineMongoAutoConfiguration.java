@@ -16,6 +16,7 @@ import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -104,11 +105,15 @@ final class BowlineMongoAutoConfiguration {
         OutboxProperties limits,
         ObjectProvider<ObservationRegistry> observations,
         ObjectProvider<MessageInterceptor> interceptors) {
+      String name =
+          names.reserveUniqueOutboxName(
+              settings,
+              database::databaseName,
+              configured ->
+                  Stream.of(
+                      MongoOutbox.in(database.client(), database.databaseName(), configured)));
       MongoOutbox outbox =
-          MongoOutbox.in(
-                  database.client(),
-                  database.databaseName(),
-                  names.reserveUniqueOutboxName(settings, database::databaseName))
+          MongoOutbox.in(database.client(), database.databaseName(), name)
               .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
       for (MessageInterceptor interceptor : interceptors.orderedStream().toList()) {
         outbox = outbox.intercept(interceptor);

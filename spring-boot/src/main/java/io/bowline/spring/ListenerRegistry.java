@@ -89,7 +89,8 @@ public class ListenerRegistry implements SmartLifecycle {
    * calls finish. The value replaces the configured one in this instance until the application
    * ends, also over a stop and start of the listener. It counts for all topics of the listener
    * together if that has an inbox or a configured concurrency, and otherwise for each. A warning is
-   * logged if listeners with an inbox can then take the whole connection pool.
+   * logged if listeners with an inbox can then take the whole connection pool. If the listeners of
+   * this id have different configured concurrencies, those with 1 keep it.
    *
    * @throws IllegalArgumentException if it is less than 1
    * @throws IllegalStateException if the listener was ported from Spring AMQP with one thread,
@@ -105,10 +106,16 @@ public class ListenerRegistry implements SmartLifecycle {
    * listener.
    *
    * @throws IllegalArgumentException unless it is above 0 and at most a million
+   * @throws IllegalStateException if its messages share transactions
    */
   public void setRateLimit(String id, double perSecond) {
-    CallLimits.requireValidRate(perSecond);
+    requireRateAllowed(id, perSecond);
     requireListenersWithId(id).forEach(run -> run.limits.setCallsPerSecond(perSecond));
+  }
+
+  void requireRateAllowed(String id, double perSecond) {
+    CallLimits.requireValidRate(perSecond);
+    consumers.requireRateCanBeLimited(requireListenersWithId(id));
   }
 
   /**
@@ -162,6 +169,7 @@ public class ListenerRegistry implements SmartLifecycle {
    */
   @Override
   public void start() {
+    consumers.startContext().captureThreadContextOnce();
     findAndRegisterListenersOnce();
     if (started) {
       enableAutoStartupListeners(listenerLifecycles);

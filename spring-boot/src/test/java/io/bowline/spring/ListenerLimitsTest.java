@@ -13,12 +13,14 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.InvocationContext;
 import org.springframework.boot.actuate.endpoint.OperationType;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.convert.ConversionServiceParameterValueMapper;
 import org.springframework.boot.actuate.endpoint.web.EndpointMediaTypes;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
@@ -26,6 +28,21 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpointDisco
 
 /** The limits of a running listener change through the registry and through Actuator. */
 final class ListenerLimitsTest {
+  private static final ThreadLocal<String> LOGIN = new InheritableThreadLocal<>();
+
+  static class SerialBesideConcurrent extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, concurrency = 4)
+    void bill(String body) {
+      seen().add(String.valueOf(LOGIN.get()));
+    }
+
+    @BowlineListener(topic = Billing.DEAD, group = Billing.GROUP, concurrency = 1)
+    void book(String body) {}
+
+    @BowlineListener(topic = Billing.DEAD, group = "alone", concurrency = 1)
+    void archive(String body) {}
+  }
+
   static class TwoTopics {
     final Semaphore mayReturn = new Semaphore(0);
     final AtomicInteger running = new AtomicInteger();
@@ -122,7 +139,7 @@ final class ListenerLimitsTest {
   }
 
   @Test
-  void actuatorFindsTheEndpointOffByDefaultWithOptionalValues() {
+  void actuatorFindsTheEndpointOffByDefaultWithOptionalValuesAndNoOthers() {
     new Shop(false)
         .run(
             context -> {
@@ -133,7 +150,7 @@ final class ListenerLimitsTest {
                       EndpointMediaTypes.DEFAULT,
                       List.of(),
                       List.of(),
-                      List.of(),
+                      context.getBeansOfType(OperationInvokerAdvisor.class).values(),
                       List.of(),
                       List.of());
               var endpoint =
@@ -142,15 +159,62 @@ final class ListenerLimitsTest {
                       .findFirst()
                       .orElseThrow();
               assertEquals(Access.NONE, endpoint.getDefaultAccess());
-              Object response =
+              var change =
                   endpoint.getOperations().stream()
                       .filter(one -> one.getType() == OperationType.WRITE)
                       .findFirst()
-                      .orElseThrow()
-                      .invoke(new InvocationContext(SecurityContext.NONE, Map.of("id", "unknown")));
+                      .orElseThrow();
+              Object misspelt =
+                  change.invoke(
+                      new InvocationContext(
+                          SecurityContext.NONE,
+                          Map.of("id", "billing", "concurrency", "2", "ratelimit", "5")));
+              assertTrue(
+                  String.valueOf(((WebEndpointResponse<?>) misspelt).getBody())
+                      .contains("Unknown fields [ratelimit]"));
+              Object response =
+                  change.invoke(
+                      new InvocationContext(SecurityContext.NONE, Map.of("id", "unknown")));
               assertTrue(
                   String.valueOf(((WebEndpointResponse<?>) response).getBody())
                       .contains("No listener has the id unknown"));
             });
+  }
+
+  @Test
+  void aSerialListenerIsRaisedOnlyByAnIdOfItsOwn() {
+    new Billing(SerialBesideConcurrent.class)
+        .run(
+            context -> {
+              ListenerRegistry registry = context.getBean(ListenerRegistry.class);
+              registry.setConcurrency("billing", 8);
+              registry.setConcurrency("alone", 8);
+              assertEquals(
+                  Map.of(Billing.TOPIC, 8, Billing.DEAD, 1),
+                  registry.consumers("billing").stream()
+                      .collect(
+                          Collectors.toMap(
+                              ReliableConsumer::topic, ReliableConsumer::concurrency)));
+              assertEquals(8, registry.consumers("alone").get(0).concurrency());
+            });
+  }
+
+  @Test
+  void aListenerThatAnOperatorStartsInheritsOnlyFromTheApplication() {
+    Billing service = new Billing(SerialBesideConcurrent.class);
+    LOGIN.set("application");
+    try {
+      service.run(
+          context -> {
+            LOGIN.set("operator");
+            service.handle(Billing.order("one"));
+            context.getBean(ListenerRegistry.class).stop("billing");
+            context.getBean(ListenerRegistry.class).start("billing");
+            assertEquals(
+                List.of("application", "application"), service.handle(Billing.order("two")));
+          });
+    } finally {
+      LOGIN.remove();
+    }
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.HandleContext;
 import io.bowline.consumer.HandlerInterceptor;
@@ -290,6 +291,18 @@ final class SharedTransactionsIT {
           assertEquals(List.of(1), service.numbers("count(distinct tx) from booking"));
           service.handle(List.of(order(ORDERS)));
           assertEquals(List.of(2), service.numbers("count(distinct tx) from booking"));
+        });
+  }
+
+  @Test
+  void aRateLimitIsRefusedAndTheListenerStillStarts() {
+    run(
+        service -> {
+          var endpoint =
+              new BowlineListenersEndpoint(service.context.getBean(ListenerRegistry.class));
+          assertEquals(400, endpoint.change("beans", "7", "10", null).getStatus());
+          service.handle(orders());
+          assertTrue(endpoint.read().toString().contains("concurrency=1, paused=false"));
         });
   }
 

@@ -87,6 +87,7 @@ final class ArchitectureTest {
               "io.bowline.move",
               List.of(
                   "io.bowline.consumer..",
+                  "io.bowline.spring..",
                   "io.bowline.outbox..",
                   "io.bowline.jdbc..",
                   "io.bowline.mongodb..",

@@ -380,13 +380,10 @@ final class MoveCommandTest {
   }
 
   @Test
-  void aNewHostNameAnUnreadableIdAndMemoryStopNothing() {
+  void aNewHostNameAndAnUnreadableIdStopNothing() {
     for (String address :
         List.of(
-            from,
-            address("alias", "old"),
-            address("other", "recreated") + "&unreadable=true",
-            "memory://" + run)) {
+            from, address("alias", "old"), address("other", "recreated") + "&unreadable=true")) {
       try (ReliableConsumer billing = billing(withTopic(address))) {
         assertEquals(Health.Status.UP, billing.health().status(), address);
       }

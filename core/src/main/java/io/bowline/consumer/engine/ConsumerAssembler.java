@@ -84,12 +84,15 @@ public final class ConsumerAssembler {
   private final ConsumerSettings settings;
   private final HandlerObservations observations;
   private final CallLimits limits;
+  private final EarlierReleaseCheck earlierRelease;
   private IntSupplier busyResourceCount = () -> 1;
 
   /** The actions that close the parts created so far, the last one first, if the assembly fails. */
   private final Deque<Runnable> cleanupActions = new ArrayDeque<>();
 
-  public ConsumerAssembler(Connected broker, ConsumerSettings settings) {
+  public ConsumerAssembler(
+      Connected broker, ConsumerSettings settings, EarlierReleaseCheck earlierRelease) {
+    this.earlierRelease = earlierRelease;
     this.broker = broker;
     this.settings = settings;
     Bulkheads.BulkheadSettings bulkheads = settings.bulkheads();
@@ -134,7 +137,10 @@ public final class ConsumerAssembler {
             settings.retry(), settings.failureClasses(), settings.deadLetterTopic() != null);
     CallAdmissionGate gate = createAdmissionGate(clock, threads);
     cleanupActions.push(gate::close);
-    ConsumerBrokerChangeHold hold = createBrokerChangeHold(checks);
+    ConsumerBrokerChangeHold hold = createBrokerChangeHold(checks, threads);
+    if (!broker.isInMemory()) {
+      earlierRelease.checkUnreadRetries(threads);
+    }
     StoreOutageDetector stores =
         new StoreOutageDetector(describeConsumer(), settings.group(), broker.machine());
     GroupMembershipGuard membership = new GroupMembershipGuard(stores, hold);
@@ -213,7 +219,8 @@ public final class ConsumerAssembler {
         broker.transport(), settings, parts, retries, membership, copies, early);
   }
 
-  private ConsumerBrokerChangeHold createBrokerChangeHold(HandlerCompatibilityCheck checks) {
+  private ConsumerBrokerChangeHold createBrokerChangeHold(
+      HandlerCompatibilityCheck checks, HandlerThreadPool threads) {
     RetryStoreSettings retries = settings.retryStore();
     ConsumerSettings.SheddingSettings shedding = settings.shedding();
     Optional<PlacementStore> ofLanes =
@@ -224,7 +231,14 @@ public final class ConsumerAssembler {
             .flatMap(Stream::ofNullable)
             .collect(Collectors.toSet());
     return new ConsumerBrokerChangeHold(
-        broker, settings.subscription(), ofLanes, checks.placementStore(), letterTopics);
+        broker,
+        settings.subscription(),
+        ofLanes,
+        checks.placementStore(),
+        letterTopics,
+        () ->
+            earlierRelease.checkNewGroup(
+                ofLanes.or(checks::placementStore).orElseThrow(), threads));
   }
 
   private @Nullable RetryStoreAssembler createRetryStoreAssembler(SteadyClock clock) {

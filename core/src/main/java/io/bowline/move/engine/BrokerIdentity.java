@@ -63,6 +63,11 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
     return new BrokerIdentity(Transports.system(address), Set.copyOf(address.hosts(0)), cluster);
   }
 
+  /** What the address alone says about a broker. */
+  static BrokerIdentity ofAddress(Connected broker) {
+    return of(broker.config().address(), new Cluster("", Set.of(), Set.of()));
+  }
+
   public MatchLevel match(BrokerIdentity other) {
     boolean separated =
         !SYSTEMS_THAT_MAY_IGNORE_NAMESPACES.contains(system)

@@ -58,6 +58,8 @@ public final class ConsumerBrokerChangeHold {
   private final SubscriptionSpec spec;
   private final SteadyClock clock;
   private final boolean hasRetryOrGapStore;
+  private final Runnable onNewGroup;
+  private volatile boolean hasReportedNewGroup;
   private volatile boolean checkRunning;
   private boolean sawClusterChange;
   private int consecutiveChecksWithBacklog = BACKLOG_CHECKS_TO_REJOIN;
@@ -68,18 +70,25 @@ public final class ConsumerBrokerChangeHold {
    * @param laneStorePlacements the placements of a retry store or a gap store, which can serve only
    *     one broker
    * @param inboxPlacements the placements of an inbox, which may serve several brokers on purpose
+   * @param onNewGroup runs once if the store had no record of the group; it must not wait
    */
   public ConsumerBrokerChangeHold(
       Connected broker,
       SubscriptionSpec spec,
       Optional<PlacementStore> laneStorePlacements,
       Optional<PlacementStore> inboxPlacements,
-      Set<String> deadLetterAndShedTopics) {
+      Set<String> deadLetterAndShedTopics,
+      Runnable onNewGroup) {
+    this.onNewGroup = onNewGroup;
     TopicBrokerPlacement.GroupOrOutbox owner =
         TopicBrokerPlacement.GroupOrOutbox.group(spec.group(), spec.topic());
+    // A consumer of the in-memory broker takes nothing from an inbox.
     this.placementCheck =
         TopicBrokerPlacementCheck.of(
-            broker, laneStorePlacements.or(() -> inboxPlacements), owner, deadLetterAndShedTopics);
+            broker,
+            laneStorePlacements.or(() -> inboxPlacements.filter(any -> !broker.isInMemory())),
+            owner,
+            deadLetterAndShedTopics);
     this.broker = broker;
     this.spec = spec;
     this.clock = broker.machine().clock();
@@ -161,6 +170,10 @@ public final class ConsumerBrokerChangeHold {
       }
       lastHoldDecision = next;
       usual = next.reason.isEmpty();
+      if (check.hasWrittenFirstRecord() && !hasReportedNewGroup) {
+        hasReportedNewGroup = true;
+        onNewGroup.run();
+      }
     } catch (RuntimeException failure) {
       onCheckFailed(check, failure);
     } finally {

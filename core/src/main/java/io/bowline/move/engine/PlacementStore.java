@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.move.engine;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,6 +28,24 @@ public interface PlacementStore {
    */
   static Optional<PlacementStore> of(@Nullable Object storeOrHandler) {
     return storeOrHandler instanceof Source source ? source.placements() : Optional.empty();
+  }
+
+  /**
+   * Whether a store is known to have served a group or outbox on a real broker. Waits for the
+   * store, and returns false if that fails.
+   */
+  static boolean recordsRealBroker(
+      @Nullable Object store, TopicBrokerPlacement.GroupOrOutbox owner) {
+    try {
+      return of(store).filter(placements -> !placements.read(owner).isEmpty()).isPresent();
+    } catch (RuntimeException unreadable) {
+      return false;
+    }
+  }
+
+  /** Whether the records of this store hold only an instance with the in-memory broker. */
+  default boolean servesAnyRealBroker() {
+    return false;
   }
 
   List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner);
@@ -57,5 +76,15 @@ public interface PlacementStore {
   /** The topics of the messages in an outbox: waiting, parked and scheduled. May scan tables. */
   default Set<String> readOutboxTopics(String outbox) {
     return Set.of();
+  }
+
+  /** For how long the oldest unparked message of an outbox has been due; zero if none is. */
+  default Duration readLongestWait(String outbox) {
+    return Duration.ZERO;
+  }
+
+  /** The messages of a group in the retry store of this database; 0 if it has no such store. */
+  default long countStoredRetries(String topic, String group) {
+    return 0;
   }
 }

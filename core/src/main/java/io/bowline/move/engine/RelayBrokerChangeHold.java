@@ -33,6 +33,12 @@ public final class RelayBrokerChangeHold {
       Optional.of("The relay sends nothing until its broker answers which cluster it is");
 
   private final @Nullable TopicBrokerPlacementCheck check;
+  private final Connected broker;
+  private final TopicBrokerPlacement.GroupOrOutbox owner;
+
+  /** A store in which the broker is only recorded, and never compared. */
+  private final Optional<PlacementStore> uncheckedStore;
+
   private final String outboxLabel;
   private final Machine machine;
   private final SteadyClock clock;
@@ -40,13 +46,18 @@ public final class RelayBrokerChangeHold {
   private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile CountDownLatch identityRequestDone = new CountDownLatch(0);
   private volatile long nextCheckNanos;
+  private volatile boolean hasChecked;
   private volatile Optional<String> reason = Optional.empty();
 
   public RelayBrokerChangeHold(
       Connected broker, Optional<PlacementStore> store, String outbox, String outboxLabel) {
+    this.broker = broker;
+    this.owner = TopicBrokerPlacement.GroupOrOutbox.outbox(outbox);
+    this.uncheckedStore = store.filter(one -> one.servesAnyRealBroker() && !broker.isInMemory());
     this.check =
-        TopicBrokerPlacementCheck.of(
-            broker, store, TopicBrokerPlacement.GroupOrOutbox.outbox(outbox), Set.of());
+        uncheckedStore.isPresent()
+            ? null
+            : TopicBrokerPlacementCheck.of(broker, store, owner, Set.of());
     this.outboxLabel = outboxLabel;
     this.machine = broker.machine();
     this.clock = machine.clock();
@@ -60,6 +71,7 @@ public final class RelayBrokerChangeHold {
    * @throws RuntimeException if the topic may not be sent to this broker now
    */
   public void requireTopicOnThisBroker(String topic) {
+    uncheckedStore.ifPresent(store -> recordBroker(store, topic));
     if (check != null) {
       check.identifyBroker();
       List<TopicBrokerPlacement> known = check.readAndTakeOverPlacements();
@@ -70,6 +82,28 @@ public final class RelayBrokerChangeHold {
       List<TopicBrokerPlacement> placed = check.readOrRecordPlacement(topic).stream().toList();
       encounteredTopics.add(topic);
       throwIfRefused(describeFirstObstacle(check, blockingPlacements(check, placed)));
+    }
+  }
+
+  /** One record keeps the in-memory broker away. Sending goes on without it, as on a full disk. */
+  private void recordBroker(PlacementStore store, String topic) {
+    BrokerIdentity here = BrokerIdentity.ofAddress(broker);
+    try {
+      TopicBrokerPlacement found = store.read(owner).stream().findFirst().orElse(null);
+      if (found == null || !found.broker().equals(here)) {
+        store.compareAndSet(
+            found,
+            new TopicBrokerPlacement(
+                owner,
+                found == null ? topic : found.topic(),
+                TopicBrokerPlacement.MoveState.ANYWHERE,
+                here,
+                0,
+                null,
+                Set.of()));
+      }
+    } catch (RuntimeException failure) {
+      log.debug("The broker of outbox {} could not be recorded", outboxLabel, failure);
     }
   }
 
@@ -99,6 +133,7 @@ public final class RelayBrokerChangeHold {
             () -> log.info("The relay of outbox {} sends again", outboxLabel));
       }
       reason = now;
+      hasChecked = true;
       nextCheckNanos = clock.nanos() + TopicBrokerPlacementCheck.readIntervalNanos(now.isEmpty());
     }
     return reason.isPresent();
@@ -192,5 +227,10 @@ public final class RelayBrokerChangeHold {
   public boolean isOnHold() {
     Optional<String> now = reason;
     return now.isPresent() && !now.equals(UNIDENTIFIED_REASON);
+  }
+
+  /** Whether the relay uses the in-memory broker, and its outbox may belong to a real one. */
+  public boolean mustLeaveOutboxUnchanged() {
+    return check != null && broker.isInMemory() && (!hasChecked || reason.isPresent());
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.move.engine;
 
+import io.bowline.engine.LevelLog;
 import io.bowline.engine.UnreadableTable;
 import io.bowline.move.engine.BrokerIdentity.MatchLevel;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
@@ -15,11 +16,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Compares the broker of one consumer or relay with the placements of its group or outbox, which
  * are the stored records of which broker has each topic, and writes missing ones. Its calls wait
  * for the store and the broker. Thread-safe.
+ *
+ * <p>The in-memory broker is never recorded, so for it every record names another broker.
  */
 final class TopicBrokerPlacementCheck {
   private static final Logger log = LoggerFactory.getLogger(TopicBrokerPlacementCheck.class);
@@ -47,6 +51,7 @@ final class TopicBrokerPlacementCheck {
   private volatile @Nullable ClusterChangeDetector clusterChangeDetector;
   private volatile boolean disabled;
   private volatile boolean hasStoreAnswered;
+  private volatile boolean hasWrittenFirstRecord;
 
   /**
    * Whether {@code acceptBrokerChange} still applies. It does only to the records that an instance
@@ -63,19 +68,17 @@ final class TopicBrokerPlacementCheck {
     this.store = store;
     this.owner = owner;
     this.deadLetterAndShedTopics = deadLetterAndShedTopics;
-    this.acceptsBrokerChange = broker.state().acceptsChange();
+    this.acceptsBrokerChange = broker.state().acceptsChange() && !broker.isInMemory();
+    this.connectedIdentity = broker.isInMemory() ? BrokerIdentity.ofAddress(broker) : null;
   }
 
-  /**
-   * Creates a check; returns null without a store, and for a broker in memory, which ends with its
-   * process.
-   */
+  /** Creates a check; returns null without a store. */
   static @Nullable TopicBrokerPlacementCheck of(
       Connected broker,
       Optional<PlacementStore> store,
       GroupOrOutbox owner,
       Set<String> deadLetterAndShedTopics) {
-    return store.isEmpty() || broker.config().address().scheme().equals("memory")
+    return store.isEmpty()
         ? null
         : new TopicBrokerPlacementCheck(broker, store.get(), owner, deadLetterAndShedTopics);
   }
@@ -160,6 +163,11 @@ final class TopicBrokerPlacementCheck {
     return connectedIdentity != null || disabled;
   }
 
+  /** Whether this instance has recorded a topic that the store did not know for its owner. */
+  boolean hasWrittenFirstRecord() {
+    return hasWrittenFirstRecord;
+  }
+
   /** Whether the store has ever answered. */
   boolean hasStoreAnswered() {
     return hasStoreAnswered;
@@ -199,7 +207,9 @@ final class TopicBrokerPlacementCheck {
 
   private void disableAndWarn(UnreadableTable cause) {
     disabled = true;
-    log.warn(
+    LevelLog.log(
+        log,
+        broker.isInMemory() ? Level.DEBUG : Level.WARN,
         "A change of the broker of {} would not be noticed, and bowline move cannot hold it,"
             + " because {}, and restart",
         owner,
@@ -218,6 +228,9 @@ final class TopicBrokerPlacementCheck {
               .filter(one -> one.topic().equals(topic))
               .findAny()
               .orElse(null);
+      if (broker.isInMemory()) {
+        return Optional.ofNullable(found);
+      }
       if (found != null
           && found.state() == MoveState.ANYWHERE
           && !found.deadLetterAndShedTopics().containsAll(deadLetterAndShedTopics)
@@ -242,6 +255,9 @@ final class TopicBrokerPlacementCheck {
               rollCallToRecord(found));
       try {
         if (next.equals(found) || store.compareAndSet(found, next)) {
+          if (found == null) {
+            hasWrittenFirstRecord = true;
+          }
           recordedTopics.add(topic);
           return Optional.of(next);
         }
@@ -303,7 +319,7 @@ final class TopicBrokerPlacementCheck {
   boolean isOnOtherBroker(TopicBrokerPlacement placement) {
     BrokerIdentity here = connectedIdentity;
     return here != null
-        && placement.state() != MoveState.ANYWHERE
+        && (placement.state() != MoveState.ANYWHERE || broker.isInMemory())
         && (clusterHasChanged() || !(placement.isOn(here) || isChangeAccepted(placement, here)));
   }
 
@@ -313,6 +329,9 @@ final class TopicBrokerPlacementCheck {
    * dead letters of another environment, and the others abandon messages.
    */
   String describeProblem(TopicBrokerPlacement placement) {
+    if (broker.isInMemory()) {
+      return describeStoreOfRealBroker(placement);
+    }
     String topic = placement.topic();
     BrokerIdentity here = connectedIdentity;
     BrokerIdentity other = placement.otherBrokerOfMove();
@@ -358,6 +377,20 @@ final class TopicBrokerPlacementCheck {
             + " To give that up without a restart, or if the store is a copy, as in staging, change"
             + " only the store; run: bowline move %2$s %3$s %1$s --store STORE --old-is-gone")
         .formatted(topic, placement.broker(), here);
+  }
+
+  private String describeStoreOfRealBroker(TopicBrokerPlacement placement) {
+    return ("its store has topic %s on %s, and this instance uses %s, which loses its messages when"
+            + " the process ends. Correct the address, or give this instance another %s."
+            + " acceptBrokerChange does not apply, since it would destroy the messages of the"
+            + " real service")
+        .formatted(
+            placement.topic(),
+            placement.broker(),
+            connectedIdentity,
+            store.servesAnyRealBroker()
+                ? "file"
+                : owner.isOutbox() ? "database or outbox" : "database or group");
   }
 
   private String describeClusterChange(TopicBrokerPlacement placement) {

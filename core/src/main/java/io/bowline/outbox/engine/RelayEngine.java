@@ -106,6 +106,7 @@ public final class RelayEngine implements AutoCloseable {
   private final RelayReadLoop reader;
   private final DueMessageReleaser scheduledMessageReleaser;
   private final OutboxBacklogCounter backlogCounter;
+  private final UnservedOutboxCheck unservedOutboxCheck;
   private final UnroutableKeyRetrier unroutableKeyRetrier;
   private final AtomicBoolean routeProbeRunning = new AtomicBoolean();
   private final RelayLeaseCoordinator leases;
@@ -137,7 +138,13 @@ public final class RelayEngine implements AutoCloseable {
     this.scheduledMessageReleaser = new DueMessageReleaser(outboxLabel, store, clock::nanos);
 
     this.backlogCounter = new OutboxBacklogCounter(store, clock::nanos);
-    this.unroutableKeyRetrier = new UnroutableKeyRetrier(outboxLabel, store, this::canProbeRoutes);
+    this.unservedOutboxCheck =
+        new UnservedOutboxCheck(
+            PlacementStore.of(store).filter(any -> !settings.producer().broker().isInMemory()),
+            store.name(),
+            outboxLabel,
+            clock::nanos);
+    this.unroutableKeyRetrier = new UnroutableKeyRetrier(outboxLabel, store, this::ownsFirstLane);
     this.readerExecutor = machine.pool(1, threadFactoryFor("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), outboxLabel);
     this.ageMeters =
@@ -328,9 +335,12 @@ public final class RelayEngine implements AutoCloseable {
   private void countPendingAndProbeRoutes() {
     try {
       if (backlogCounter.refreshCount().parked() > 0
-          && canProbeRoutes()
+          && ownsFirstLane()
           && routeProbeRunning.compareAndSet(false, true)) {
         senderPool.execute(this::probeRoutes);
+      }
+      if (ownsFirstLane()) {
+        unservedOutboxCheck.warnIfDue();
       }
     } catch (RuntimeException | Error failure) {
       relayLog.logReadFailure(failure);
@@ -338,10 +348,10 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   /**
-   * Whether this relay retries keys that were parked because the broker had no route for them. Only
-   * the owner of lane 0 does.
+   * Whether this relay does the work that one relay does for all, such as retrying keys that were
+   * parked for lack of a route.
    */
-  private boolean canProbeRoutes() {
+  private boolean ownsFirstLane() {
     return !closing && lanes.get(0).isLeasedAndNotReleasing();
   }
 
@@ -357,7 +367,9 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void releaseDueScheduledMessages() {
-    while (!closing && scheduledMessageReleaser.releaseDueScheduledBatch()) {
+    while (!closing
+        && !brokerChangeHold.mustLeaveOutboxUnchanged()
+        && scheduledMessageReleaser.releaseDueScheduledBatch()) {
       onRowsAppended();
     }
   }

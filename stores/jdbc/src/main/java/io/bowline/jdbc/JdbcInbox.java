@@ -110,7 +110,8 @@ public final class JdbcInbox implements AutoCloseable {
   /**
    * An inbox for a group, in the database of the handlers' effects.
    *
-   * @param group the consumer's group; each group has its own messages
+   * @param group the consumer's group; each group has its own messages. The name is stored data,
+   *     like a table's: under a new one, processed messages take effect again
    * @throws IllegalArgumentException if it is blank
    */
   public static JdbcInboxBuilder in(DataSource database, String group) {

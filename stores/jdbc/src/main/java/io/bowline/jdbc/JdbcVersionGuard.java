@@ -115,7 +115,8 @@ public final class JdbcVersionGuard {
   /**
    * A guard for a group, in the database of the handlers' effects.
    *
-   * @param group the consumer's group; each group has its own numbers
+   * @param group the consumer's group; each group has its own numbers. The name is stored data,
+   *     like a table's: under a new one, the guard knows no applied version
    * @throws IllegalArgumentException if it is blank
    */
   public static JdbcVersionGuardBuilder in(DataSource database, String group) {

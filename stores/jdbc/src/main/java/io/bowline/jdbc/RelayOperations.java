@@ -417,11 +417,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   @SuppressWarnings("exports")
   public Optional<PlacementStore> placements() {
-    // A durable producer does not record its broker: its file is locked, so no command could
-    // end the hold of its relay after a broker change.
-    return database instanceof H2FileDataSource
-        ? Optional.empty()
-        : Optional.of(new JdbcBrokerPlacementStore(database));
+    // A durable producer may change its real broker: its file is locked, so no command could
+    // end the hold of its relay.
+    return Optional.of(
+        new JdbcBrokerPlacementStore(database, database instanceof H2FileDataSource));
   }
 
   /**

@@ -327,7 +327,7 @@ final class OutboxRelayTest {
         List.of(),
         logged.list.stream()
             .map(ILoggingEvent::getFormattedMessage)
-            .filter(line -> line.contains("holes-") && line.contains("went back"))
+            .filter(line -> line.contains("holes-") && line.contains("that or a higher one"))
             .toList());
   }
 

@@ -133,7 +133,8 @@ public final class MongoInbox {
    * consumer starts, which fails if the server is standalone or {@link MongoSchema} has not run.
    *
    * @param client the one with which the handlers write
-   * @param group the consumer's group; each group has its own messages
+   * @param group the consumer's group; each group has its own messages. The name is stored data,
+   *     like a table's: under a new one, processed messages take effect again
    * @throws IllegalArgumentException if the group is blank
    */
   public static MongoInbox in(MongoClient client, String database, String group) {

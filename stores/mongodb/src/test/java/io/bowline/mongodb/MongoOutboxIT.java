@@ -26,6 +26,9 @@ import io.bowline.consumer.Postponed;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.StampCodec;
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.TooManyPending;
@@ -33,6 +36,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.LocalMongo;
+import io.bowline.transport.Cluster;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import java.lang.reflect.InvocationHandler;
@@ -43,6 +47,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -346,5 +351,31 @@ final class MongoOutboxIT {
     Patience.until("it is parked", () -> !outbox.parked(1).isEmpty());
     assertTrue(outbox.correct(outbox.parked(1).get(0).token(), message("a", "broken"), "a test"));
     assertEquals(List.of("other", "broken", "behind"), awaitSent(3));
+  }
+
+  @Test
+  void aRelayInMemoryLeavesTheMessagesOfARealBrokerWaiting() throws Exception {
+    PlacementStore placements = outbox.placements().orElseThrow();
+    BrokerIdentity kafka =
+        new BrokerIdentity("kafka", Set.of("real:9092"), new Cluster("", Set.of(), Set.of()));
+    placements.compareAndSet(
+        null,
+        new TopicBrokerPlacement(
+            TopicBrokerPlacement.GroupOrOutbox.outbox(name),
+            "orders",
+            TopicBrokerPlacement.MoveState.SETTLED,
+            kafka,
+            1,
+            null,
+            Set.of()));
+    assertEquals(Duration.ZERO, placements.readLongestWait(name));
+    append(outbox, message("anna", "a1"));
+
+    try (OutboxRelay relay = relay(outbox)) {
+      Patience.until("it is held", () -> relay.health().toString().contains("kafka://real:9092"));
+    }
+
+    assertEquals(List.of(), broker.stored("orders"));
+    Patience.until("the message has an age", () -> !placements.readLongestWait(name).isZero());
   }
 }

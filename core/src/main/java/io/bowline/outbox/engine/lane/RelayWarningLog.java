@@ -86,8 +86,10 @@ public final class RelayWarningLog {
     if (!expected) {
       throttledLog.warn(
           "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
-              + " that or a higher one: the database went back, as after a restore or a failover,"
-              + " or forgetKeys has deleted the key's counter."
+              + " that or a higher one. A key is numbered from 1 again after its source or"
+              + " application was renamed, or forgetKeys deleted its counter. Otherwise the"
+              + " database may have been restored or failed over, or PostgreSQL was moved by"
+              + " logical replication, and its sequences need setval: see docs/operation/outbox.md."
               + " It is sent all the same; a version guard dead-letters it unless it is a"
               + " duplicate. Logged at most once a minute",
           LogSafeText.escape(OutboxRowAccessors.messageId(row)),

@@ -68,7 +68,7 @@ final class NumberedRowRetryTest {
     }
     return appender.list.stream()
         .map(ILoggingEvent::getFormattedMessage)
-        .anyMatch(text -> text.contains(id) && text.contains("went back"));
+        .anyMatch(text -> text.contains(id) && text.contains("that or a higher one"));
   }
 
   @Test

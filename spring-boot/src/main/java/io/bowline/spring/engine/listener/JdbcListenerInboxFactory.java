@@ -79,6 +79,11 @@ public record JdbcListenerInboxFactory(
   }
 
   @Override
+  public boolean sharesTransactions(Listener listener) {
+    return messagesPerTransaction(listener) > 1;
+  }
+
+  @Override
   public Inbox open(Listener listener) {
     InboxBatchHandler oneByOne =
         (messages, connection) ->

@@ -22,6 +22,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
 
@@ -35,7 +38,9 @@ public record ListenerConsumerStarter(
     ObjectProvider<ConsumerCustomizer> customizers,
     ObjectProvider<HandlerInterceptor> interceptors,
     Environment environment,
-    ListenerTopicOverlapCheck topicOverlapCheck) {
+    ListenerTopicOverlapCheck topicOverlapCheck,
+    ListenerStartContext startContext) {
+  private static final Logger log = LoggerFactory.getLogger(ListenerConsumerStarter.class);
 
   /** The most topics of one pattern. */
   private static final int MAX_TOPICS_PER_PATTERN = 100;
@@ -44,6 +49,8 @@ public record ListenerConsumerStarter(
   public void validateAndRegister(List<Listener> listeners) {
     listeners.forEach(one -> requireGapAndAttemptStores(one.settings()));
     listeners.forEach(this::registerTopicsRejectingOverlap);
+    listeners.forEach(
+        one -> startContext.declaredGroups.add(one.settings().annotationValues().group()));
     if (!listeners.isEmpty()) {
       new ListenerTopicRegistrar(
               brokers.topics(),
@@ -190,9 +197,27 @@ public record ListenerConsumerStarter(
     return needed;
   }
 
-  /** Changes the concurrency of all these listeners, or of none if one cannot follow. */
-  public void setConcurrency(List<ListenerLifecycle> listeners, int calls) {
+  /** Throws if one of these listeners cannot have a rate limit. */
+  public void requireRateCanBeLimited(List<ListenerLifecycle> listeners) {
+    for (ListenerLifecycle run : listeners) {
+      if (run.listener.settings().sharesTransactions()
+          && requireInboxFactory(run.listener).sharesTransactions(run.listener)) {
+        throw CallLimits.rateOfSharedTransactionsError("Listener " + run.id());
+      }
+    }
+  }
+
+  /**
+   * Changes the concurrency of the listeners of one id, or of none if one cannot follow. A serial
+   * listener beside concurrent ones is left out, since its method may not be thread-safe.
+   */
+  public void setConcurrency(List<ListenerLifecycle> ofId, int calls) {
     CallLimits.requireValidConcurrency(calls);
+    List<ListenerLifecycle> concurrent =
+        ofId.stream()
+            .filter(run -> !run.listener.settings().concurrency().equals(Optional.of(1)))
+            .toList();
+    List<ListenerLifecycle> listeners = concurrent.isEmpty() ? ofId : concurrent;
     for (ListenerLifecycle run : listeners) {
       if (calls > 1 && run.listener.settings().keepsOrderOfPortedQueue()) {
         throw new IllegalStateException(
@@ -200,7 +225,16 @@ public record ListenerConsumerStarter(
                 .formatted(run.id(), calls));
       }
     }
-    for (ListenerLifecycle run : listeners) {
+    for (ListenerLifecycle run : ofId) {
+      if (!listeners.contains(run)) {
+        log.info(
+            "{} keeps its configured concurrency of 1, while the other listeners with id {} get {}."
+                + " To change it too, give it an id of its own",
+            run.listener,
+            run.id(),
+            calls);
+        continue;
+      }
       run.limits.setConcurrency(calls);
       if (run.listener.settings().hasInbox()) {
         requireInboxFactory(run.listener).onConcurrencyChanged(run.listener.settings(), calls);
@@ -311,7 +345,14 @@ public record ListenerConsumerStarter(
             applyStoresAndCustomizers(builder, listener);
             limits.applyTo(builder);
             ReliableConsumer consumer =
-                inbox == null ? startWithoutInbox(builder, listener) : inbox.startConsumer(builder);
+                startContext
+                    .captureThreadContextOnce()
+                    .call(
+                        "bowline-start-" + declared.id(),
+                        () ->
+                            inbox == null
+                                ? startWithoutInbox(builder, listener)
+                                : inbox.startConsumer(builder));
             limits.addConsumer(consumer);
             auditTopic(broker, topic, settings);
             return consumer;
@@ -353,6 +394,17 @@ public record ListenerConsumerStarter(
     BowlineListener annotation = listener.methods().get(0).annotation();
     interceptors.orderedStream().forEach(builder::intercept);
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
+    startContext.testStores.applyTo(builder);
+    builder.describeService(startContext.declaredGroups::contains, findRetryStore());
+  }
+
+  private @Nullable RetryStore findRetryStore() {
+    try {
+      return retryStores.getIfUnique();
+    } catch (BeansException unavailable) { // as with a routing data source
+      log.debug("The service has no retry store to check for unread messages", unavailable);
+      return null;
+    }
   }
 
   private static ReliableConsumer startWithoutInbox(ConsumerBuilder builder, Listener listener) {

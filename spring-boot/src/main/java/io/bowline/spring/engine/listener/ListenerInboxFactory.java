@@ -47,6 +47,14 @@ public interface ListenerInboxFactory {
     return false;
   }
 
+  /**
+   * Whether the messages of a listener do share transactions, which its setting alone does not
+   * decide.
+   */
+  default boolean sharesTransactions(Listener listener) {
+    return false;
+  }
+
   /** The tables that a listener with an inbox waits for before it starts. */
   default List<String> requiredTables() {
     return List.of("bowline_inbox");

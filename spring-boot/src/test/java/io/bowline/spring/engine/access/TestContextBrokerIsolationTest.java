@@ -6,13 +6,24 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.spring.Billing;
 import io.bowline.spring.BowlineAutoConfiguration;
 import io.bowline.spring.BowlineJdbcAutoConfiguration;
+import io.bowline.spring.BowlineListener;
+import io.bowline.spring.BowlineListenerAutoConfiguration;
 import io.bowline.spring.BrokerAwayTest;
+import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.Cluster;
 import java.util.List;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -63,6 +74,79 @@ final class TestContextBrokerIsolationTest {
 
   @TestPropertySource(properties = "bowline.address=memory://with-another-outbox")
   static class SecondWithOutbox extends FirstWithOutbox {}
+
+  @ImportAutoConfiguration({
+    BowlineAutoConfiguration.class,
+    BowlineJdbcAutoConfiguration.class,
+    BowlineListenerAutoConfiguration.class
+  })
+  static class WithUsedDatabase extends Billing.Noting {
+    @Bean
+    static DataSource database() {
+      DataSource database =
+          new DriverManagerDataSource("jdbc:h2:mem:" + NAME + "-used;DB_CLOSE_DELAY=-1");
+      JdbcSchema.of(database).create();
+      BrokerIdentity kafka =
+          new BrokerIdentity("kafka", Set.of("real:9092"), new Cluster("", Set.of(), Set.of()));
+      for (GroupOrOutbox owner :
+          List.of(
+              GroupOrOutbox.outbox("shop"), GroupOrOutbox.group(Billing.GROUP, Billing.TOPIC))) {
+        new JdbcBrokerPlacementStore(database)
+            .compareAndSet(
+                null,
+                new TopicBrokerPlacement(
+                    owner,
+                    Billing.TOPIC,
+                    TopicBrokerPlacement.MoveState.SETTLED,
+                    kafka,
+                    1,
+                    null,
+                    Set.of()));
+      }
+      return database;
+    }
+
+    @Bean
+    static JdbcTransactionManager transactions(DataSource database) {
+      return new JdbcTransactionManager(database);
+    }
+
+    @BowlineListener(
+        topic = Billing.TOPIC,
+        group = Billing.GROUP,
+        deadLetters = Billing.DEAD,
+        inbox = true)
+    void bill(String order) {
+      seen().add(order);
+    }
+  }
+
+  @ContextConfiguration(classes = WithUsedDatabase.class)
+  @TestPropertySource(
+      properties = {
+        "spring.application.name=shop",
+        "bowline.address=memory://on-a-used-database",
+        "bowline.outbox.name=shop",
+        "bowline.listener.gap-store=true",
+        "bowline.listener.retry-store.after=1s"
+      })
+  static class OnUsedDatabase {}
+
+  @Test
+  void aContextRunsBesideTheStoresOfARealService() throws Exception {
+    TestContext test = new TestContextManager(OnUsedDatabase.class).getTestContext();
+    try {
+      assertNotEquals("shop", outboxOf(test));
+      JdbcOutbox outbox = test.getApplicationContext().getBean(JdbcOutbox.class);
+      outbox.inTransaction(connection -> outbox.append(connection, Billing.order("one")));
+      List<Object> seen = test.getApplicationContext().getBean(WithUsedDatabase.class).seen();
+      Patience.until("it is billed", () -> seen.contains("one"));
+      DataSource database = test.getApplicationContext().getBean(DataSource.class);
+      assertEquals(Set.of(), JdbcRetryStore.in(database).groups(Billing.TOPIC));
+    } finally {
+      test.markApplicationContextDirty(null);
+    }
+  }
 
   private static String outboxOf(TestContext test) {
     return test.getApplicationContext().getBean(JdbcOutbox.class).name();

@@ -3,6 +3,11 @@ package io.bowline.jdbc.engine.move;
 
 import io.bowline.engine.UnreadableTable;
 import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.outbox.OutboxRows;
+import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.outbox.ScheduledMessageRows;
+import io.bowline.jdbc.engine.retry.JdbcRetryKeyAdmin;
+import io.bowline.jdbc.engine.retry.RetryQueueRows;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
@@ -12,6 +17,8 @@ import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacementCodec;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class JdbcBrokerPlacementStore implements PlacementStore {
   private static final RequiredTable TABLE =
       new RequiredTable("bowline_gap_chain", "lane_key, chain_key, source, epoch, state, saved_at");
+
   private static final String SOURCE_COLUMN_OF_PLACEMENT_ROWS = "bowline-placement";
 
   private static final String SELECT_STATE_WHERE = "select state from bowline_gap_chain where ";
@@ -65,11 +73,22 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
           "select distinct topic from bowline_outbox where outbox = ?");
 
   private final DataSource database;
+  private final boolean servesAnyRealBroker;
   private final JdbcTransactionRunner transactions;
 
   public JdbcBrokerPlacementStore(DataSource database) {
+    this(database, false);
+  }
+
+  public JdbcBrokerPlacementStore(DataSource database, boolean servesAnyRealBroker) {
+    this.servesAnyRealBroker = servesAnyRealBroker;
     this.database = database;
     this.transactions = new JdbcTransactionRunner(database, TABLE);
+  }
+
+  @Override
+  public boolean servesAnyRealBroker() {
+    return servesAnyRealBroker;
   }
 
   @Override
@@ -128,6 +147,28 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
                     t.queryNowMillis()))
         .stream()
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  @Override
+  public Duration readLongestWait(String outbox) {
+    return transactions.run(
+        "Reading the oldest message of outbox " + outbox,
+        t -> {
+          Duration waited = new OutboxRows(t, outbox).countPending(1).oldest();
+          return OutboxTables.SCHEDULED.isReadable(t)
+              ? Collections.max(
+                  List.of(waited, new ScheduledMessageRows(t, outbox).readOverdueTime()))
+              : waited;
+        });
+  }
+
+  @Override
+  public long countStoredRetries(String topic, String group) {
+    // A service may have none of the tables, and a failing query would enter the database's log.
+    JdbcTransactionRunner anyTables = new JdbcTransactionRunner(database);
+    return anyTables.run("Looking for a retry store", RetryQueueRows.TABLE::isReadable)
+        ? new JdbcRetryKeyAdmin(anyTables, topic, group).summary().messages()
+        : 0;
   }
 
   @Override

@@ -133,7 +133,7 @@ public final class ScheduledMessageRows {
     return transaction.countWithLimit(SELECT_ROWS_TO_COUNT, outboxName, maxCount);
   }
 
-  Duration readOverdueTime() throws SQLException {
+  public Duration readOverdueTime() throws SQLException {
     transaction.forceIndexes();
     String first =
         transaction

@@ -13,9 +13,12 @@ import com.mongodb.client.model.Updates;
 import io.bowline.engine.RowKeyDigest;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
+import io.bowline.mongodb.engine.outbox.OutboxDocuments;
+import io.bowline.mongodb.engine.outbox.OutboxLeaseDocuments;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacementCodec;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
@@ -133,6 +136,13 @@ public final class MongoBrokerPlacementStore implements PlacementStore {
                         .projection(Projections.include("messageId"))
                         .first())
                 .map(row -> row.getString("messageId")));
+  }
+
+  @Override
+  public Duration readLongestWait(String outbox) {
+    return new OutboxDocuments(mongo, outbox, new OutboxLeaseDocuments(mongo, outbox))
+        .countPending(1)
+        .oldest();
   }
 
   @Override

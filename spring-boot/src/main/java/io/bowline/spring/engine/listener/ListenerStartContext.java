@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.engine.InheritedThreadContext;
+import io.bowline.spring.engine.access.TestContextStoreIsolation;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the consumers of listeners share with their application, whenever they start. Thread-safe.
+ */
+public final class ListenerStartContext {
+  final TestContextStoreIsolation testStores = new TestContextStoreIsolation();
+
+  /** The groups of all listeners, running or not. */
+  final Set<String> declaredGroups = ConcurrentHashMap.newKeySet();
+
+  private @Nullable InheritedThreadContext threadContext;
+
+  /**
+   * Returns the context of the thread that called this first, which starts the application. A
+   * listener that an operator starts later must not inherit that operator's login.
+   */
+  public synchronized InheritedThreadContext captureThreadContextOnce() {
+    if (threadContext == null) {
+      threadContext = new InheritedThreadContext();
+    }
+    return threadContext;
+  }
+}
