@@ -8,9 +8,8 @@ import java.util.Map;
 
 /** A rolling deployment on Kafka. */
 class KafkaDeploymentIT extends DeploymentConformance {
-  /** Each round of a rebalance lasts until the next heartbeat, by default 3 s. */
   Map<String, String> properties() {
-    return Map.of("heartbeat.interval.ms", "500");
+    return Map.of();
   }
 
   @Override

@@ -58,6 +58,12 @@ public final class KafkaClientSettings {
    */
   private static final Duration MAX_REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
+  /**
+   * With the classic group protocol, a member learns of a rebalance by its next heartbeat, and a
+   * partition that moves needs two rebalances. The client's default is 3 s.
+   */
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
+
   private static final int MAX_POLL_RECORDS = 500;
 
   /**
@@ -340,6 +346,9 @@ public final class KafkaClientSettings {
     if (!"consumer".equalsIgnoreCase(protocol.toString())) {
       settings.putIfAbsent(
           "partition.assignment.strategy", CooperativeStickyAssignor.class.getName());
+      settings.putIfAbsent(
+          "heartbeat.interval.ms",
+          toPositiveMillis(Durations.min(HEARTBEAT_INTERVAL, sessionTimeout().dividedBy(3))));
     }
     settings.put("group.id", spec.group());
     settings.put("enable.auto.commit", false);

@@ -12,6 +12,7 @@ import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -53,6 +54,10 @@ final class KafkaRequestErrorRules {
               InconsistentGroupProtocolException.class,
               "Members of this group share lanes in another way: set group.protocol or"
                   + " partition.assignment.strategy to theirs, or use another group"),
+          pollRefusalRule(
+              InvalidSessionTimeoutException.class,
+              "Set session.timeout.ms to a value that the broker allows, by default from 6000 to"
+                  + " 1800000"),
           pollRefusalRule(FencedInstanceIdException.class, "Another member took its place"),
           pollRefusalRule(
               UnsupportedVersionException.class,

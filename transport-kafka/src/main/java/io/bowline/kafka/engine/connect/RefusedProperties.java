@@ -61,7 +61,8 @@ final class RefusedProperties {
           refuseAlways("group.id", "name the group when you subscribe"),
           refuseAlways(
               "group.instance.id",
-              "all subscriptions of a transport would share it and fence each other"),
+              "all subscriptions of a transport would share it and fence each other. To shorten the"
+                  + " wait after a crash, lower session.timeout.ms instead"),
           allowOnly(
               "check.crcs",
               Set.of("true"),

@@ -117,6 +117,21 @@ final class KafkaClientSettingsTest {
     assertPassedOn(AdminClientConfig.configNames(), settings.forAdmin(), name, value);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'',500",
+    "?session.timeout.ms=10000,500",
+    "?session.timeout.ms=300,100",
+    "?heartbeat.interval.ms=3000,3000",
+    "?group.protocol=consumer,null"
+  })
+  void theClassicProtocolHasQuickHeartbeatsUnlessTheUserSetsThem(String query, String millis) {
+    Map<String, Object> settings =
+        KafkaClientSettings.of(config("kafka://h" + query)).forConsumer(SPEC, 1);
+    assertEquals(millis, String.valueOf(settings.get("heartbeat.interval.ms")));
+    assertDoesNotThrow(() -> new ConsumerConfig(settings));
+  }
+
   private static void assertPassedOn(
       Set<String> known, Map<String, Object> settings, String name, String value) {
     if (!known.contains(name)) {

@@ -31,6 +31,7 @@ import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidPidMappingException;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.NetworkException;
@@ -169,6 +170,7 @@ final class KafkaErrorClassifierTest {
         arguments(moment, new InvalidTopicException("a b"), REFUSED),
         arguments(moment, new InvalidGroupIdException(""), REFUSED),
         arguments(moment, new InconsistentGroupProtocolException("range"), REFUSED),
+        arguments(moment, new InvalidSessionTimeoutException("too short"), REFUSED),
         arguments(moment, new FencedInstanceIdException("twin"), REFUSED),
         arguments(moment, new UnsupportedVersionException("old"), REFUSED),
         arguments(moment, new IllegalStateException("closed"), UNKNOWN),
