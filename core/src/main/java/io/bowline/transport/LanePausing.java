@@ -4,6 +4,7 @@ package io.bowline.transport;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 
 /**
  * A {@linkplain Subscription#capability capability} of a subscription whose {@link
@@ -53,6 +54,24 @@ public interface LanePausing {
    * @param messages at least 0; {@link Integer#MAX_VALUE} for no limit
    */
   default void limitReadAhead(int messages) {}
+
+  /**
+   * Says that this member starts no messages for now, because it is paused or closing. A transport
+   * whose fetches keep messages from other members should fetch nothing until {@link
+   * #resumeFetching}. In the polls that follow, it should also return to the broker what it has not
+   * delivered, as far as the order allows. It may be called again, and must not wait. Does nothing
+   * by default.
+   *
+   * @param abandonedLanes the lanes of which this member will accept nothing more, so that their
+   *     unsettled deliveries may be returned too
+   */
+  default void suspendFetching(Set<Integer> abandonedLanes) {}
+
+  /**
+   * Ends the effect of {@link #suspendFetching}, if there is one. It is called often, and must not
+   * wait. Does nothing by default.
+   */
+  default void resumeFetching() {}
 
   /**
    * The most members to which the broker delivers at the same time, where members share lanes. The

@@ -15,6 +15,7 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -181,6 +182,7 @@ final class PollLoop {
     }
     subscriptionState.prefetching().ifPresent(this::reportDemandIfDue);
     if (!subscriptionState.holdsLanesAlone()) {
+      suspendFetchingWhilePaused();
       limitReadAhead();
     }
     Duration wait = awaits ? Duration.ZERO : pollWait.nextWait(heldMessages.messageCount());
@@ -225,6 +227,14 @@ final class PollLoop {
         && !subscriptionState.lanePausing().fencedLanes().containsKey(lane);
   }
 
+  private void suspendFetchingWhilePaused() {
+    if (parts.gate().isPaused()) {
+      subscriptionState.lanePausing().suspendFetching(Set.of());
+    } else {
+      subscriptionState.lanePausing().resumeFetching();
+    }
+  }
+
   /** Leaves to other members the messages of shared lanes that would only wait here. */
   private void limitReadAhead() {
     int running = 0;
@@ -263,6 +273,15 @@ final class PollLoop {
             && AssignedLaneState.runningCount(heldMessages.allLanes())
                 < parts.limits().maxRunningCalls(),
         starvedLanes);
+  }
+
+  LaneSharing laneSharing() {
+    boolean shared = !subscriptionState.holdsLanesAlone();
+    return new LaneSharing(
+        shared && subscriptionState.lanePausing().deliversAfterSettling(),
+        shared
+            && TransportCapabilityLookup.lossFacts(subscriptionState.subscription())
+                .deliversInTurns());
   }
 
   SubscriptionDrainer drainer() {

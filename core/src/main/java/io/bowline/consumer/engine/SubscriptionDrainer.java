@@ -20,6 +20,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -227,7 +228,11 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
   private void awaitRunningHandlers(List<AssignedLaneState> leavingLanes) {
     while (AssignedLaneState.runningCount(leavingLanes) > 0
         && clock.instant().isBefore(leaveDeadline)) {
+      // Read first, so that every result of these lanes is acknowledged before they are returned.
+      List<AssignedLaneState> idle =
+          leavingLanes.stream().filter(lane -> lane.runningCount() == 0).toList();
       acknowledger.awaitAndSettleAll(1);
+      abandonToOtherMembers(idle);
       // A prefetching subscription is not polled once no message is in memory, since it would
       // fetch new ones.
       if (heldMessages.messageCount() > 0 || !subscriptionState.isPrefetching()) {
@@ -235,6 +240,15 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
       }
     }
     acknowledger.settleAll();
+    abandonToOtherMembers(leavingLanes);
+  }
+
+  /** Fetches no more, and lets a transport that shares lanes return the messages of these. */
+  private void abandonToOtherMembers(List<AssignedLaneState> lanes) {
+    Set<Integer> abandoned = new HashSet<>();
+    lanes.forEach(lane -> abandoned.add(lane.lane));
+    heldMessages.lanesAwaitingGapStore().forEach(abandoned::remove);
+    subscriptionState.lanePausing().suspendFetching(abandoned);
   }
 
   private void runLoggingFailure(Runnable step) {
@@ -275,6 +289,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
    */
   private void awaitGapStoreClaim(
       RequiredStore store, boolean mayReturn, BooleanSupplier pauseUnlessClosing) {
+    subscriptionState.lanePausing().suspendFetching(Set.of());
     do {
       storeOutageDetector.startWaitingFor(store);
       while (storeOutageDetector.hasUnansweredProbe(store)) {

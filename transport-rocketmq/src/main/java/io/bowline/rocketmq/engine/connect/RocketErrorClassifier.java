@@ -205,6 +205,11 @@ public final class RocketErrorClassifier {
         || (cause instanceof ForbiddenException && !messageContains(cause, "no readable queue"));
   }
 
+  /** Whether the proxy does not allow the lease that a request asked for. */
+  public static boolean isInvisibleTimeRefused(Throwable cause) {
+    return hasCode(cause, Code.ILLEGAL_INVISIBLE_TIME);
+  }
+
   /**
    * Whether a failure has the given response code, which RocketMQ's client reveals only in the
    * exception's text.

@@ -56,6 +56,7 @@ public final class ProxyConsumer {
   private final ProxyConnections connections;
   private final ProxyRpcClient rpcClient;
   private final ProxySessions sessions;
+  private volatile int deliveryLimit;
 
   /** Creates a member, which must be closed. Topic and group are RocketMQ's own names. */
   public ProxyConsumer(RocketClient client, String topic, String group, TagFilter tags) {
@@ -107,9 +108,11 @@ public final class ProxyConsumer {
   private void joinAtProxy(ProxyAddress proxy) {
     for (int tried = 1; ; tried++) {
       try {
-        client.awaitRequest(
-            "joining group " + group.getName() + " for topic " + topic.getName(),
-            () -> sessions.ensureRegistered(proxy));
+        Settings ofGroup =
+            client.awaitRequest(
+                "joining group " + group.getName() + " for topic " + topic.getName(),
+                () -> sessions.ensureRegistered(proxy));
+        deliveryLimit = ofGroup.getBackoffPolicy().getMaxAttempts();
         return;
       } catch (TransportException e) {
         if (tried == MAX_JOIN_ATTEMPTS || !RocketErrorClassifier.isGroupMissing(e)) {
@@ -118,6 +121,14 @@ public final class ProxyConsumer {
         RocketClient.pauseBeforeRetry();
       }
     }
+  }
+
+  /**
+   * After how many deliveries the proxy moves a message to the broker's dead-letter topic, as it
+   * reported when this member joined; 0 if it did not.
+   */
+  public int deliveryLimit() {
+    return deliveryLimit;
   }
 
   /** Receives from all queues of this queue's master, and waits for a first message. */

@@ -58,6 +58,7 @@ final class AckAndRenewalSender {
 
   private final List<LeasedMessage> acksToRetry = new ArrayList<>();
   private List<CompletableFuture<?>> acksInFlight = new ArrayList<>();
+  private final List<CompletableFuture<?>> returnsInFlight = new ArrayList<>();
   private long nextAckRetryNanos;
 
   AckAndRenewalSender(
@@ -247,6 +248,18 @@ final class AckAndRenewalSender {
   }
 
   /**
+   * Makes a batch visible to other members at once, and stops holding it. If a request fails, the
+   * batch is delivered again when its lease ends.
+   */
+  void returnBatch(List<LeasedMessage> batch) {
+    returnsInFlight.removeIf(CompletableFuture::isDone);
+    for (LeasedMessage each : batch) {
+      returnsInFlight.add(member.consumer().changeInvisibleTime(each.view, MIN_INVISIBLE_TIME));
+      heldMessages.remove(each);
+    }
+  }
+
+  /**
    * Makes all held messages visible to other members at once, after acknowledging the accepted
    * ones.
    *
@@ -259,7 +272,7 @@ final class AckAndRenewalSender {
     sendAcks();
     awaitAcks();
     processAnswers();
-    List<CompletableFuture<?>> changes = new ArrayList<>();
+    List<CompletableFuture<?>> changes = new ArrayList<>(returnsInFlight);
     int unprocessed = 0;
     for (LeasedMessage each : heldMessages.all()) {
       if (each.state != MessageState.LEASE_EXPIRED) {

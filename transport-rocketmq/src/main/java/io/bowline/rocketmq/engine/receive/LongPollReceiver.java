@@ -170,6 +170,10 @@ public final class LongPollReceiver {
     connection.answered(this);
   }
 
+  synchronized boolean hasOpenReceives() {
+    return totalOpenReceives > 0;
+  }
+
   /** Waits until no more messages can arrive; false if that took too long. */
   synchronized boolean awaitReceivesEnded(Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
@@ -279,7 +283,11 @@ public final class LongPollReceiver {
       fatalFailure =
           new TransportException(
               Verdict.REFUSED,
-              "Receiving for " + member.topicAndGroup() + " cannot go on: " + what,
+              "Receiving for "
+                  + member.topicAndGroup()
+                  + " cannot go on: "
+                  + what
+                  + adviceFor(cause),
               cause);
       stop();
     }
@@ -309,6 +317,13 @@ public final class LongPollReceiver {
     workers.runAfter(
         Duration.ofNanos(master.backoff.recordFailure(System.nanoTime())),
         () -> resumeReceiving(master));
+  }
+
+  private String adviceFor(Throwable refusal) {
+    return RocketErrorClassifier.isInvisibleTimeRefused(refusal)
+        ? ". The proxy does not allow invisible=%dms. Set a time between its minInvisibleTimeMillsForRecv and maxInvisibleTimeMills, by default 10 s and 12 hours"
+            .formatted(member.invisibleTime().toMillis())
+        : "";
   }
 
   private synchronized void resumeReceiving(MasterReceiveState master) {

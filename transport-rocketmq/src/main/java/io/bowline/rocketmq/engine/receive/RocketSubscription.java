@@ -47,6 +47,20 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   private static final String RETRY_TOPIC_BLOCKED_REASON =
       "its RocketMQ retry topic delivers nothing more until its batch is settled";
 
+  /**
+   * How long a member that has stopped fetching keeps its idle batches while it has open receives.
+   * Those cannot be withdrawn, and may get a returned batch back, which counts as a delivery.
+   */
+  private static final Duration OPEN_RECEIVE_GRACE = Duration.ofMillis(500);
+
+  /** A batch is returned early only if this many deliveries are left before its group's limit. */
+  private static final int MIN_DELIVERIES_LEFT = 10;
+
+  private static final Duration CLOSING_CHECK_INTERVAL = Duration.ofMillis(20);
+
+  /** Since when a member fetches nothing, and the lanes of which it will accept nothing more. */
+  private record Suspension(long sinceNanos, Set<Integer> abandonedLanes) {}
+
   private final RocketGroupMember member;
   private final LongPollReceiver receiver;
   private final RocketReceiveLimits receiveLimits;
@@ -91,6 +105,11 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   /** Whether a message of another client has arrived, which may use any queue. */
   private boolean sawForeignMessage;
+
+  private @Nullable Suspension suspension;
+
+  /** How many unprocessed messages were returned since fetching was suspended. */
+  private int returnedEarlyCount;
 
   private boolean closed;
 
@@ -205,9 +224,47 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
           member.invisibleTime());
       endLeases(heldMessages.onLeaseLost(lost));
     }
+    returnIdleBatchesIfSuspended(now);
     ackAndRenewalSender.renewDueLeases(now);
     ackAndRenewalSender.retryAcksIfDue(now);
     ackAndRenewalSender.sendAcks();
+  }
+
+  @Override
+  public void suspendFetching(Set<Integer> abandonedLanes) {
+    long since = suspension == null ? System.nanoTime() : suspension.sinceNanos;
+    suspension = new Suspension(since, Set.copyOf(abandonedLanes));
+    updateDemand(0);
+  }
+
+  @Override
+  public void resumeFetching() {
+    suspension = null;
+    returnedEarlyCount = 0;
+  }
+
+  /** Unlocks the queues on which this member does no work, so that other members can read them. */
+  private void returnIdleBatchesIfSuspended(long now) {
+    if (suspension == null
+        || (now - suspension.sinceNanos < OPEN_RECEIVE_GRACE.toNanos()
+            && receiver.hasOpenReceives())) {
+      return;
+    }
+    for (List<LeasedMessage> batch : heldMessages.findIdleBatches(suspension.abandonedLanes)) {
+      if (batch.stream().allMatch(this::mayReturnEarly)) {
+        returnedEarlyCount +=
+            (int) batch.stream().filter(each -> each.state != MessageState.ACCEPTED).count();
+        ackAndRenewalSender.returnBatch(batch);
+        endLeases(batch);
+      }
+    }
+  }
+
+  /** A renewal in flight could overtake the return, and lock the queue for another lease. */
+  private boolean mayReturnEarly(LeasedMessage held) {
+    return !leases.isRenewing(held)
+        && held.view.getDeliveryAttempt() + MIN_DELIVERIES_LEFT
+            <= member.consumer().deliveryLimit();
   }
 
   private void reportLosses() {
@@ -359,7 +416,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       int batch = RocketSettings.MAX_MESSAGES_PER_RECEIVE;
       capacity = Math.min(capacity, (readAheadLimit + batch - 1) / batch * batch);
     }
-    receiver.updateDemand(capacity, receivedSinceLastDemand);
+    receiver.updateDemand(suspension == null ? capacity : 0, receivedSinceLastDemand);
     receivedSinceLastDemand = 0;
   }
 
@@ -495,6 +552,23 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     return true; // in an ordered group, a queue has only one batch in flight
   }
 
+  /**
+   * Waits for the open receives, which can take seconds, and meanwhile acknowledges and returns
+   * messages as a poll does. Returns false if they did not end in time.
+   */
+  private boolean awaitReceivesEnded() throws InterruptedException {
+    long end = System.nanoTime() + member.closeTimeout().toNanos();
+    while (!receiver.awaitReceivesEnded(CLOSING_CHECK_INTERVAL)) {
+      if (end - System.nanoTime() <= 0) {
+        return false;
+      }
+      if (suspension != null) {
+        processPendingWork();
+      }
+    }
+    return true;
+  }
+
   @Override
   public void close() {
     if (closed) {
@@ -506,11 +580,13 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     boolean interrupted = Thread.interrupted();
     try {
       retryAndLossMailbox.closeAndAwaitUnlock(member.closeTimeout());
-      if (!receiver.awaitReceivesEnded(member.closeTimeout())) {
+      if (!awaitReceivesEnded()) {
         log.warn("{}: a receive did not end in {}", member.topicAndGroup(), member.closeTimeout());
       }
     } catch (InterruptedException e) {
       interrupted = true;
+    } catch (RuntimeException e) {
+      log.warn("{}: returning messages failed, and is tried again", member.topicAndGroup(), e);
     }
     try {
       for (LongPollReceiver.ReceivedBatch batch = receiver.pollBatch();
@@ -519,7 +595,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
         registerBatch(batch);
       }
       reportLosses();
-      int handedBack = ackAndRenewalSender.flushAcksAndReleaseLeases();
+      int handedBack = returnedEarlyCount + ackAndRenewalSender.flushAcksAndReleaseLeases();
       log.info("Left {}, returned {} messages", member.topicAndGroup(), handedBack);
     } finally {
       member.consumer().close(); // else heartbeats keep the member in the group

@@ -9,8 +9,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.jspecify.annotations.Nullable;
 
@@ -362,6 +364,25 @@ final class UnsettledMessageTracker {
    */
   boolean isAtOrAfterLostLease(LeasedMessage message) {
     return message.position.offset() >= message.batch.firstLostOffset;
+  }
+
+  /**
+   * The batches that lock an ordered queue although no work on them is left here: each message was
+   * never handed out, or is of an abandoned lane. A batch stays until its acknowledgements are
+   * answered, since the broker ignores those of a batch that it has delivered again.
+   */
+  List<List<LeasedMessage>> findIdleBatches(Set<Integer> abandonedLanes) {
+    Predicate<LeasedMessage> isIdle =
+        each ->
+            each.inOrderedGroup
+                && each.state != MessageState.LEASE_EXPIRED
+                && (each.state == MessageState.WAITING
+                    || abandonedLanes.contains(each.delivery.lane()));
+    return batchesByQueue.values().stream()
+        .map(batch -> List.copyOf(batch.heldByOffset.values()))
+        .filter(batch -> !batch.isEmpty() && batch.get(0).state != MessageState.ACCEPTED)
+        .filter(batch -> batch.stream().allMatch(isIdle))
+        .toList();
   }
 
   List<LeasedMessage> all() {

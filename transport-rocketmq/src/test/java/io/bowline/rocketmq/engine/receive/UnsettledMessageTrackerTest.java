@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.message.Message;
@@ -64,6 +65,26 @@ final class UnsettledMessageTrackerTest {
     List<Long> offsets = new ArrayList<>();
     some.forEach(each -> offsets.add(each.position.offset()));
     return offsets;
+  }
+
+  @Test
+  void aBatchIsIdleOnlyIfEachMessageIsUndeliveredOrAbandoned() {
+    arrive(Views.popped(ids.get(0), 0, 1), 0);
+    arrive(Views.popped(ids.get(1), 1, 1), 1);
+    List<List<LeasedMessage>> whole = List.of(List.of(at(0), at(1)));
+    assertEquals(whole, heldMessages.findIdleBatches(Set.of()));
+    heldMessages.handOut(2, lane -> 99, 0);
+    assertEquals(List.of(), heldMessages.findIdleBatches(Set.of(0)));
+    assertEquals(whole, heldMessages.findIdleBatches(Set.of(0, 1)));
+  }
+
+  @Test
+  void aBatchIsNotIdleUntilItsAcknowledgementsAreAnswered() {
+    handOut(2);
+    heldMessages.accept(at(0));
+    assertEquals(List.of(), heldMessages.findIdleBatches(Set.of(0)));
+    heldMessages.remove(at(0));
+    assertEquals(List.of(List.of(at(1))), heldMessages.findIdleBatches(Set.of(0)));
   }
 
   @Test
