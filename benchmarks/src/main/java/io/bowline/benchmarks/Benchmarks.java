@@ -10,6 +10,7 @@ import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.measure.BenchmarkOptions.BenchmarkKind;
 import io.bowline.benchmarks.outbox.DurableFileScenario;
 import io.bowline.benchmarks.outbox.OutboxBenchmarkRunner;
+import io.bowline.benchmarks.pauses.PausesScenario;
 import io.bowline.benchmarks.quiet.IdleConsumerScenario;
 import io.bowline.benchmarks.search.TextSearchScenario;
 import io.bowline.benchmarks.send.HighLatencyBurstScenario;
@@ -97,6 +98,9 @@ public final class Benchmarks {
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.SEARCH)) {
       TextSearchScenario.run(options, out);
+    }
+    if (options.benchmarkKinds().contains(BenchmarkKind.PAUSES)) {
+      new PausesScenario(options, out).run();
     }
   }
 }

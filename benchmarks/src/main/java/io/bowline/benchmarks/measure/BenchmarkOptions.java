@@ -23,6 +23,7 @@ import java.util.regex.Pattern;
  * @param contestantPattern selects contestants whose {@code comparison: name} matches this pattern
  * @param printsThreadCosts whether to print the cost of threads
  * @param benchmarkKinds what is measured
+ * @param seed chooses the moments of the events in the benchmark {@code pauses}
  */
 public record BenchmarkOptions(
     List<String> brokers,
@@ -32,7 +33,8 @@ public record BenchmarkOptions(
     int warmUps,
     Optional<Pattern> contestantPattern,
     boolean printsThreadCosts,
-    Set<BenchmarkKind> benchmarkKinds) {
+    Set<BenchmarkKind> benchmarkKinds,
+    long seed) {
 
   /** The kinds of benchmark that the command line can select. */
   public enum BenchmarkKind {
@@ -59,7 +61,9 @@ public record BenchmarkOptions(
     /** The summary of many dead letters on Kafka. */
     LETTERS,
     /** The search for a message by text on Kafka. */
-    SEARCH
+    SEARCH,
+    /** The delays of orders in deployments, crashes and failures. */
+    PAUSES
   }
 
   private static final List<String> ALL_BROKERS = List.of("kafka", "rabbitmq", "rocketmq");
@@ -69,6 +73,7 @@ public record BenchmarkOptions(
       """
       benchmarks/run [send|consume|uneven|quiet|scaling|retries|effects|outbox|file|spring|letters|search] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
+      benchmarks/run pauses [kafka|rabbitmq|rocketmq|all] [--only pattern] [--seed 1]
       benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n]
       benchmarks/run jmh [what JMH takes]\
       """;
@@ -87,6 +92,7 @@ public record BenchmarkOptions(
     int warmUps = quick ? 2 : 3;
     Optional<Pattern> only = Optional.empty();
     boolean threads = false;
+    long seed = 1;
     Set<BenchmarkKind> sides = EnumSet.of(BenchmarkKind.SEND, BenchmarkKind.CONSUME);
     Deque<String> rest = new ArrayDeque<>(Arrays.asList(args));
     while (!rest.isEmpty()) {
@@ -105,7 +111,8 @@ public record BenchmarkOptions(
             "file",
             "spring",
             "letters",
-            "search" ->
+            "search",
+            "pauses" ->
             sides = Set.of(BenchmarkKind.valueOf(option.toUpperCase(Locale.ROOT)));
         case "all" -> brokers = ALL_BROKERS;
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);
@@ -117,12 +124,13 @@ public record BenchmarkOptions(
         case "--seconds" -> seconds = Double.parseDouble(takeOptionValue(option, rest));
         case "--rounds" -> rounds = Integer.parseInt(takeOptionValue(option, rest));
         case "--warm-ups" -> warmUps = Integer.parseInt(takeOptionValue(option, rest));
+        case "--seed" -> seed = Long.parseLong(takeOptionValue(option, rest));
         case "--only" -> only = Optional.of(Pattern.compile(takeOptionValue(option, rest)));
         default -> throw new IllegalArgumentException("Not known: " + option + "\n" + USAGE);
       }
     }
     Duration time = Duration.ofMillis((long) (seconds * 1000));
-    return new BenchmarkOptions(brokers, sizes, time, rounds, warmUps, only, threads, sides);
+    return new BenchmarkOptions(brokers, sizes, time, rounds, warmUps, only, threads, sides, seed);
   }
 
   private static String takeOptionValue(String option, Deque<String> rest) {
