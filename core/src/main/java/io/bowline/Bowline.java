@@ -468,8 +468,7 @@ public final class Bowline implements AutoCloseable {
      * Returns at once, and connects when the broker is first needed: by a send, the start of a
      * consumer, {@link Bowline#admin} or an audit. While that fails, each such call tries again: a
      * send is REJECTED within its producer's {@code maxBlock}, and the others throw as {@link
-     * #connect} does. A producer that is opened before the broker was reached has one send of a key
-     * in flight at a time.
+     * #connect} does.
      *
      * @param prepare runs on another thread once the broker answers, before the audit and any other
      *     call, such as to create topics. It must use only the connection that it is given, and not

@@ -39,7 +39,7 @@ public final class ProducerTopicRegistry {
   private final Transport transport;
   final SendDispatcher dispatcher;
   private final SendThreads threads;
-  private final KeySendSettings keyOptions;
+  private final ProducerSettings settings;
   private final KeyStateMemoryLimiter keyMemory;
   private final LaneCountUpdater laneCountUpdater;
 
@@ -69,17 +69,21 @@ public final class ProducerTopicRegistry {
     this.keyMemory = keyMemory;
     this.transport = broker.transport();
     this.threads = threads;
-    boolean pipelined =
-        transport.keepsStrictOrder()
-            || (settings.order() == Order.PIPELINED && transport.keepsPipelinedOrder());
-    keyOptions =
-        new KeySendSettings(
-            pipelined ? Integer.MAX_VALUE : 1,
-            settings.sequences() != null || settings.messagesComeNumbered());
+    this.settings = settings;
     dispatcher =
         new SendDispatcher(
             broker, settings, new MessageStamper(instance), outcomes, threads, this::recountLanes);
     laneCountUpdater = new LaneCountUpdater(broker, settings, outcomes);
+  }
+
+  /** The rules for a new lane. Before its first lookup, a lazy connection promises no order. */
+  private KeySendSettings keySendSettings() {
+    boolean pipelined =
+        transport.keepsStrictOrder()
+            || (settings.order() == Order.PIPELINED && transport.keepsPipelinedOrder());
+    return new KeySendSettings(
+        pipelined ? Integer.MAX_VALUE : 1,
+        settings.sequences() != null || settings.messagesComeNumbered());
   }
 
   /** Gives a message its lane, by key or in rotation; false if its topic is not known yet. */
@@ -130,7 +134,8 @@ public final class ProducerTopicRegistry {
     while (true) {
       ProducerTopicState topic =
           statesByTopic.computeIfAbsent(
-              name, first -> new ProducerTopicState(name, dispatcher, keyOptions, keyMemory));
+              name,
+              first -> new ProducerTopicState(name, dispatcher, this::keySendSettings, keyMemory));
       topic.laneChangeLock.lock();
       try {
         if (statesByTopic.get(name) == topic) { // otherwise another lookup has failed meanwhile

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -25,7 +26,7 @@ final class ProducerTopicState {
   final ReentrantLock laneChangeLock = new ReentrantLock();
 
   private final SendDispatcher dispatcher;
-  private final KeySendSettings keyOptions;
+  private final Supplier<KeySendSettings> keyOptions;
   private final KeyStateMemoryLimiter memory;
 
   /**
@@ -42,7 +43,7 @@ final class ProducerTopicState {
   ProducerTopicState(
       String name,
       SendDispatcher dispatcher,
-      KeySendSettings keyOptions,
+      Supplier<KeySendSettings> keyOptions,
       KeyStateMemoryLimiter memory) {
     this.memory = memory;
     this.name = name;
@@ -122,7 +123,7 @@ final class ProducerTopicState {
               : allLanes.get(0).windowUsage.ofLane(allLanes.size());
       LaneId id = new LaneId(name, allLanes.size());
       LaneSender lane =
-          new LaneSender(id, dispatcher, new KeySendQueueCache(memory, keyOptions), share);
+          new LaneSender(id, dispatcher, new KeySendQueueCache(memory, keyOptions.get()), share);
       allLanes.add(lane);
       memory.registerLaneEvictor(lane::tryEvictIdleKeys);
     }
