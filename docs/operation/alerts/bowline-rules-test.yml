@@ -193,6 +193,19 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineManyRetries", alertstate="firing", severity="ticket", source="shop", topic="orders"}'
             value: 1
+  - name: BowlineOrderBroken among the first sends to a topic
+    interval: 1m
+    input_series:
+      - series: 'bowline_producer_reordered_total{instance="a",source="shop",topic="orders"}'
+        values: '_x10 1x20'
+      - series: 'process_start_time_seconds{instance="a"}'
+        values: '0x30'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineOrderBroken", alertstate="firing", severity="ticket", source="shop", topic="orders"}'
+            value: 1
   - name: BowlineOrderBroken
     interval: 1m
     input_series:

@@ -60,7 +60,12 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinemanyretries
       - alert: BowlineOrderBroken
         expr: |-
-          sum by (source, topic) (increase(bowline_producer_reordered_total[1d])) > 0
+          sum by (source, topic) (
+            increase(bowline_producer_reordered_total[1d]) > 0
+            or (bowline_producer_reordered_total > 0
+              unless last_over_time(bowline_producer_reordered_total[1h] offset 1d)
+              and on (job, instance) (up offset 1d == 1 or time() - process_start_time_seconds < 86400))
+          )
         labels:
           severity: ticket
         annotations:
