@@ -242,4 +242,18 @@ final class EventSamplesTest {
     amounts.currency = "EUR";
     assertFinds(new Invoice(amounts), "Invoice.amounts.currency is sent as 'EUR'");
   }
+
+  @Test
+  void escapedCharactersAreTheSameText() throws IOException {
+    verify(PLACED);
+    Path file = folder.resolve(files().get(0));
+    Files.writeString(
+        file,
+        Files.readString(file)
+            .replace("anna", "J\\u00f6rg \\/ \\u0024\\u000a")
+            .replace("currency", "\\u0063urrency"));
+    verify(PLACED);
+    assertEquals(1, files().size());
+    assertFinds(new PlacedWithUnit("anna", "EUR"), "loses [currency=EUR]");
+  }
 }

@@ -60,7 +60,7 @@ public record Password(String text, boolean givenByArgument) {
 
   private static String readFromFile(Path file) {
     try {
-      String text = TextFileReader.read(file).replaceFirst("\\R++\\z", "");
+      String text = TextFileReader.read(file).replaceFirst("\\R[\\h\\v]*+\\z", "");
       if (text.isEmpty()) {
         throw new IllegalArgumentException("There is no password in file " + file);
       }

@@ -71,4 +71,10 @@ final class PasswordTest {
     assertTrue(Password.read(null, "").isEmpty());
     assertFalse(FROM_VARIABLE.toString().contains("a b"));
   }
+
+  @Test
+  void blankLinesAtTheEndAreNoPartOfIt(@TempDir Path folder) throws IOException {
+    Path file = Files.writeString(folder.resolve("password"), "s3cret \r\n \t\r\n ");
+    assertEquals("s3cret ", Password.read(file, null).orElseThrow().text());
+  }
 }

@@ -2,6 +2,7 @@
 package io.bowline.codec.jackson;
 
 import io.bowline.message.engine.EventFieldMapping;
+import io.bowline.message.engine.GeneratedClassAdvice;
 import java.util.Map;
 import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
@@ -39,7 +40,10 @@ final class JacksonFailureDescriber {
 
   /** Describes why a body could not be read. */
   String describeReadFailure(JacksonException failure) {
-    return errorMessagePrefix() + describeProblem(failure) + describeLocation(failure);
+    return errorMessagePrefix()
+        + describeProblem(failure)
+        + describeLocation(failure)
+        + GeneratedClassAdvice.of(valueType.getRawClass());
   }
 
   String describeNullBody() {
@@ -51,7 +55,11 @@ final class JacksonFailureDescriber {
         contentType.length() <= MAX_CONTENT_TYPE_LENGTH
             ? contentType
             : contentType.substring(0, MAX_CONTENT_TYPE_LENGTH) + "…";
-    return errorMessagePrefix() + "its content-type is '" + shown + "', which is not JSON";
+    return errorMessagePrefix()
+        + "its content-type is '"
+        + shown
+        + "', which is not JSON"
+        + GeneratedClassAdvice.of(valueType.getRawClass());
   }
 
   private String errorMessagePrefix() {
@@ -68,7 +76,8 @@ final class JacksonFailureDescriber {
             + valueType.toCanonical()
             + " of any JSON, as the type is defined"
             + describePath(failure)
-            + "; give it a constructor, or the annotations that it needs");
+            + "; give it a constructor, or the annotations that it needs"
+            + GeneratedClassAdvice.of(valueType.getRawClass()));
   }
 
   /**
@@ -85,7 +94,8 @@ final class JacksonFailureDescriber {
             + valueType.toCanonical()
             + " cannot be written as JSON: "
             + failure.getClass().getSimpleName()
-            + describePath(failure),
+            + describePath(failure)
+            + GeneratedClassAdvice.of(valueType.getRawClass()),
         own);
   }
 

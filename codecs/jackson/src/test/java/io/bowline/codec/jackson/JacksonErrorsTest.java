@@ -10,13 +10,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
+import com.google.protobuf.StringValue;
 import io.bowline.codec.jackson.Order.Line;
 import io.bowline.message.Codec;
+import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.testkit.Seed;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.core.StreamReadFeature;
@@ -168,5 +173,19 @@ class JacksonErrorsTest {
         assertThrows(IllegalArgumentException.class, () -> failing.encode(new Failing(1)));
     assertTrue(refused.toString().contains(Failing.class.getName()), refused.toString());
     assertTrue(String.valueOf(refused.getCause()).contains("own reason"), refused.toString());
+  }
+
+  @Test
+  void theErrorsForAClassOfProtobufNameItsCodec() {
+    StringValue value = StringValue.of("anna");
+    Received arrived =
+        Received.of(
+            new Received.Origin("orders", 0, "0", "1"), null, Map.of(), value.toByteArray());
+    Codec<StringValue> json = JacksonCodec.of(StringValue.class);
+    for (Executable use :
+        List.<Executable>of(() -> json.encode(value), () -> json.decode(arrived))) {
+      String error = assertThrows(RuntimeException.class, use).toString();
+      assertTrue(error.contains("add bowline-codec-kafka"), error);
+    }
   }
 }

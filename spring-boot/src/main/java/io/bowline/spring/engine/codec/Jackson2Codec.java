@@ -20,6 +20,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.EventFieldMapping;
+import io.bowline.message.engine.GeneratedClassAdvice;
 import io.bowline.message.engine.JsonBodyCheck;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -132,7 +133,8 @@ public final class Jackson2Codec implements Codec<Object> {
     } catch (InvalidDefinitionException undefined) { // its text names types only
       throw new IllegalArgumentException(
           "A value of %s cannot be written as JSON: %s"
-              .formatted(type.toCanonical(), undefined.getOriginalMessage()));
+                  .formatted(type.toCanonical(), undefined.getOriginalMessage())
+              + GeneratedClassAdvice.of(type.getRawClass()));
     } catch (JsonProcessingException failure) {
       if (failure.getCause() instanceof EventFieldMapping.Unwritable refused) {
         throw refused;
@@ -141,7 +143,8 @@ public final class Jackson2Codec implements Codec<Object> {
           "A value of "
               + type.toCanonical()
               + " cannot be written as JSON: "
-              + describeProblem(failure));
+              + describeProblem(failure)
+              + GeneratedClassAdvice.of(type.getRawClass()));
     }
   }
 
@@ -155,9 +158,16 @@ public final class Jackson2Codec implements Codec<Object> {
       value = reader.readValue(message.body());
     } catch (InvalidDefinitionException undefined) {
       throw new IllegalStateException(
-          "Jackson cannot create a " + type.toCanonical() + " as the type is defined");
+          "Jackson cannot create a "
+              + type.toCanonical()
+              + " as the type is defined"
+              + GeneratedClassAdvice.of(type.getRawClass()));
     } catch (JsonProcessingException failure) {
-      throw new Undecodable(message, errorMessagePrefix() + describeProblem(failure));
+      throw new Undecodable(
+          message,
+          errorMessagePrefix()
+              + describeProblem(failure)
+              + GeneratedClassAdvice.of(type.getRawClass()));
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible); // reading a byte array cannot fail
     }

@@ -112,7 +112,10 @@ final class SaslLoginSettings {
   }
 
   private static String escapeJaasValue(String text) {
-    return text.replace("\\", "\\\\").replace("\"", "\\\"");
+    return text.replace("\\", "\\\\")
+        .replace("\"", "\\\"")
+        .replace("\n", "\\n")
+        .replace("\r", "\\r");
   }
 
   /**

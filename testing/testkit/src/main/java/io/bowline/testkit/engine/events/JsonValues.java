@@ -25,6 +25,8 @@ record JsonValues(List<Value> values) {
   private static final Pattern TOKEN =
       Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"(\\s*:)?|[{}\\[\\]]|[^\\s,{}\\[\\]\"]+");
 
+  private static final Pattern ESCAPE = Pattern.compile("\\\\(u\\p{XDigit}{4}|.)");
+
   /**
    * A value, its path and its range of characters in the body. The path has no indexes, since the
    * order of a set may change.
@@ -61,9 +63,11 @@ record JsonValues(List<Value> values) {
     while (token.find()) {
       String text = token.group();
       if (token.group(2) != null) {
-        path = (parents.element().isEmpty() ? "" : parents.element() + ".") + token.group(1);
+        path =
+            (parents.element().isEmpty() ? "" : parents.element() + ".") + unescape(token.group(1));
       } else if (token.group(1) != null) {
-        values.add(new Value(path, normalizeTime(token.group(1)), token.start(1), token.end(1)));
+        values.add(
+            new Value(path, normalizeTime(unescape(token.group(1))), token.start(1), token.end(1)));
       } else if (text.equals("{") || text.equals("[")) {
         parents.push(path);
       } else if (text.equals("}") || text.equals("]")) {
@@ -115,5 +119,19 @@ record JsonValues(List<Value> values) {
       }
     }
     return missing;
+  }
+
+  /** Decodes a string, since editors and mappers differ in the characters that they escape. */
+  private static String unescape(String text) {
+    return ESCAPE
+        .matcher(text)
+        .replaceAll(found -> Matcher.quoteReplacement(decodeEscape(found.group(1))));
+  }
+
+  private static String decodeEscape(String code) {
+    if (code.matches("u.{4}")) {
+      return Character.toString(Integer.parseInt(code.substring(1), 16));
+    }
+    return "bfnrt".contains(code) ? ("\\" + code).translateEscapes() : code;
   }
 }
