@@ -54,6 +54,17 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
   }
 
   @Override
+  protected AutoCloseable appendWithoutCommit(String name, Message message) throws Exception {
+    Connection connection = begun();
+    open(name).append(connection, message);
+    return () -> {
+      try (connection) {
+        connection.rollback();
+      }
+    };
+  }
+
+  @Override
   protected void schedule(String name, Message message, Instant due) {
     committed(name, connection -> open(name).schedule(connection, message, due));
   }

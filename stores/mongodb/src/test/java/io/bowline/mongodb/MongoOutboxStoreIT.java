@@ -26,6 +26,14 @@ final class MongoOutboxStoreIT extends OutboxStoreConformance {
   }
 
   @Override
+  protected AutoCloseable appendWithoutCommit(String name, Message message) {
+    ClientSession session = client.startSession();
+    session.startTransaction();
+    open(name).append(session, message);
+    return session;
+  }
+
+  @Override
   protected OptionalLong reads() {
     return OptionalLong.of(TestDatabase.reads());
   }

@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.engine.Threads;
 import io.bowline.message.Message;
+import io.bowline.message.RawMessage;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
@@ -35,6 +37,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -55,8 +59,9 @@ import org.junit.jupiter.api.Test;
  * }
  * }</pre>
  *
- * <p>For a store with scheduled sends, also override {@link #schedule}, {@link #reschedule} and
- * {@link #cancel}; otherwise their tests are skipped.
+ * <p>Also override {@link #appendWithoutCommit}, or the tests of transactions are skipped. For a
+ * store with scheduled sends, also override {@link #schedule}, {@link #reschedule} and {@link
+ * #cancel}; otherwise their tests are skipped.
  */
 public abstract class OutboxStoreConformance {
   private static final Duration LONG_LEASE = Duration.ofMinutes(10);
@@ -78,6 +83,15 @@ public abstract class OutboxStoreConformance {
 
   /** Appends messages with ids in one transaction, and commits it. */
   protected abstract void append(String outboxName, List<Message> messages);
+
+  /**
+   * Appends a message with an id in a transaction of its own, and leaves that open.
+   *
+   * @return rolls the transaction back when it is closed
+   */
+  protected AutoCloseable appendWithoutCommit(String outboxName, Message message) throws Exception {
+    return abort("open and rolled-back appends are not tested: override appendWithoutCommit");
+  }
 
   /**
    * Schedules a message with an id in a transaction, and commits it.
@@ -350,6 +364,67 @@ public abstract class OutboxStoreConformance {
     assertEquals(sent.key(), row.message().key());
     assertEquals(sent.headers(), row.message().headers());
     assertArrayEquals(sent.body(), row.message().body());
+  }
+
+  @Test
+  final void aTombstoneAndAnEmptyBodyStayApart() {
+    appendMessages(keyedMessage("k", "1").withoutBody(), keyedMessage("k", "2").body(new byte[0]));
+    OutboxStore store = openStore();
+    LaneLease lane =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
+    assertEquals(
+        List.of(false, true),
+        readAllRows(store, lane).stream()
+            .map(row -> row.message().raw().map(RawMessage::hasBody).orElse(true))
+            .toList(),
+        "whether each has a body");
+  }
+
+  @Test
+  final void aMessageThatIsRolledBackIsNeverRead() throws Exception {
+    OutboxStore store = openStore();
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
+    assertEquals(
+        List.of(),
+        callBesideOpenAppend(() -> readMessageIds(store, leases)),
+        "before the rollback");
+    assertEquals(List.of(), readMessageIds(store, leases), "after the rollback");
+  }
+
+  @Test
+  final void anOpenAppendDelaysNoMessageOfAnotherKey() throws Exception {
+    OutboxStore store = openStore();
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
+    // So many keys reach the lane of the open append too.
+    List<String> ids =
+        IntStream.range(0, 8 * store.lanes()).mapToObj(String::valueOf).sorted().toList();
+    List<String> sent =
+        callBesideOpenAppend(
+            () -> {
+              append(outboxName, ids.stream().map(id -> keyedMessage("other-" + id, id)).toList());
+              List<String> read = readMessageIds(store, leases);
+              for (LaneLease lease : leases) {
+                List<OutboxRow> rows = readAllRows(store, lease);
+                assertTrue(rows.isEmpty() || deleteRowsIfLeased(store, lease, rows));
+              }
+              return read;
+            });
+    assertEquals(ids, sent);
+  }
+
+  /** Runs a task on another thread while an append is open, and then rolls that back. */
+  private <T> T callBesideOpenAppend(Callable<T> task) throws Exception {
+    AutoCloseable rollback = appendWithoutCommit(outboxName, keyedMessage("k", "uncommitted"));
+    try (rollback) {
+      FutureTask<T> result = new FutureTask<>(task);
+      Threads.start("beside-open-append", result);
+      Patience.until(
+          awaitTimeout(),
+          "the store answers beside an open append",
+          result::isDone,
+          () -> "it waits");
+      return result.get();
+    }
   }
 
   private static byte[] largeBinaryBody() {

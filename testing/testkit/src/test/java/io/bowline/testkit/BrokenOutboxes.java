@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -613,6 +614,56 @@ final class BrokenOutboxes {
     @Override
     protected OptionalLong reads() {
       return OptionalLong.of(reads.get());
+    }
+  }
+
+  /** Appends on a connection of its own, which the caller's rollback does not reach. */
+  @CaughtBy("aMessageThatIsRolledBackIsNeverRead")
+  static final class CommitsEachAppend extends Shared {
+    CommitsEachAppend() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected AutoCloseable appendWithoutCommit(String name, Message message) {
+      append(name, List.of(message));
+      return () -> {};
+    }
+  }
+
+  /** Locks its whole table for each transaction. */
+  @CaughtBy("anOpenAppendDelaysNoMessageOfAnotherKey")
+  static final class WaitsForOpenAppends extends Shared {
+    private final Semaphore table = new Semaphore(1);
+
+    WaitsForOpenAppends() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected AutoCloseable appendWithoutCommit(String name, Message message) {
+      table.acquireUninterruptibly();
+      return table::release;
+    }
+
+    @Override
+    protected void append(String name, List<Message> messages) {
+      table.acquireUninterruptibly();
+      super.append(name, messages);
+      table.release();
+    }
+  }
+
+  /** Stores a missing body as an empty one. */
+  @CaughtBy("aTombstoneAndAnEmptyBodyStayApart")
+  static final class LosesTombstones extends Shared {
+    LosesTombstones() {
+      super(Healthy::new);
+    }
+
+    @Override
+    protected void append(String name, List<Message> messages) {
+      super.append(name, messages.stream().map(one -> one.body(one.body())).toList());
     }
   }
 }
