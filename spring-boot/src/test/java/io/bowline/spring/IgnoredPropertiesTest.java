@@ -132,9 +132,15 @@ final class IgnoredPropertiesTest {
   }
 
   @Test
-  void aKeepSentWithoutAUnitIsNamed() {
-    new Shop(false).property("bowline.outbox.keep-sent", "7").run(context -> {});
+  void theSettingsOfBowlinesToolsAreNotCalledUnused() {
+    new Billing()
+        .with(
+            "bowline.containers=false",
+            "bowline.kafka.address=kafka://localhost",
+            "bowline.container=false")
+        .run(context -> {});
     assertThat(log.warnings(IgnoredPropertyWarnings.class))
-        .contains("keep-sent is less than a second");
+        .contains("bowline.container")
+        .doesNotContain("containers", "kafka");
   }
 }

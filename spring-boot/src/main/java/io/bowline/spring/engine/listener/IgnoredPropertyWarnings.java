@@ -5,7 +5,6 @@ import io.bowline.audit.AuditMode;
 import io.bowline.spring.BowlineProperties;
 import io.bowline.spring.engine.access.BootPropertyReader;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
-import io.bowline.spring.engine.transaction.OutboxProperties;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -16,6 +15,7 @@ import org.springframework.boot.context.properties.BoundConfigurationProperties;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /**
  * Warns of properties that have no effect. They do not end the start, since the application may
@@ -34,11 +34,22 @@ public final class IgnoredPropertyWarnings {
           "spring.kafka",
           "spring.rabbitmq");
 
+  /** The variables and system properties of Bowline's command line, demo and testkit. */
+  private static final String TOOL_SETTINGS_REGEX =
+      "bowline\\.(containers|classpath|terminal|root|long|seed|patience(\\.seconds)?|optional-servers"
+          + "|mongod|postgresql|mariadb|mysql|rabbitmq4|\\w+\\.image|server\\.\\w+\\.classpath)";
+
+  /**
+   * The testkit's servers. Without the testkit, such a name is a misspelt {@code bowline.address}.
+   */
+  private static final String TEST_SERVER_REGEX =
+      "bowline\\.(kafka|rabbitmq|rocketmq|postgres|mariadb|redis|zookeeper|mongodb)\\.address";
+
   private IgnoredPropertyWarnings() {}
 
   /**
-   * Warns of properties under {@code bowline} that no class of properties has bound, and of a time
-   * too short to have an effect.
+   * Warns of properties under {@code bowline} that no class of properties has bound, and of
+   * durations that seem to lack their unit.
    */
   public static void warnOfUnknown(ApplicationContext context) {
     Stream.of(context.getBeanNamesForAnnotation(ConfigurationProperties.class))
@@ -49,6 +60,11 @@ public final class IgnoredPropertyWarnings {
         .getBeanProvider(BoundConfigurationProperties.class)
         .ifUnique(bound -> bound.getAll().keySet().forEach(name -> all.markUsed(name.toString())));
     Set<String> unknown = all.unusedNames();
+    boolean hasTestkit =
+        ClassUtils.isPresent("io.bowline.testkit.Patience", context.getClassLoader());
+    unknown.removeIf(
+        name ->
+            name.matches(TOOL_SETTINGS_REGEX) || (hasTestkit && name.matches(TEST_SERVER_REGEX)));
     if (!unknown.isEmpty()) {
       log.warn(
           "Bowline does not use the properties {}. Check their spelling in"
@@ -56,16 +72,8 @@ public final class IgnoredPropertyWarnings {
           unknown);
     }
     context
-        .getBeanProvider(OutboxProperties.class)
-        .ifUnique(IgnoredPropertyWarnings::warnOfShortKeepSent);
-  }
-
-  private static void warnOfShortKeepSent(OutboxProperties outbox) {
-    if (outbox.keepSent() != null && outbox.keepSent().toSeconds() == 0) {
-      log.warn(
-          "bowline.outbox.keep-sent is less than a second, so no message can be sent again. A"
-              + " number without a unit means milliseconds: write a unit, as in 7d");
-    }
+        .getBeanProvider(BoundConfigurationProperties.class)
+        .ifUnique(bound -> MissingUnitWarnings.checkProperties(bound, context.getEnvironment()));
   }
 
   /** Warns of topics or an audit without a broker. */
