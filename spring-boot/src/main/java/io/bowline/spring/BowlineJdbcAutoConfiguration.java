@@ -53,6 +53,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
@@ -315,6 +316,7 @@ public final class BowlineJdbcAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean({JdbcOutbox.class, BowlineDatabases.class})
+    @Conditional(OnOutboxNotReplaced.class)
     JdbcOutbox bowlineOutbox(
         JdbcOutboxFactory factory,
         RequiredTablesCheck required,
@@ -328,6 +330,7 @@ public final class BowlineJdbcAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean({TransactionalOutbox.class, BowlineDatabases.class})
+    @ConditionalOnBean(JdbcOutbox.class)
     TransactionalOutbox bowlineTransactionalOutbox(
         JdbcOutbox outbox,
         DataSource database,

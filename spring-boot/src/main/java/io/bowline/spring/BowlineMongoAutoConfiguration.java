@@ -22,6 +22,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -29,6 +30,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
@@ -97,6 +99,7 @@ final class BowlineMongoAutoConfiguration {
      */
     @Bean
     @ConditionalOnMissingBean
+    @Conditional(OnOutboxNotReplaced.class)
     MongoOutbox bowlineOutbox(
         SpringMongoDatabase database,
         TestContextOutboxIsolation names,
@@ -130,6 +133,7 @@ final class BowlineMongoAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
+    @ConditionalOnBean(MongoOutbox.class)
     TransactionalOutbox bowlineTransactionalOutbox(
         MongoOutbox outbox,
         SpringMongoDatabase database,

@@ -22,7 +22,7 @@ import javax.tools.ToolProvider;
 final class SampleRules {
   private static final String EXCERPT = "from: ";
   private static final String FOREIGN = "not compiled: ";
-  private static final String ADVICE = "See \"Samples\" in CONTRIBUTING.md";
+  private static final String ADVICE = "See \"Samples\" in docs/internals/conventions.md";
 
   private static final String IMPORTS =
       """

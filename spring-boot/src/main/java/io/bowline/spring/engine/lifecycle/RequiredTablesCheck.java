@@ -5,7 +5,9 @@ import io.bowline.engine.LateStart;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.engine.sql.JdbcMiddlewareDetector;
 import io.bowline.jdbc.engine.sql.UnsafeDatabase;
+import io.bowline.jdbc.engine.sql.UnsupportedDatabase;
 import io.bowline.jdbc.engine.tables.MissingTableFinder;
+import io.bowline.outbox.OutboxStore;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -42,6 +44,8 @@ public final class RequiredTablesCheck
    * others too.
    */
   public static final String OUTBOX_TABLE = "bowline_outbox";
+
+  public static final String INBOX_TABLE = "bowline_inbox";
 
   private static final Logger log = LoggerFactory.getLogger(RequiredTablesCheck.class);
 
@@ -118,17 +122,29 @@ public final class RequiredTablesCheck
    * database.
    */
   private @Nullable Map<String, String> findMissingTables(Collection<String> tables) {
+    // On an unknown database, a service still works without its other stores, or with an outbox of
+    // its own.
+    boolean isEssential =
+        tables.contains(INBOX_TABLE)
+            || (tables.contains(OUTBOX_TABLE)
+                && context.getBeanNamesForType(OutboxStore.class, true, false).length <= 1);
     return Threads.runCheckWithTimeout(
-            "bowline-table-check", CHECK_TIMEOUT, () -> Optional.of(queryMissingTables(tables)))
+            "bowline-table-check",
+            CHECK_TIMEOUT,
+            () -> Optional.of(queryMissingTables(tables, isEssential)))
         .map(Supplier::get)
         .orElse(null);
   }
 
-  private Supplier<Map<String, String>> queryMissingTables(Collection<String> tables) {
+  private Supplier<Map<String, String>> queryMissingTables(
+      Collection<String> tables, boolean isEssential) {
     try {
       Map<String, String> found = tableLookup.findScriptsByMissingTable(tables);
       return () -> found;
-    } catch (UnsafeDatabase refused) {
+    } catch (UnsafeDatabase | UnsupportedDatabase refused) {
+      if (refused instanceof UnsupportedDatabase && !isEssential) {
+        throw refused;
+      }
       return () -> {
         throw new IllegalStateException("Bowline cannot start. " + refused.getMessage(), refused);
       };

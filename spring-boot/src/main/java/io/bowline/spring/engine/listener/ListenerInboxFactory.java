@@ -3,6 +3,7 @@ package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
 import java.util.List;
 import java.util.Optional;
 
@@ -57,7 +58,7 @@ public interface ListenerInboxFactory {
 
   /** The tables that a listener with an inbox waits for before it starts. */
   default List<String> requiredTables() {
-    return List.of("bowline_inbox");
+    return List.of(RequiredTablesCheck.INBOX_TABLE);
   }
 
   Inbox open(Listener listener);

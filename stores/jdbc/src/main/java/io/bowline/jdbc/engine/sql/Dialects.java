@@ -26,7 +26,7 @@ public final class Dialects {
   /**
    * The dialect of a database.
    *
-   * @throws IllegalArgumentException if Bowline does not support it
+   * @throws UnsupportedDatabase if Bowline does not support it
    */
   public static Dialect of(DatabaseMetaData database) throws SQLException {
     String product = database.getDatabaseProductName();
@@ -34,12 +34,7 @@ public final class Dialects {
     return ALL.stream()
         .filter(dialect -> dialect.productNames().contains(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "The database is "
-                        + product
-                        + ", but Bowline's stores know PostgreSQL, MariaDB, MySQL and H2 only"));
+        .orElseThrow(() -> new UnsupportedDatabase(product));
   }
 
   /** Whether this is the dialect of MySQL and MariaDB, with whatever settings of the server. */
