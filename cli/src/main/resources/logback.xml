@@ -13,6 +13,7 @@
   <logger name="io.bowline.changes" level="INFO" />
   <!-- The commands print these warnings themselves. -->
   <logger name="io.bowline.replay.engine.OtherGroups" level="ERROR" />
+  <logger name="io.bowline.warnings.failed-send" level="ERROR" />
   <!-- MongoDB's driver only logs that it ignores an option of an address. -->
   <logger name="org.mongodb.driver.uri" level="WARN" />
   <root level="${bowline.log:-OFF}">

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.audit;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Names;
 import java.time.Duration;
 import java.util.List;
@@ -48,11 +49,13 @@ public record Audited(
   }
 
   /** Returns a copy whose audit also checks these consumer groups. The default is none. */
+  @CheckReturnValue
   public Audited groups(String... groups) {
     return new Audited(topic, List.of(groups), deadLetters, parking, dedupeWindow, keepsSent);
   }
 
   /** Returns a copy whose audit also checks this dead-letter topic. The default is none. */
+  @CheckReturnValue
   public Audited deadLetters(String topic) {
     return new Audited(this.topic, groups, Optional.of(topic), parking, dedupeWindow, keepsSent);
   }
@@ -61,6 +64,7 @@ public record Audited(
    * Returns a copy whose audit also checks this topic, to which a consumer sheds messages. The
    * default is none.
    */
+  @CheckReturnValue
   public Audited parking(String topic) {
     return new Audited(
         this.topic, groups, deadLetters, Optional.of(topic), dedupeWindow, keepsSent);
@@ -70,6 +74,7 @@ public record Audited(
    * Returns a copy for consumers that remember processed messages for this time. The audit compares
    * it with the topic's retention. The default is no such check.
    */
+  @CheckReturnValue
   public Audited dedupeWindow(Duration dedupeRetention) {
     return new Audited(
         topic, groups, deadLetters, parking, Optional.of(dedupeRetention), keepsSent);
@@ -79,6 +84,7 @@ public record Audited(
    * Returns a copy for an outbox that keeps sent messages for this time. The audit compares it with
    * how long consumers remember them. The default is no such check.
    */
+  @CheckReturnValue
   public Audited keepsSent(Duration sentRetention) {
     return new Audited(
         topic, groups, deadLetters, parking, dedupeWindow, Optional.of(sentRetention));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.engine.CheckReturnValue;
 import java.time.Duration;
 
 /**
@@ -64,6 +65,7 @@ public record BacklogPolicy(
    * Returns a copy under which a high backlog is low again with at most this many messages. The
    * default is half of the upper limit.
    */
+  @CheckReturnValue
   public BacklogPolicy below(long messages) {
     return new BacklogPolicy(above, messages, olderThan, youngerThan, drainWithin);
   }
@@ -72,6 +74,7 @@ public record BacklogPolicy(
    * Returns a copy under which the backlog is also high when its oldest message is older than this,
    * and low again at half of that age. The default is no limit.
    */
+  @CheckReturnValue
   public BacklogPolicy orOlderThan(Duration age) {
     return new BacklogPolicy(above, below, age, age.dividedBy(2), drainWithin);
   }
@@ -80,6 +83,7 @@ public record BacklogPolicy(
    * Returns a copy under which a high backlog is low again once its oldest message is at most this
    * old. The default is half of the upper limit.
    */
+  @CheckReturnValue
   public BacklogPolicy youngerThan(Duration age) {
     return new BacklogPolicy(above, below, olderThan, age, drainWithin);
   }
@@ -87,6 +91,7 @@ public record BacklogPolicy(
   /**
    * Returns a copy whose advice aims to work off the backlog in this time. The default is 10 min.
    */
+  @CheckReturnValue
   public BacklogPolicy drainWithin(Duration time) {
     return new BacklogPolicy(above, below, olderThan, youngerThan, time);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import io.bowline.engine.CheckReturnValue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +51,7 @@ public record CircuitBreaker(
    * works again. The wait begins at {@code first} and doubles up to {@code longest}. The default is
    * 1 s to 1 min.
    */
+  @CheckReturnValue
   public CircuitBreaker backoff(Duration first, Duration longest) {
     return new CircuitBreaker(failures, first, longest, on);
   }
@@ -58,6 +60,7 @@ public record CircuitBreaker(
    * Returns a copy that counts failures of this class. Call it once for each class; failures of
    * other classes then no longer count. The default is all failures.
    */
+  @CheckReturnValue
   public CircuitBreaker on(Class<? extends Throwable> type) {
     List<Class<? extends Throwable>> more = new ArrayList<>(on);
     more.add(type);

@@ -153,6 +153,9 @@ public final class ConsumerBuilder {
    * number of words: {@code order.*}. A message without a tag matches only {@code #}. The default
    * is all messages.
    *
+   * <p>The type of an event is no tag. A message whose sender has set no tag matches no pattern but
+   * {@code #}.
+   *
    * <p>Other messages are acknowledged for the whole group, even if another member has a different
    * filter. Changing the filter later does not bring them back. A filter cannot be combined with a
    * version guard, which must see every message of a key.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.message.Received;
@@ -49,6 +50,7 @@ public final class TypeRoutes<H> {
    *
    * @throws IllegalArgumentException if the name is blank, or has a handler already
    */
+  @CheckReturnValue
   public TypeRoutes<H> on(String type, H handler) {
     Map<String, H> more = new TreeMap<>(handlersByType);
     if (more.put(Names.required("type", type), Objects.requireNonNull(handler)) != null) {
@@ -63,6 +65,7 @@ public final class TypeRoutes<H> {
    *
    * @throws IllegalArgumentException if the class declares no type, or one has a handler already
    */
+  @CheckReturnValue
   public TypeRoutes<H> on(Class<?> event, H handler) {
     Set<String> types =
         DeclaredEvent.of(event).map(one -> one.classesByTypeName().keySet()).orElse(Set.of());
@@ -82,6 +85,7 @@ public final class TypeRoutes<H> {
    * Returns a copy with a handler for messages of all other types, and for those without a type.
    * One that does nothing skips them.
    */
+  @CheckReturnValue
   public TypeRoutes<H> otherwise(H handler) {
     return new TypeRoutes<>(handlersByType, Objects.requireNonNull(handler));
   }

@@ -3,6 +3,7 @@ package io.bowline.engine;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,8 +19,8 @@ public final class ThrottledLog {
   private final Logger log;
   private final Map<String, LastWarning> lastLoggedByCause = new BoundedMap<>(MAX_CAUSES);
 
-  /** When a cause was last logged, and how often it has occurred since. */
-  private record LastWarning(long loggedAtNanos, long suppressedCount) {}
+  /** When a cause was last logged, and how often it has occurred since then and in all. */
+  private record LastWarning(long loggedAtNanos, long suppressedCount, long totalCount) {}
 
   public ThrottledLog(Logger log) {
     this.log = log;
@@ -56,12 +57,29 @@ public final class ThrottledLog {
 
   synchronized long countOccurrencesToLog(String cause, long nowNanos) {
     LastWarning last = lastLoggedByCause.get(cause);
+    long total = last == null ? 1 : last.totalCount + 1;
     if (last != null && nowNanos - last.loggedAtNanos < INTERVAL_NANOS) {
-      lastLoggedByCause.put(cause, new LastWarning(last.loggedAtNanos, last.suppressedCount + 1));
+      lastLoggedByCause.put(
+          cause, new LastWarning(last.loggedAtNanos, last.suppressedCount + 1, total));
       return 0;
     }
     lastLoggedByCause.remove(cause);
-    lastLoggedByCause.put(cause, new LastWarning(nowNanos, 0));
+    lastLoggedByCause.put(cause, new LastWarning(nowNanos, 0, total));
     return last == null ? 1 : last.suppressedCount + 1;
+  }
+
+  /**
+   * Counts an occurrence of a cause. Returns 0 if it is not to be logged now, and otherwise how
+   * often it has occurred in all. The 10th, the 100th and so on are logged too, since the size of a
+   * burst that ends within a minute would otherwise never be logged.
+   */
+  public synchronized long countTotalToLog(String cause) {
+    boolean isDue = allows(cause);
+    long total = Objects.requireNonNull(lastLoggedByCause.get(cause)).totalCount;
+    return isDue || isPowerOfTen(total) ? total : 0;
+  }
+
+  private static boolean isPowerOfTen(long positive) {
+    return positive == 1 || (positive % 10 == 0 && isPowerOfTen(positive / 10));
   }
 }

@@ -38,7 +38,8 @@ public @interface BowlineEvent {
   /**
    * The record component, getter's property, field or method without parameters that has the key.
    * Its type is String, UUID, an integer, an enum or byte[], and its value is never null. The
-   * default is that of a supertype, or else no key, and so no order.
+   * default is that of a supertype, or else no key. An event without a key can overtake all others,
+   * which is logged as a warning if its topic has events with a key.
    */
   String key() default "";
 

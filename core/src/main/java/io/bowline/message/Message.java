@@ -4,12 +4,14 @@ package io.bowline.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.BinaryKeyCodec;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.message.engine.BinaryHeaderCodec;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.message.engine.HeaderNameSanitizer;
+import io.bowline.message.engine.KeylessEventCheck;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -35,6 +37,8 @@ public final class Message {
 
   /** The header with the {@linkplain #tag(String) tag} of a message: {@value}. */
   public static final String TAG = "bowline-tag";
+
+  private static final KeylessEventCheck KEYLESS_EVENTS = new KeylessEventCheck();
 
   private static final Set<String> UNCOPIED_HEADERS =
       Set.of(DeadLetterHeaders.REPLAY_FOR, DeadLetterHeaders.REPLAY_NOT_FOR, FormerIdSuffix.HEADER);
@@ -104,6 +108,7 @@ public final class Message {
   }
 
   /** Sets the key. Messages of one key stay in the order in which they were sent. */
+  @CheckReturnValue
   public Message key(String key) {
     TopicIdAndKey keyed =
         new TopicIdAndKey(
@@ -124,6 +129,7 @@ public final class Message {
    * {@link Received#binaryKey} reads them on every broker. Bytes that are not UTF-8 are {@code 0x}
    * and hexadecimal digits in {@link #key()}, and add the header {@code bowline-key-format}.
    */
+  @CheckReturnValue
   public Message binaryKey(byte[] key) {
     Objects.requireNonNull(key, "The key is null: leave out binaryKey() for a message without one");
     Message shown = key(BinaryKeyCodec.toText(key));
@@ -142,6 +148,7 @@ public final class Message {
    *
    * @throws IllegalArgumentException if the id is blank
    */
+  @CheckReturnValue
   public Message id(String id) {
     TopicIdAndKey named =
         new TopicIdAndKey(topicIdAndKey.topic, Names.required("message id", id), topicIdAndKey.key);
@@ -154,6 +161,7 @@ public final class Message {
    * @throws IllegalArgumentException if the name is not 1 to 120 printable ASCII characters without
    *     spaces, or is the one that Bowline writes itself ({@value StampCodec#HEADER})
    */
+  @CheckReturnValue
   public Message header(String name, String value) {
     return headers(
         Collections.singletonMap(
@@ -166,6 +174,7 @@ public final class Message {
    * bowline-bytes:} and hexadecimal digits in {@link #headers}, and on brokers that carry only
    * text.
    */
+  @CheckReturnValue
   public Message binaryHeader(String name, byte[] value) {
     if (BinaryHeaderCodec.isText(value)) {
       return header(name, new String(value, UTF_8));
@@ -182,6 +191,7 @@ public final class Message {
    *
    * @param value null for a header without a value, which is empty where only text is carried
    */
+  @CheckReturnValue
   public Message appendHeader(String name, byte @Nullable [] value) {
     if (value != null && !headers.containsKey(name)) {
       return binaryHeader(name, value);
@@ -205,6 +215,7 @@ public final class Message {
    *
    * @throws IllegalArgumentException if the name is blank
    */
+  @CheckReturnValue
   public Message type(String name) {
     return header(TYPE, Names.required("type", name));
   }
@@ -217,11 +228,13 @@ public final class Message {
    *
    * @throws IllegalArgumentException if the tag is blank
    */
+  @CheckReturnValue
   public Message tag(String tag) {
     return header(TAG, Names.required("tag", tag));
   }
 
   /** Adds all of these headers; see {@link #header}. */
+  @CheckReturnValue
   public Message headers(Map<String, String> added) {
     Map<String, String> more = new LinkedHashMap<>(headers);
     added.forEach(
@@ -258,6 +271,7 @@ public final class Message {
   }
 
   /** Leaves out the headers whose names match. */
+  @CheckReturnValue
   public Message withoutHeaders(Predicate<String> isRemovedName) {
     Map<String, String> fewer = new LinkedHashMap<>(headers);
     fewer.keySet().removeIf(isRemovedName);
@@ -266,6 +280,7 @@ public final class Message {
   }
 
   /** Sets the body; the array is not copied. */
+  @CheckReturnValue
   public Message body(byte[] body) {
     return new Message(
         topicIdAndKey,
@@ -275,11 +290,13 @@ public final class Message {
   }
 
   /** Removes the body: a tombstone on Kafka, an empty body on brokers that have no tombstones. */
+  @CheckReturnValue
   public Message withoutBody() {
     return new Message(topicIdAndKey, headers, NO_BODY, existingOrNewRaw().withHasBody(false));
   }
 
   /** Sets the body to this text in UTF-8. */
+  @CheckReturnValue
   public Message text(String text) {
     Objects.requireNonNull(text, "The text is null: use \"\" for a message without one");
     return body(text.getBytes(UTF_8));
@@ -296,6 +313,7 @@ public final class Message {
    *
    * @throws IllegalArgumentException if the codec cannot write the value
    */
+  @CheckReturnValue
   public <T> Message body(T value, Codec<T> codec) {
     Message written = codec.write(value, this);
     return Optional.ofNullable(value) // a codec may write null, as a tombstone
@@ -314,6 +332,7 @@ public final class Message {
   public static <T> Message of(T event, Codec<T> codec) {
     Objects.requireNonNull(event, "The event is null");
     DeclaredEvent declared = DeclaredEvent.require(event);
+    KEYLESS_EVENTS.checkEvent(declared, declared.topic());
     return declared.newKeyedMessage(declared.topic(), event).body(event, codec);
   }
 

@@ -4,6 +4,7 @@ package io.bowline.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.BinaryKeyCodec;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Internal;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.engine.DerivedMessageId;
@@ -181,11 +182,13 @@ public final class Received {
   }
 
   /** A copy of this message at this attempt. */
+  @CheckReturnValue
   public Received atAttempt(int attempt) {
     return attempt == this.attempt ? this : new Received(this, attempt, body);
   }
 
   /** A copy of this message with another body, which is not copied, and the same {@link #id}. */
+  @CheckReturnValue
   public Received withBody(byte[] body) {
     return new Received(this, attempt, Objects.requireNonNull(body));
   }
@@ -240,12 +243,31 @@ public final class Received {
     if (stamp.isEmpty() && logged.isEmpty()) {
       return at.nativeId;
     }
-    // A position outside a log, such as a delivery tag, changes with each delivery.
-    boolean changes =
-        logged.isEmpty() && at.nativeId.equals(at.topic + "/" + at.lane + "/" + at.position);
     String base = stamp.map(Stamp::id).orElse(at.nativeId);
     return DerivedMessageId.of(
-        base, logged.orElse(0), changes ? "" : at.nativeId, key, headers, receivedBody);
+        base,
+        logged.orElse(0),
+        isNativeIdOfDelivery() ? "" : at.nativeId,
+        key,
+        headers,
+        receivedBody);
+  }
+
+  /** A position outside a log, such as a delivery tag, changes with each delivery. */
+  private boolean isNativeIdOfDelivery() {
+    Origin at = origin();
+    return brokerDetails.logTimestamp().isEmpty()
+        && at.nativeId.equals(at.topic + "/" + at.lane + "/" + at.position);
+  }
+
+  /**
+   * Whether the message has no id of its own, so that {@link #id} differs at each delivery.
+   *
+   * @hidden for Bowline's stores
+   */
+  @Internal
+  public boolean hasNewIdAtEachDelivery() {
+    return stamp.isEmpty() && isNativeIdOfDelivery();
   }
 
   /** The topic, lane and position of the message. */

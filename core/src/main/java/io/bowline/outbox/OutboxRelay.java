@@ -41,8 +41,9 @@ public final class OutboxRelay implements AutoCloseable {
   /**
    * Configures a relay.
    *
-   * @param producer source, window and metrics are yours. The relay sets order, retries, deadline
-   *     and key sequences, opens the producer and closes it
+   * @param producer source, window and metrics are yours. The relay opens and closes it. It
+   *     ignores, with a warning, its order, ids, retry and deadline, and its key sequences if the
+   *     outbox has its own
    */
   public static OutboxRelayBuilder of(OutboxStore outbox, ProducerBuilder producer) {
     return new OutboxRelayBuilder(outbox, producer);

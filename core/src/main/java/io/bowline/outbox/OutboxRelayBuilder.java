@@ -9,7 +9,9 @@ import io.bowline.retry.Retry;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** Settings of an {@link OutboxRelay}, all with safe defaults. Not thread-safe. */
 public final class OutboxRelayBuilder {
@@ -154,6 +156,7 @@ public final class OutboxRelayBuilder {
           "The relay of outbox %s is not started: its producer has orderPerLane, but an outbox keeps only the order of each key. Remove it, and give messages that depend on each other the same key"
               .formatted(store.name()));
     }
+    warnOfIgnoredProducerSettings();
     return new OutboxRelay(
         RelayEngine.start(
             new RelaySettings(
@@ -166,5 +169,19 @@ public final class OutboxRelayBuilder {
                 retry,
                 minPollPause,
                 registry)));
+  }
+
+  private void warnOfIgnoredProducerSettings() {
+    Set<String> ignored = producer.settingsIgnoredByRelay(store.numbered());
+    if (!ignored.isEmpty()) {
+      LoggerFactory.getLogger("io.bowline.warnings.relay-settings")
+          .warn(
+              "The relay of outbox {} ignores these settings of its producer: {}. It sends each"
+                  + " message under its stored id and number, in strict order, until it is"
+                  + " confirmed. Remove them, and set an id on the message and a back-off on the"
+                  + " relay",
+              store.name(),
+              ignored);
+    }
   }
 }

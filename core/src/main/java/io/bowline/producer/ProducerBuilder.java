@@ -20,6 +20,8 @@ import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Connected;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Settings of a producer, all with safe defaults. Not thread-safe. */
@@ -61,6 +63,8 @@ public final class ProducerBuilder {
   private @Nullable SentLogSettings sentLogSettings;
   private @Nullable KeySequences sequences;
   private MessageInterceptorChain interceptors = MessageInterceptorChain.NONE;
+  private boolean logsFailures = true;
+  private final Set<String> settingsThatRelaysIgnore = new TreeSet<>();
 
   /**
    * A builder on an open transport; users call {@code Bowline.producer(source)}.
@@ -116,6 +120,7 @@ public final class ProducerBuilder {
    */
   public ProducerBuilder ids(MessageIds ids) {
     this.ids = Objects.requireNonNull(ids);
+    settingsThatRelaysIgnore.add("ids");
     return this;
   }
 
@@ -126,6 +131,7 @@ public final class ProducerBuilder {
    */
   public ProducerBuilder retry(Retry retry) {
     this.retry = Objects.requireNonNull(retry);
+    settingsThatRelaysIgnore.add("retry");
     return this;
   }
 
@@ -139,6 +145,7 @@ public final class ProducerBuilder {
    */
   public ProducerBuilder deadline(Duration deadline) {
     this.deadline = Objects.requireNonNull(deadline);
+    settingsThatRelaysIgnore.add("deadline");
     deadlineSetByUser = true;
     return this;
   }
@@ -277,6 +284,34 @@ public final class ProducerBuilder {
     return orderPerLane;
   }
 
+  /**
+   * Leaves it to the caller to report failed sends.
+   *
+   * @hidden for dead letters and replays, which keep their originals
+   */
+  @Internal
+  public ProducerBuilder withoutFailureLog() {
+    this.logsFailures = false;
+    return this;
+  }
+
+  /**
+   * The names of the settings that were made here, and that {@link #openForRelay} does not apply.
+   *
+   * @hidden for the outbox relay
+   */
+  @Internal
+  public Set<String> settingsIgnoredByRelay(boolean outboxAssignsKeyNumbers) {
+    Set<String> names = new TreeSet<>(settingsThatRelaysIgnore);
+    if (order != Order.STRICT) {
+      names.add("order");
+    }
+    if (sequences != null && outboxAssignsKeyNumbers) {
+      names.add("keySequences");
+    }
+    return names;
+  }
+
   private static Duration requireValidInterval(String errorPrefix, Duration interval) {
     if (interval.compareTo(MIN_PROGRESS_REPORT_INTERVAL) < 0
         || interval.compareTo(MAX_PROGRESS_REPORT_INTERVAL) > 0) {
@@ -343,7 +378,8 @@ public final class ProducerBuilder {
                 sentLogSettings,
                 sequences,
                 false,
-                false));
+                false,
+                logsFailures));
     broker.opened().accept(producer);
     return producer;
   }
@@ -375,7 +411,8 @@ public final class ProducerBuilder {
             sentLogSettings,
             outboxAssignsKeyNumbers ? null : sequences,
             outboxAssignsKeyNumbers,
-            true));
+            true,
+            false));
   }
 
   private SendEngine openEngine(ProducerSettings settings) {

@@ -19,6 +19,10 @@ public interface ReliableProducer extends AutoCloseable {
    * ProducerBuilder#deadline}, on one thread that all sends of this producer share: dependent
    * stages must not block, or must use the {@code …Async} methods.
    *
+   * <p>Check the future: a send that fails is only logged. A send takes no part in transactions, so
+   * its message stays after a rollback, and a handler that is retried sends another one. Use an
+   * outbox for a message that announces a change in a database.
+   *
    * @return the receipt once the broker has stored the message; otherwise fails with a {@link
    *     SendException}, which is {@link Outcome#REJECTED} or {@link Outcome#UNKNOWN}
    * @throws IllegalArgumentException if a handler sends its message to its own topic under the same

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.retry;
 
+import io.bowline.engine.CheckReturnValue;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
@@ -65,6 +66,7 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
    * Returns a copy that waits {@code first} before the second attempt, and twice as long before
    * each further one, up to {@code longest}. The default is 100 ms to 30 s.
    */
+  @CheckReturnValue
   public Retry backoff(Duration first, Duration longest) {
     return new Retry(limit, first, longest, jitter);
   }
@@ -73,6 +75,7 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
    * Returns a copy that shortens each wait at random by up to this share, from 0 to 1, so that
    * messages which failed together are not all retried together. The default is 0.2.
    */
+  @CheckReturnValue
   public Retry jitter(double fraction) {
     return new Retry(limit, first, longest, fraction);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Internal;
 import io.bowline.telemetry.engine.ObservationTimers;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -32,11 +33,13 @@ public final class Telemetry {
   }
 
   /** A copy with this registry for metrics. */
+  @CheckReturnValue
   public Telemetry meters(MeterRegistry registry) {
     return new Telemetry(Objects.requireNonNull(registry, "registry"), observations, timers);
   }
 
   /** A copy with this registry for observations; a no-op registry counts as none. */
+  @CheckReturnValue
   public Telemetry observations(ObservationRegistry registry) {
     return registry.isNoop()
         ? new Telemetry(meters, null, null)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.CheckReturnValue;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,6 +35,7 @@ public final class Credentials {
   }
 
   /** A copy with the security token that belongs to temporary keys on RocketMQ. */
+  @CheckReturnValue
   public Credentials token(String token) {
     return new Credentials(user, password, Objects.requireNonNull(token, "token"), expiry);
   }
@@ -47,6 +49,7 @@ public final class Credentials {
    * A copy that is valid until this time. Where the broker would end an open connection then, the
    * transport asks for new credentials before.
    */
+  @CheckReturnValue
   public Credentials expiry(Instant expiry) {
     return new Credentials(user, password, token, Objects.requireNonNull(expiry, "expiry"));
   }

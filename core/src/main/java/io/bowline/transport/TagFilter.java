@@ -3,6 +3,7 @@ package io.bowline.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.engine.WordPatterns;
@@ -94,6 +95,7 @@ public final class TagFilter {
    * A copy that only the consumer applies, and not the broker, since a group must receive every
    * message in order to detect losses.
    */
+  @CheckReturnValue
   public TagFilter inConsumer() {
     return new TagFilter(patterns, false);
   }

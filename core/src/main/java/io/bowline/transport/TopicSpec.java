@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Names;
 import io.bowline.engine.ReplayGroups;
 import java.util.List;
@@ -59,6 +60,7 @@ public record TopicSpec(
    * Returns a copy with this many lanes, from 1 to 1,024. A lane is an ordered part of a topic,
    * such as a partition on Kafka. The default is 8.
    */
+  @CheckReturnValue
   public TopicSpec lanes(int lanes) {
     return new TopicSpec(topic, lanes, groups, deadLetters);
   }
@@ -67,6 +69,7 @@ public record TopicSpec(
    * Returns a copy with these consumer groups. The broker keeps the topic's messages for them even
    * before their first consumer starts. The default is none.
    */
+  @CheckReturnValue
   public TopicSpec groups(String... groups) {
     return new TopicSpec(topic, lanes, List.of(groups), deadLetters);
   }
@@ -77,6 +80,7 @@ public record TopicSpec(
    * The groups that replays read with are created too, so that dead letters are kept from the first
    * one on. The default is none.
    */
+  @CheckReturnValue
   public TopicSpec deadLetters(String topic) {
     return new TopicSpec(this.topic, lanes, groups, Optional.of(topic));
   }

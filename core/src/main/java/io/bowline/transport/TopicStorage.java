@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.transport.Provisioning.Part;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ public final class TopicStorage {
    *
    * @throws IllegalArgumentException if it is below 1 min
    */
+  @CheckReturnValue
   public TopicStorage retention(Duration time) {
     return new TopicStorage(requireValidRetention(time), deadLetterRetention, replicas);
   }
@@ -51,6 +53,7 @@ public final class TopicStorage {
    *
    * @throws IllegalArgumentException if it is below 1 min
    */
+  @CheckReturnValue
   public TopicStorage deadLetterRetention(Duration time) {
     return new TopicStorage(retention, requireValidRetention(time), replicas);
   }
@@ -62,6 +65,7 @@ public final class TopicStorage {
    *
    * @throws IllegalArgumentException unless it is from 1 to 32,767
    */
+  @CheckReturnValue
   public TopicStorage replicas(int count) {
     if (count < 1 || count > Short.MAX_VALUE) {
       throw new IllegalArgumentException(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.LogSafeText;
 import java.time.Duration;
 import java.util.HashMap;
@@ -66,16 +67,19 @@ public record TransportConfig(
   }
 
   /** A copy with this connect timeout. */
+  @CheckReturnValue
   public TransportConfig connectTimeout(Duration timeout) {
     return new TransportConfig(address, properties, timeout, confirmTimeout, events);
   }
 
   /** A copy with this confirm timeout. */
+  @CheckReturnValue
   public TransportConfig confirmTimeout(Duration timeout) {
     return new TransportConfig(address, properties, connectTimeout, timeout, events);
   }
 
   /** A copy with these properties added. */
+  @CheckReturnValue
   public TransportConfig properties(Map<String, String> added) {
     Map<String, String> all = new HashMap<>(properties);
     all.putAll(added);
@@ -87,6 +91,7 @@ public record TransportConfig(
    *
    * @throws IllegalArgumentException if the address has a login too
    */
+  @CheckReturnValue
   public TransportConfig credentials(Supplier<Credentials> supplier) {
     if (address.user().isPresent()) {
       throw new IllegalArgumentException(
@@ -111,6 +116,7 @@ public record TransportConfig(
   }
 
   /** A copy with this listener. */
+  @CheckReturnValue
   public TransportConfig events(BrokerEvents events) {
     return new TransportConfig(address, properties, connectTimeout, confirmTimeout, events);
   }

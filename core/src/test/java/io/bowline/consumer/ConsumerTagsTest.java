@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.LoggedLines;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
@@ -16,6 +17,7 @@ import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.TopicSpec;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -66,5 +68,24 @@ final class ConsumerTagsTest {
     assertFalse(brokerMayFilter(consumer -> consumer.onGap(gap -> {})));
     assertFalse(brokerMayFilter(consumer -> consumer.gapStore(new InMemoryGapStore())));
     assertFalse(brokerMayFilter(consumer -> consumer.sentLog(new InMemorySentLog())));
+  }
+
+  @Test
+  void onlyAnUntaggedMessageWhoseTypeMatchesIsDroppedWithAWarning() throws InterruptedException {
+    Message typed = Message.to("orders").type("mistaken.type").text("order");
+    try (ConsumerFixture fixture = new ConsumerFixture();
+        LoggedLines log = new LoggedLines("io.bowline.warnings.type-as-tag")) {
+      fixture.builder.tags("mistaken.*");
+      ScriptedSubscription member = fixture.start();
+      member.deliver(0, null, "order", sentBy("a", typed.tag("mistaken.type")));
+      member.deliver(0, null, "order", sentBy("b", typed.tag("other")));
+      member.deliver(0, null, "order", sentBy("c", typed.type("other")));
+      Await.until("they are acknowledged", () -> member.accepted().size() == 3);
+      assertEquals(List.of(), log.with("mistaken.*"));
+
+      member.deliver(0, null, "order", sentBy("d", typed));
+      Await.until("it is acknowledged", () -> member.accepted().size() == 4);
+      assertEquals(1, log.with("mistaken.*").size());
+    }
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.LoggedLines;
 import io.bowline.consumer.TypeRoutes;
 import io.bowline.consumer.Unprocessable;
 import java.lang.annotation.Retention;
@@ -166,5 +167,22 @@ final class BowlineEventTest {
       assertEquals("handler", routes.of(ofType(type)));
     }
     assertThrows(Unprocessable.class, () -> routes.of(ofType("Placed")));
+  }
+
+  @BowlineEvent(topic = "overtaken", type = "opened", key = "id")
+  record OpenedWithKey(int id) {}
+
+  @BowlineEvent(topic = "overtaken", type = "closed")
+  record ClosedWithoutKey(int id) {}
+
+  @Test
+  void anEventWithoutAKeyIsLoggedOnceItsTopicHasOneWithAKey() {
+    try (LoggedLines log = new LoggedLines("io.bowline.warnings.event-without-key")) {
+      Message.of(new ClosedWithoutKey(1), EMPTY);
+      assertEquals(List.of(), log.with("overtaken"));
+      Message.of(new OpenedWithKey(1), EMPTY);
+      Message.of(new ClosedWithoutKey(2), EMPTY);
+      assertEquals(1, log.with("ClosedWithoutKey has no key").size());
+    }
   }
 }

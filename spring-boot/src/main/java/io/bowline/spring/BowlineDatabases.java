@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.message.Received;
 import io.bowline.spring.engine.databases.InboxRouting;
 import java.sql.SQLException;
@@ -92,6 +93,7 @@ public final class BowlineDatabases {
    *     that of a tenant
    * @param clear undoes that after the transaction
    */
+  @CheckReturnValue
   public BowlineDatabases routeInboxes(
       Function<Received, @Nullable String> databaseOf, Consumer<String> select, Runnable clear) {
     return new BowlineDatabases(

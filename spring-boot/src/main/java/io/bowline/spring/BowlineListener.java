@@ -111,9 +111,11 @@ public @interface BowlineListener {
   String[] types() default {};
 
   /**
-   * Patterns of the tags that its group handles, such as {@code "order.*"}; all by default. Other
-   * messages are acknowledged without a call: see {@link io.bowline.consumer.ConsumerBuilder#tags}.
-   * All methods with the same topic and group need the same patterns.
+   * Patterns of the tags that its group handles, such as {@code "region.*"}; all by default. A tag
+   * is what the sender passes to {@link io.bowline.message.Message#tag}, and <b>the type of an
+   * event is no tag</b>. Other messages are acknowledged without a call: see {@link
+   * io.bowline.consumer.ConsumerBuilder#tags}. All methods with the same topic and group need the
+   * same patterns.
    */
   String[] tags() default {};
 
@@ -151,6 +153,8 @@ public @interface BowlineListener {
    * Whether the method is called in a transaction that also records the message, so that its
    * changes in the database are committed exactly once. Needs one data source and its transaction
    * manager. The transaction has the isolation and timeout of the method's {@code @Transactional}.
+   * A service that the method calls only joins it, and so loses its own isolation: name that level
+   * on the listener too.
    */
   boolean inbox() default false;
 }

@@ -132,7 +132,8 @@ final class TesterIdleWaiter {
       return;
     }
     for (String name : beans.getBeanNamesForType(Bowline.class)) {
-      ReliableProducer closed = beans.getBean(name, Bowline.class).producer("tester").open();
+      ReliableProducer closed =
+          beans.getBean(name, Bowline.class).producer("tester").withoutFailureLog().open();
       closed.close();
       long before = recording.endedSendCount();
       closed.send(Message.to("tester")).exceptionally(rejected -> null).join();

@@ -125,7 +125,8 @@ public class TransactionalOutbox {
   /**
    * Appends an event with the topic, the key and the type that its class declares by {@link
    * io.bowline.message.BowlineEvent}; see {@link #append(Message)}. Publishing it through Spring's
-   * {@code ApplicationEventPublisher} does the same.
+   * {@code ApplicationEventPublisher} does the same, so an event that is both appended and
+   * published is sent twice, with a warning.
    *
    * @throws IllegalArgumentException if its class has no such declaration, its key is null, or it
    *     cannot be written
@@ -147,7 +148,13 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException as that method does
    */
   public Message message(Object event) {
-    return buildOrFailCommit(() -> messageConverter.toEventMessage(event));
+    return toEventMessage(event, false);
+  }
+
+  private Message toEventMessage(Object event, boolean published) {
+    Message message = buildOrFailCommit(() -> messageConverter.toEventMessage(event));
+    TrackedTransaction.recordEvent(event, message.topic(), published);
+    return message;
   }
 
   /**
@@ -159,7 +166,9 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException if the value cannot be written
    */
   public String append(Message message, Object value) {
-    return append(withSerializedBody(message, value));
+    String id = append(withSerializedBody(message, value));
+    TrackedTransaction.recordEvent(value, message.topic(), false);
+    return id;
   }
 
   private Message withSerializedBody(Message message, Object value) {
@@ -270,7 +279,7 @@ public class TransactionalOutbox {
               + " another class, or send it at once with BowlineSender");
     }
     logIfTransactionHasEnded(event);
-    requireWritableTransaction().appendPublishedEvent(message(event));
+    requireWritableTransaction().appendPublishedEvent(toEventMessage(event, true));
   }
 
   /**

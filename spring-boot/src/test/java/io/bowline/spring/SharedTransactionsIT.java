@@ -710,4 +710,43 @@ final class SharedTransactionsIT {
           assertThat(service.numbers("id from booking where attempt = 1")).hasSize(ORDERS);
         });
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, 16, true, false",
+    "true, 1, true, false",
+    "true, 16, false, false",
+    "true, 16, true, true"
+  })
+  void onlyAnImmediateAppendInASharedTransactionIsLogged(
+      String immediate, String shared, boolean appends, boolean isLogged) {
+    // The warning is throttled for each topic, which the other tests share.
+    String topic = "topic-" + UUID.randomUUID();
+    shop.with(Answering.class)
+        .property("questions", topic)
+        .property("bowline.outbox.immediate-appends", immediate)
+        .property("bowline.listeners.answering.messages-per-transaction", shared);
+    try (ConnectionLog log = new ConnectionLog()) {
+      shop.run(
+          context -> {
+            context.getBean(ListenerRegistry.class).start("answering");
+            context
+                .getBean(BowlineSender.class)
+                .send(topic, "anna", String.valueOf(appends))
+                .join();
+            Patience.until("it is handled", () -> shop.broker.unaccepted(topic, "answering") == 0);
+          });
+      assertEquals(
+          isLogged, log.all().contains(topic + " has messages-per-transaction, and its appends"));
+    }
+  }
+
+  record Answering(TransactionalOutbox outbox) {
+    @BowlineListener(topic = "${questions}", group = "answering", inbox = true)
+    void answer(String appends) {
+      if (Boolean.parseBoolean(appends)) {
+        outbox.append(ANSWERS, "all", "answer");
+      }
+    }
+  }
 }

@@ -589,7 +589,8 @@ public final class ConsumerAssembler {
         new DeadLetterSender.SenderSettings(
             kind, settings.group(), Clock.systemUTC(), observations, threads::execute);
     DeadLetterSender sender =
-        new DeadLetterSender(topic, new ProducerBuilder(broker, source).open(), copying);
+        new DeadLetterSender(
+            topic, new ProducerBuilder(broker, source).withoutFailureLog().open(), copying);
     cleanupActions.push(sender::close);
     return sender;
   }

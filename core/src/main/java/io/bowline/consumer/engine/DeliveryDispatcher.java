@@ -47,6 +47,7 @@ final class DeliveryDispatcher {
   private final @Nullable ReceivedWatermarkRecorder watermarkLog;
   private final InFlightMessage.DeliverySource deliverySource;
   private final boolean hasTagFilter;
+  private final TypeAsTagWarnings tagWarnings;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** The deliveries of the poll that is being dispatched, or whose dispatch has failed. */
@@ -78,6 +79,10 @@ final class DeliveryDispatcher {
         sentLog == null ? null : new ReceivedWatermarkRecorder(sentLog, threads::execute);
     this.deliverySource = deliverySource;
     this.hasTagFilter = !settings.subscription().tags().passesAll();
+    this.tagWarnings = new TypeAsTagWarnings(settings);
+    if (hasTagFilter && TransportCapabilityLookup.lossFacts(subscription).isFiltered()) {
+      tagWarnings.checkFilterOfBroker();
+    }
   }
 
   void onDeliveriesPolled(List<Delivery> deliveries) {
@@ -114,6 +119,7 @@ final class DeliveryDispatcher {
         log.debug("{} was replayed for another group than {}", message, settings.group());
         inFlight.finish(ProcessingOutcome.HANDLED);
       } else if (hasTagFilter && !settings.passesTagFilter(message)) {
+        tagWarnings.checkDroppedMessage(message);
         inFlight.finish(ProcessingOutcome.FILTERED);
       } else {
         messages.add(inFlight);

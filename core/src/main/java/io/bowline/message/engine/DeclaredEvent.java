@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -41,6 +42,9 @@ public final class DeclaredEvent {
         }
       };
 
+  /** The type names of all declarations that were read in this JVM. */
+  private static final Set<String> KNOWN_TYPE_NAMES = ConcurrentHashMap.newKeySet();
+
   private final Class<?> eventClass;
   private final String topic;
   private final String declaredTypeName;
@@ -62,6 +66,7 @@ public final class DeclaredEvent {
                 .map(property -> EventKeyReader.of(eventClass, property))
                 .orElse(null);
     names.forEach(one -> classesByTypeName.put(one, eventClass));
+    KNOWN_TYPE_NAMES.addAll(names);
     if (eventClass.isSealed() && !eventClass.isEnum()) {
       for (Class<?> subclass : eventClass.getPermittedSubclasses()) {
         of(subclass).orElseThrow().addClassesTo(classesByTypeName);
@@ -273,6 +278,15 @@ public final class DeclaredEvent {
 
   public Class<?> eventClass() {
     return eventClass;
+  }
+
+  boolean hasKey() {
+    return keyReader != null;
+  }
+
+  /** Whether an event class that is in use in this JVM declares this type name. */
+  public static boolean isKnownTypeName(String name) {
+    return KNOWN_TYPE_NAMES.contains(name);
   }
 
   /**

@@ -29,9 +29,11 @@ public record InboxDedupeIds(String ownId, Optional<String> sentId, Optional<Str
   public static InboxDedupeIds of(Received message) {
     List<String> ids =
         new DedupeIdResolver(HandlerCallContext.dedupeIdHeader()).allDedupeIdsOf(message);
+    Optional<String> eventId = CloudEventId.of(message).map(CloudEventId::deriveEventId);
+    if (eventId.isEmpty()) {
+      MissingIdWarning.checkId(message, ids.get(0));
+    }
     return new InboxDedupeIds(
-        ids.get(0),
-        ids.size() > 1 ? Optional.of(ids.get(1)) : Optional.empty(),
-        CloudEventId.of(message).map(CloudEventId::deriveEventId));
+        ids.get(0), ids.size() > 1 ? Optional.of(ids.get(1)) : Optional.empty(), eventId);
   }
 }

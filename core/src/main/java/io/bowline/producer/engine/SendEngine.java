@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
+import io.bowline.engine.DirectSendTracker;
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.MemoryBudget;
@@ -109,7 +110,12 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
             : budget.newMessageQuota(bytes, WINDOW_HEAP_DIVISOR);
     outcomes =
         new SendCompleter<>(
-            settings.window().messages(), memory::currentLimitBytes, threads, clock, meters);
+            settings.window().messages(),
+            memory::currentLimitBytes,
+            threads,
+            clock,
+            meters,
+            settings.logsFailures());
     meters.registerInFlightGauges(outcomes.window::messages, outcomes.window::bytes);
     meters.registerWindowGauges(settings.window().messages(), memory::currentLimitBytes);
     ProducerSettings.SentLogSettings sent = settings.sentLogSettings();
@@ -146,6 +152,10 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     LaneSend send = factory.create(intercepted);
     if (!send.hasFailed()) {
       submitter.admitOrReject(send);
+    }
+    DirectSendTracker transaction = DirectSendTracker.current();
+    if (transaction != null) {
+      transaction.recordSend(intercepted.topic(), send.future());
     }
     return send.future();
   }
@@ -187,7 +197,14 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     all.forEach(this::rejectIdOfMessageBeingHandled);
     SendBatch batch = new SendBatch(all.size());
     submitter.admitOrReject(factory.create(all, batch, start), start);
-    return batch.result();
+    CompletableFuture<BatchResult> result = batch.result();
+    DirectSendTracker transaction = DirectSendTracker.current();
+    if (transaction != null && !all.isEmpty()) {
+      transaction.recordSend(
+          all.get(0).topic(),
+          result.thenApply(ended -> ended.results().get(0).receipt().orElseThrow()));
+    }
+    return result;
   }
 
   /**

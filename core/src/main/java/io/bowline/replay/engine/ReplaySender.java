@@ -51,6 +51,7 @@ final class ReplaySender implements AutoCloseable {
 
   private ReliableProducer openProducer(String group) {
     return new ProducerBuilder(broker, TopicSpec.replayGroup(group))
+        .withoutFailureLog()
         .window(10_000, 1L << 30)
         .open();
   }

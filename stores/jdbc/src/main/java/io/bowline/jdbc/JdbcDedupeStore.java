@@ -5,6 +5,7 @@ import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.AtRisk;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Purging;
@@ -95,6 +96,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    *
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
+  @CheckReturnValue
   public JdbcDedupeStore lease(Duration leaseDuration) {
     return new JdbcDedupeStore(
         transactions, Durations.requireAtLeastOneMilli("lease", leaseDuration), retention);
@@ -105,6 +107,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    *
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
+  @CheckReturnValue
   public JdbcDedupeStore remembers(Duration newRetention) {
     return new JdbcDedupeStore(
         transactions, lease, Durations.requireAtLeastOneMilli("time to remember", newRetention));

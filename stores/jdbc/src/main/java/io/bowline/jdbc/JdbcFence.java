@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
@@ -71,6 +72,7 @@ public final class JdbcFence {
    * @param maxWait rounded up to whole seconds
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
+  @CheckReturnValue
   public JdbcFence lockTimeout(Duration maxWait) {
     return new JdbcFence(lockNamespace, maxWait);
   }

@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
@@ -161,6 +162,7 @@ public final class JdbcOutbox extends RelayOperations {
    *
    * @param source the source of the relay's producer, to which the numbers belong
    */
+  @CheckReturnValue
   public JdbcOutbox keySequences(String source) {
     return withSettings(settings.withKeySequences(Names.required("source", source)));
   }
@@ -179,6 +181,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalArgumentException unless it is above 0
    * @throws IllegalStateException without {@link #keySequences}
    */
+  @CheckReturnValue
   public JdbcOutbox forgetKeys(String topic, Duration minIdleTime) {
     return withSettings(settings.withKeyIdleTime(Names.required("topic", topic), minIdleTime));
   }
@@ -189,6 +192,7 @@ public final class JdbcOutbox extends RelayOperations {
    * script {@code bowline/scheduled-….sql}. A relay without this setting releases nothing, and is
    * DEGRADED if it sees an overdue message.
    */
+  @CheckReturnValue
   public JdbcOutbox scheduling() {
     return withSettings(settings.withScheduling());
   }
@@ -208,6 +212,7 @@ public final class JdbcOutbox extends RelayOperations {
    * Observes each appended message. The caller's trace context is then stored in its headers, and
    * the trace continues through the relay to the consumer. The default is none.
    */
+  @CheckReturnValue
   public JdbcOutbox observations(ObservationRegistry registry) {
     return withSettings(settings.withTelemetry(Telemetry.NONE.observations(registry)));
   }
@@ -216,6 +221,7 @@ public final class JdbcOutbox extends RelayOperations {
    * Adds code that changes or checks each message before it is appended or scheduled. Interceptors
    * run in the order in which they were added. The default is none.
    */
+  @CheckReturnValue
   public JdbcOutbox intercept(MessageInterceptor interceptor) {
     return withSettings(settings.withInterceptor(interceptor));
   }
@@ -227,6 +233,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalArgumentException unless it is at least 1 and at most {@link
    *     Pending#MOST_COUNTED}
    */
+  @CheckReturnValue
   public JdbcOutbox maxPending(long messages) {
     return withSettings(settings.withPendingLimit(settings.pendingLimit().withLimit(messages)));
   }
@@ -235,6 +242,7 @@ public final class JdbcOutbox extends RelayOperations {
    * Accepts appends beyond {@link #maxPending}, and logs a warning at most once a minute. The
    * default is off.
    */
+  @CheckReturnValue
   public JdbcOutbox warnWhenFull() {
     return withSettings(settings.withPendingLimit(settings.pendingLimit().withRefusal(false)));
   }
@@ -246,6 +254,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @deprecated use {@link #maxPending}, and {@link #warnWhenFull} in place of {@code false}
    */
   @Deprecated
+  @CheckReturnValue
   public JdbcOutbox mostPending(long messages, boolean refusesWhenFull) {
     return withSettings(
         settings.withPendingLimit(
@@ -261,6 +270,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @param minRetention how long they are kept, by the database's clock
    * @throws IllegalArgumentException unless it is above 0
    */
+  @CheckReturnValue
   public JdbcOutbox keepSent(Duration minRetention) {
     return withSettings(settings.withSentRetention(minRetention));
   }
@@ -274,6 +284,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @param maxWait rounded up to whole seconds
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
+  @CheckReturnValue
   public JdbcOutbox lockTimeout(Duration maxWait) {
     return withSettings(
         settings.withLockWait(LockWaitTimeout.of(LOCK_TIMEOUT_NAME_IN_ERRORS, maxWait)));
@@ -284,6 +295,7 @@ public final class JdbcOutbox extends RelayOperations {
    * the manager allows that. The default is a transaction of its own. With {@link
    * JakartaTransactions}, an append needs no connection.
    */
+  @CheckReturnValue
   public JdbcOutbox transactions(ManagedTransactions manager) {
     if (manager instanceof JakartaTransactions jakarta) {
       return new JdbcOutbox(

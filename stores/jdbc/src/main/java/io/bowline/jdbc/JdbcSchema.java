@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
@@ -69,6 +70,7 @@ public final class JdbcSchema {
    *     scheduled
    * @throws IllegalArgumentException if there is none, or one is unknown
    */
+  @CheckReturnValue
   public JdbcSchema only(String... features) {
     List<String> named = List.of(features);
     if (named.isEmpty() || !ALL_FEATURE_NAMES.containsAll(named)) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
@@ -78,6 +79,7 @@ public final class OutboxLedger {
   }
 
   /** A ledger whose {@code resend} methods change nothing, and return what they would resend. */
+  @CheckReturnValue
   public OutboxLedger dryRun() {
     return new OutboxLedger(transactions, outboxName, keySequenceSource, () -> {}, true);
   }

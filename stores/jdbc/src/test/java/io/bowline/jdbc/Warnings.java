@@ -14,7 +14,11 @@ final class Warnings implements AutoCloseable {
   private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
 
   Warnings(Class<?> of) {
-    log = (Logger) LoggerFactory.getLogger(of);
+    this(of.getName());
+  }
+
+  Warnings(String loggerName) {
+    log = (Logger) LoggerFactory.getLogger(loggerName);
     logged.list = new CopyOnWriteArrayList<>();
     logged.start();
     log.addAppender(logged);

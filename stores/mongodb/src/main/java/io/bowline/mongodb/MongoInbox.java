@@ -7,6 +7,7 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.Names;
@@ -153,6 +154,7 @@ public final class MongoInbox {
    *
    * @throws IllegalArgumentException unless it is above 0
    */
+  @CheckReturnValue
   public MongoInbox remembers(Duration minRetention) {
     if (minRetention.isNegative() || minRetention.isZero()) {
       throw new IllegalArgumentException(
@@ -172,6 +174,7 @@ public final class MongoInbox {
    *
    * @throws IllegalArgumentException unless it is from 1 ms to an hour
    */
+  @CheckReturnValue
   public MongoInbox timeout(Duration transactionTimeout) {
     if (transactionTimeout.compareTo(Duration.ofMillis(1)) < 0
         || transactionTimeout.compareTo(MAX_HANDLER_TIME) > 0) {
@@ -184,6 +187,7 @@ public final class MongoInbox {
   /**
    * Uses a manager for the transactions of the handlers. The default is transactions of its own.
    */
+  @CheckReturnValue
   public MongoInbox transactions(MongoTransactions newManager) {
     return new MongoInbox(mongo, group, retention, timeout, Objects.requireNonNull(newManager));
   }

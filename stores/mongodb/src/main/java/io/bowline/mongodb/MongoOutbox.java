@@ -6,6 +6,7 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.model.Filters;
 import io.bowline.engine.ChangeLog;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
@@ -166,6 +167,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    *
    * @param source the name of the relay's producer
    */
+  @CheckReturnValue
   public MongoOutbox keySequences(String source) {
     return withSettings(
         settings.pendingLimit,
@@ -175,6 +177,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   }
 
   /** Stores the caller's trace context with each message, for the relay. The default is none. */
+  @CheckReturnValue
   public MongoOutbox observations(ObservationRegistry registry) {
     return withSettings(
         settings.pendingLimit,
@@ -184,6 +187,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   }
 
   /** Adds an interceptor, which sees each message before it is stored. The default is none. */
+  @CheckReturnValue
   public MongoOutbox intercept(MessageInterceptor interceptor) {
     return withSettings(
         settings.pendingLimit,
@@ -198,6 +202,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    *
    * @throws IllegalArgumentException unless it is from 1 to 10,000,000
    */
+  @CheckReturnValue
   public MongoOutbox maxPending(long messages) {
     return withSettings(
         settings.pendingLimit.withLimit(messages),
@@ -207,6 +212,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   }
 
   /** Only logs a warning beyond {@link #maxPending}. The default is off. */
+  @CheckReturnValue
   public MongoOutbox warnWhenFull() {
     return withSettings(
         settings.pendingLimit.withRefusal(false),

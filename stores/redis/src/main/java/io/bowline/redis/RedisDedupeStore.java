@@ -4,6 +4,7 @@ package io.bowline.redis;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Durations;
 import io.bowline.message.engine.DerivedMessageId;
 import java.time.Duration;
@@ -136,6 +137,7 @@ public final class RedisDedupeStore implements DedupeStore {
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
+  @CheckReturnValue
   public RedisDedupeStore lease(Duration leaseDuration) {
     return new RedisDedupeStore(
         redis, Durations.requireAtLeastOneMilli("lease", leaseDuration), retention);
@@ -147,6 +149,7 @@ public final class RedisDedupeStore implements DedupeStore {
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
+  @CheckReturnValue
   public RedisDedupeStore remembers(Duration newRetention) {
     return new RedisDedupeStore(
         redis, lease, Durations.requireAtLeastOneMilli("time to remember", newRetention));

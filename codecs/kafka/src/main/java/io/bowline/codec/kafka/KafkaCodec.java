@@ -3,6 +3,7 @@ package io.bowline.codec.kafka;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.CauseChain;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.ContextClassLoaderSwitch;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
@@ -128,6 +129,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * The default is the built-in rules. It shares the serializers with this codec: closing one
    * closes both.
    */
+  @CheckReturnValue
   public KafkaCodec<T> when(Predicate<Throwable> condition, Failure failure) {
     List<FailureRule> more = new ArrayList<>(failureRules);
     more.add(new FailureRule(Objects.requireNonNull(condition), Objects.requireNonNull(failure)));
@@ -139,6 +141,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * other key. The deserializer must be thread-safe. It shares the serializers with this codec:
    * closing one closes both. The default is one call at a time.
    */
+  @CheckReturnValue
   public KafkaCodec<T> concurrent() {
     return new KafkaCodec<>(serializers, failureRules, true);
   }

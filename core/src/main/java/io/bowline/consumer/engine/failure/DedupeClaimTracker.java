@@ -13,6 +13,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
+import io.bowline.message.engine.MissingIdWarning;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -110,6 +111,7 @@ public final class DedupeClaimTracker {
     try {
       Answer answer = null;
       for (String id : identity.allDedupeIdsOf(message)) {
+        MissingIdWarning.checkId(message, id);
         DedupeKey key = new DedupeKey(message.topic(), group, id);
         answer = Objects.requireNonNull(store.claim(key), "it answered nothing");
         if (!(answer instanceof Answer.Mine mine)) {

@@ -133,7 +133,8 @@ public final class OutOfTurnResender {
       throw new IllegalStateException("The consumer is closed");
     }
     if (producer == null) {
-      producer = new ProducerBuilder(broker, TopicSpec.replayGroup(group)).open();
+      producer =
+          new ProducerBuilder(broker, TopicSpec.replayGroup(group)).withoutFailureLog().open();
     }
     return producer;
   }

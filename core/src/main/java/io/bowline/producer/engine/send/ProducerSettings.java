@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param messagesComeNumbered whether each message comes with the number of its key, as from an
  *     outbox
  * @param belongsToRelay whether an outbox keeps its messages until they are confirmed
+ * @param logsFailures false if the part of Bowline that sends reports failed sends itself
  */
 public record ProducerSettings(
     String source,
@@ -40,7 +41,8 @@ public record ProducerSettings(
     @Nullable SentLogSettings sentLogSettings,
     @Nullable KeySequences sequences,
     boolean messagesComeNumbered,
-    boolean belongsToRelay) {
+    boolean belongsToRelay,
+    boolean logsFailures) {
 
   /** A log of what was sent, and how often it is written. */
   public record SentLogSettings(SentLog log, Duration writeInterval) {}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
+import io.bowline.engine.FailedSendLog;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.SendException;
 import io.bowline.producer.SendReport;
@@ -25,6 +26,7 @@ public final class SendCompleter<S extends PendingSend> {
   private final BatchingExecutor<PendingSend> completions;
   private final SteadyClock clock;
   private final SendMeters meters;
+  private final @Nullable FailedSendLog failureLog;
   private final LongAdder confirmedCount = new LongAdder();
   private final LongAdder rejectedCount = new LongAdder();
   private final LongAdder unknownCount = new LongAdder();
@@ -34,12 +36,14 @@ public final class SendCompleter<S extends PendingSend> {
       LongSupplier maxBytes,
       SendThreads threads,
       SteadyClock clock,
-      SendMeters meters) {
+      SendMeters meters,
+      boolean logsFailures) {
     this.window = new SendWindow(maxMessages, maxBytes);
     this.unresolvedSends = new UnresolvedSendSet<>(maxMessages);
     this.completions = new BatchingExecutor<>(threads.completionExecutor(), PendingSend::complete);
     this.clock = clock;
     this.meters = meters;
+    this.failureLog = logsFailures ? new FailedSendLog() : null;
   }
 
   /** Registers a send that has its place in the window. */
@@ -50,8 +54,7 @@ public final class SendCompleter<S extends PendingSend> {
   /** Rejects a send that had no place in the window, on the caller's thread. */
   public void rejectBeforeAdmission(S send, String why, @Nullable Throwable cause) {
     send.cancelLaterPipelinedSends();
-    rejectedCount.increment();
-    send.failure = send.createFailure(Outcome.REJECTED, why, cause);
+    recordFailure(send, send.createFailure(Outcome.REJECTED, why, cause));
     recordSendDuration(send, Outcome.REJECTED);
     send.complete();
   }
@@ -79,9 +82,16 @@ public final class SendCompleter<S extends PendingSend> {
     send.cancelLaterPipelinedSends();
     if (unresolvedSends.remove(send)) {
       SendException why = failure.get();
-      send.failure = why;
-      (why.outcome() == Outcome.REJECTED ? rejectedCount : unknownCount).increment();
+      recordFailure(send, why);
       releaseAndComplete(send, why.outcome());
+    }
+  }
+
+  private void recordFailure(S send, SendException failure) {
+    send.failure = failure;
+    (failure.outcome() == Outcome.REJECTED ? rejectedCount : unknownCount).increment();
+    if (failureLog != null) {
+      failureLog.logFailure(send.message.topic(), failure);
     }
   }
 

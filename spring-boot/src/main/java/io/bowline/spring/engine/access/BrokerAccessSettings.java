@@ -36,6 +36,11 @@ public record BrokerAccessSettings(
    */
   public static Optional<BrokerAccessSettings> of(
       BowlineProperties settings, ApplicationContext context) {
+    return find(settings, context).map(TestContextBrokerIsolation::registerAndWarnIfShared);
+  }
+
+  private static Optional<BrokerAccessSettings> find(
+      BowlineProperties settings, ApplicationContext context) {
     ServiceConnectionFinder services =
         new ServiceConnectionFinder(
             context.getBeanProvider(ConnectionDetails.class).orderedStream().toList());

@@ -5,6 +5,7 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.message.engine.KeylessEventCheck;
 import java.nio.charset.StandardCharsets;
 import java.util.EventObject;
 import java.util.List;
@@ -36,6 +37,7 @@ public final class EventClassRegistry {
 
   private final Function<DeclaredEvent, String> topicResolver;
   private final Function<String, CompletableFuture<?>> topicCreator;
+  private final KeylessEventCheck keylessEvents = new KeylessEventCheck();
   private final Map<DeclaredEvent, String> topicsByEvent = new ConcurrentHashMap<>();
   private final Map<String, Map<String, Class<?>>> classesByTopicAndName =
       new ConcurrentHashMap<>();
@@ -106,6 +108,7 @@ public final class EventClassRegistry {
     String topic = topicResolver.apply(event);
     event.addClassesTo(
         classesByTopicAndName.computeIfAbsent(topic, any -> new ConcurrentHashMap<>()));
+    keylessEvents.checkEvent(event, topic);
     if (!event.typeName().isEmpty() && event.eventClass().getTypeParameters().length > 0) {
       log.warn(
           "{} has type parameters, but all its messages have the type {}, so receivers cannot"

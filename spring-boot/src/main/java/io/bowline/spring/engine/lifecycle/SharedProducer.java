@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.lifecycle;
 
-import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.FailedSendLog;
 import io.bowline.message.Message;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.producer.Outcome;
@@ -37,7 +37,9 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   private final ObjectProvider<MessageInterceptor> interceptors;
   private final Supplier<String> source;
   private final BooleanSupplier senderIsInjected;
-  private final ThrottledLog throttledLog = new ThrottledLog(SharedProducer.class);
+
+  /** For the sends that reach no producer, which logs the others. */
+  private final FailedSendLog failureLog = new FailedSendLog();
 
   /** The producer, or the attempt to open it: concurrent sends wait for one attempt together. */
   private volatile @Nullable CompletableFuture<ReliableProducer> currentProducer;
@@ -65,22 +67,16 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   }
 
   public CompletableFuture<Receipt> send(Message message) {
-    CompletableFuture<Receipt> sent = openIfNeededAndSend(message);
-    var unused = sent.whenComplete((receipt, failure) -> logFailure(message.topic(), failure));
-    return sent;
-  }
-
-  private CompletableFuture<Receipt> openIfNeededAndSend(Message message) {
     CompletableFuture<ReliableProducer> known = currentProducer;
     CompletableFuture<ReliableProducer> producer = known == null ? openProducer() : known;
     if (producer == null) {
-      return rejectedFuture(message, "the application has ended", null);
+      return rejectSend(message, "the application has ended", null);
     }
     try {
       return producer.join().send(message);
     } catch (CompletionException notOpened) {
       if (notOpened.getCause() instanceof TransportException away) {
-        return rejectedFuture(
+        return rejectSend(
             message, "there is no connection to the broker: " + away.getMessage(), away);
       }
       throw notOpened.getCause() instanceof RuntimeException mistake ? mistake : notOpened;
@@ -117,19 +113,13 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
     }
   }
 
-  private static CompletableFuture<Receipt> rejectedFuture(
+  private CompletableFuture<Receipt> rejectSend(
       Message message, String why, @Nullable Throwable cause) {
     String reason = "A message was not sent to topic " + message.topic() + ", since " + why;
-    return CompletableFuture.failedFuture(
-        new SendException(Outcome.REJECTED, message.id().orElse(""), 0, reason, cause));
-  }
-
-  /** A failed send is logged, since many callers ignore its future. */
-  private void logFailure(String topic, @Nullable Throwable failure) {
-    if (failure != null) {
-      throttledLog.warnFor(
-          topic, "A message to topic {} was not confirmed. Logged once a minute", topic, failure);
-    }
+    SendException failure =
+        new SendException(Outcome.REJECTED, message.id().orElse(""), 0, reason, cause);
+    failureLog.logFailure(message.topic(), failure);
+    return CompletableFuture.failedFuture(failure);
   }
 
   @Override

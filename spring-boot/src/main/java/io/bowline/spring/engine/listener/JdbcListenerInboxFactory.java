@@ -56,6 +56,9 @@ public record JdbcListenerInboxFactory(
   void validateAndReserveConnections(List<Listener> listeners) {
     listeners.forEach(this::newInboxBuilder);
     requireManagerCoversDatabase(listeners.get(0));
+    if (defaultTransactions instanceof PlatformTransactionRunner spring) {
+      JoinedIsolationObserver.install(beans, spring, transactionAttributeReader);
+    }
     listeners.stream()
         .filter(listener -> listener.settings().sharesTransactions())
         .findFirst()

@@ -25,7 +25,7 @@ public final class ListenerTransactionAttributeReader {
   private static final Logger log =
       LoggerFactory.getLogger(ListenerTransactionAttributeReader.class);
 
-  private static final Set<Integer> JOINING_PROPAGATIONS =
+  static final Set<Integer> JOINING_PROPAGATIONS =
       Set.of(
           TransactionDefinition.PROPAGATION_REQUIRED,
           TransactionDefinition.PROPAGATION_SUPPORTS,
@@ -117,7 +117,7 @@ public final class ListenerTransactionAttributeReader {
     conflict =
         conflict == null
             ? check.describeAttributeConflict(
-                resolveTransactionManager(method, declared), asked.withLeastLevel())
+                resolveTransactionManager(method.beanClass(), declared), asked.withLeastLevel())
             : conflict;
     if (conflict != null) {
       throw method.declarationError("it has an inbox, and its @Transactional " + conflict);
@@ -145,14 +145,14 @@ public final class ListenerTransactionAttributeReader {
     return null;
   }
 
-  /** The transaction manager that Spring would choose for the method; null for the primary one. */
-  private @Nullable TransactionManager resolveTransactionManager(
-      ListenerMethod method, TransactionAttribute declared) {
+  /** The transaction manager that Spring would choose for a method; null for the primary one. */
+  @Nullable TransactionManager resolveTransactionManager(
+      Class<?> beanClass, TransactionAttribute declared) {
     String name = declared.getQualifier();
     if (name != null && !name.isBlank()) {
       return BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, name);
     }
-    String ofClass = BeanFactoryAnnotationUtils.getQualifierValue(method.beanClass());
+    String ofClass = BeanFactoryAnnotationUtils.getQualifierValue(beanClass);
     if (ofClass != null && !ofClass.isBlank()) {
       try {
         return BeanFactoryAnnotationUtils.qualifiedBeanOfType(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.testkit.engine.servers.HostSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,6 +64,7 @@ public final class JavaCommand {
   }
 
   /** A copy with more options for the JVM, each without quotes. */
+  @CheckReturnValue
   public JavaCommand options(List<String> extraJvmOptions) {
     List<String> all = new ArrayList<>(options);
     all.addAll(extraJvmOptions);
@@ -73,6 +75,7 @@ public final class JavaCommand {
    * A copy with a heap such as {@code 192m}. If that is not enough, the JVM says so on standard
    * error and ends.
    */
+  @CheckReturnValue
   public JavaCommand maxHeap(String size) {
     return options(
         List.of("-Xmx" + size, "-XX:+ExitOnOutOfMemoryError", "-XX:+DisplayVMOutputToStderr"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.tls.TestCertificates;
 import java.io.IOException;
@@ -39,6 +40,7 @@ public final class LocalRabbitSetup {
   }
 
   /** Adds a line to rabbitmq.conf. */
+  @CheckReturnValue
   public LocalRabbitSetup setting(String line) {
     return new LocalRabbitSetup(
         withElement(settings, line), plugins, tlsFilesByName, hasTlsListener);
@@ -48,6 +50,7 @@ public final class LocalRabbitSetup {
    * Adds a listener for TLS with this certificate, at {@link LocalRabbit#tlsAddress} and at
    * 127.0.0.2, for which the certificate is not valid.
    */
+  @CheckReturnValue
   public LocalRabbitSetup tls(TestCertificates.Identity identity) {
     Map<String, Path> more = new LinkedHashMap<>(tlsFilesByName);
     more.put("server.pem", identity.certificate());
@@ -60,6 +63,7 @@ public final class LocalRabbitSetup {
    * Adds a listener for TLS that accepts only clients with a certificate of the trusted authority.
    * The certificate's common name can be used as the user (SASL EXTERNAL).
    */
+  @CheckReturnValue
   public LocalRabbitSetup clientCertificates() {
     return setting("ssl_options.verify = verify_peer")
         .setting("ssl_options.fail_if_no_peer_cert = true")
@@ -70,6 +74,7 @@ public final class LocalRabbitSetup {
   }
 
   /** Enables a plugin that comes with RabbitMQ. */
+  @CheckReturnValue
   public LocalRabbitSetup plugin(String name) {
     return new LocalRabbitSetup(
         settings, withElement(plugins, name), tlsFilesByName, hasTlsListener);

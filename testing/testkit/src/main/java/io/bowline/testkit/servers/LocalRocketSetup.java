@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.testkit.tls.TestCertificates;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -49,6 +50,7 @@ public final class LocalRocketSetup {
   }
 
   /** Sets a value in broker.conf. */
+  @CheckReturnValue
   public LocalRocketSetup broker(String name, String value) {
     return new LocalRocketSetup(
         withEntry(brokerSettings, name, value),
@@ -58,11 +60,13 @@ public final class LocalRocketSetup {
   }
 
   /** Sets a text in rmq-proxy.json. */
+  @CheckReturnValue
   public LocalRocketSetup proxy(String name, String value) {
     return withProxyJson(name, "\"" + value.replace("\\", "\\\\").replace("\"", "\\\"") + "\"");
   }
 
   /** Sets a number in rmq-proxy.json. */
+  @CheckReturnValue
   public LocalRocketSetup proxy(String name, int value) {
     return withProxyJson(name, Integer.toString(value));
   }
@@ -81,6 +85,7 @@ public final class LocalRocketSetup {
    * LocalRocket#proxied} needs this. Cannot be combined with {@link #superUser}, since such a proxy
    * has no rights when it starts.
    */
+  @CheckReturnValue
   public LocalRocketSetup cluster() {
     return withDeploymentOption(DeploymentOption.CLUSTER);
   }
@@ -89,6 +94,7 @@ public final class LocalRocketSetup {
    * Adds a controller to the name server, which elects the master for automatic failover. {@link
    * LocalRocket#controller} needs this, and a {@link LocalRocketReplica} can then become master.
    */
+  @CheckReturnValue
   public LocalRocketSetup controller() {
     return withDeploymentOption(DeploymentOption.CONTROLLER);
   }
@@ -109,6 +115,7 @@ public final class LocalRocketSetup {
    * Enables authentication and authorization (ACL 2.0) for the broker and its proxy. This user may
    * do everything; create others by the broker's admin port.
    */
+  @CheckReturnValue
   public LocalRocketSetup superUser(String name, String password) {
     String inner = "{\"accessKey\":\"%s\",\"secretKey\":\"%s\"}".formatted(name, password);
     LocalRocketSetup asked = this;
@@ -137,6 +144,7 @@ public final class LocalRocketSetup {
   }
 
   /** Sets the certificate of the proxy's port, which still accepts clients without TLS. */
+  @CheckReturnValue
   public LocalRocketSetup certificate(TestCertificates.Identity identity) {
     return withProxyJson("tlsTestModeEnable", "false")
         .proxy("tlsCertPath", identity.certificate().toString())

@@ -4,6 +4,7 @@ package io.bowline.testkit.memory;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.CheckReturnValue;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -49,6 +50,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   }
 
   /** A store that shares this data, with another lease. */
+  @CheckReturnValue
   public InMemoryDedupeStore lease(Duration leaseDuration) {
     return new InMemoryDedupeStore(rows, leaseDuration);
   }

@@ -35,6 +35,7 @@ import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.netty.util.internal.logging.InternalLoggerFactory;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Collection;
@@ -55,6 +56,7 @@ import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.remoting.exception.RemotingConnectException;
+import org.apache.rocketmq.remoting.netty.NettyLogger;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
@@ -70,6 +72,13 @@ final class RocketAdmin implements RocketTopicAdmin {
 
   private static final Pattern CONNECT_FAILURE_PATTERN =
       Pattern.compile("connect to (\\S+:\\d+) failed");
+
+  static {
+    // Once in each JVM, RocketMQ's client redirects the log of all that uses Netty to its own.
+    InternalLoggerFactory ofApplication = InternalLoggerFactory.getDefaultFactory();
+    NettyLogger.initNettyLogger();
+    InternalLoggerFactory.setDefaultFactory(ofApplication);
+  }
 
   private final RocketSettings settings;
   private final RocketClient client;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.append;
 
+import io.bowline.engine.DirectSendTracker;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import io.bowline.spring.engine.transaction.connection.JpaConnectionTakeoverGuard;
@@ -15,8 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
@@ -40,6 +44,8 @@ public final class TrackedTransaction implements TransactionSynchronization {
           + " a @TransactionalEventListener(phase = BEFORE_COMMIT)";
 
   private static final ThreadLocal<@Nullable TrackedTransaction> INNERMOST = new ThreadLocal<>();
+  private static final ThrottledLog IMMEDIATE_APPEND_LOG =
+      new ThrottledLog(LoggerFactory.getLogger("io.bowline.warnings.immediate-append"));
 
   private final @Nullable TrackedTransaction enclosing = findInnermost();
 
@@ -59,6 +65,9 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private @Nullable JpaConnectionTakeoverGuard guard;
   private @Nullable TransactionStatus statusOfInbox;
   private @Nullable Runnable inboxCheck;
+  private @Nullable DirectSendTracker directSends;
+  private @Nullable DoubleSendDetector events;
+  private @Nullable String sharingTopic;
 
   /** What {@link #prepareCommit} has thrown, which Hibernate wraps in types of its own. */
   private @Nullable RuntimeException commitFailure;
@@ -115,10 +124,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
 
   /** The thread's current transaction, whose synchronization must be active. */
   public static TrackedTransaction current() {
-    TrackedTransaction innermost = findInnermost();
-    return innermost == null || innermost.suspended || innermost.ended
-        ? findOrTrackLate()
-        : innermost;
+    return Objects.requireNonNullElseGet(findOpen(), TrackedTransaction::findOrTrackLate);
   }
 
   private static TrackedTransaction findOrTrackLate() {
@@ -154,6 +160,8 @@ public final class TrackedTransaction implements TransactionSynchronization {
 
   /** Also searches suspended transactions, whose connection another manager leaves in use. */
   static Optional<DeferredAppends> findDeferredAppends(Connection connection) throws SQLException {
+    Optional.ofNullable(findOpen())
+        .ifPresent(TrackedTransaction::warnIfSharedAndAppendsImmediately);
     for (TrackedTransaction one = findInnermost(); one != null; one = one.enclosing) {
       DeferredAppends appends = one.deferredAppends;
       if (appends != null
@@ -198,6 +206,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private boolean adoptCallback(TransactionSynchronization callback) {
     if (callback instanceof TrackedTransaction joined) {
       joined.state.writes.forEach(this::recordWrites);
+      directSends = directSends == null ? joined.directSends : directSends;
       return false;
     }
     return postponedCallbacks.add(callback);
@@ -232,6 +241,51 @@ public final class TrackedTransaction implements TransactionSynchronization {
                       + " committed without its event: "
                       + refusal.getMessage(),
                   refusal));
+    }
+  }
+
+  /** The open transaction of a manager that is a bean; null if the thread is in none. */
+  private static @Nullable TrackedTransaction findOpen() {
+    TrackedTransaction innermost = findInnermost();
+    return innermost == null || innermost.suspended || innermost.ended ? null : innermost;
+  }
+
+  /** Records a direct send, if the thread's transaction can write and no inbox has recorded it. */
+  public static void recordDirectSend(String topic, CompletableFuture<?> sent) {
+    TrackedTransaction open = findOpen();
+    if (open != null
+        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+        && DirectSendTracker.current() == null) {
+      open.directSends = Objects.requireNonNullElseGet(open.directSends, DirectSendTracker::new);
+      open.directSends.recordSend(topic, sent);
+    }
+  }
+
+  /**
+   * Records an event that was published, or else passed to the outbox, in the thread's transaction.
+   */
+  public static void recordEvent(Object event, String topic, boolean published) {
+    TrackedTransaction open = findOpen();
+    if (open != null) {
+      open.events = Objects.requireNonNullElseGet(open.events, DoubleSendDetector::new);
+      open.events.recordEvent(event, topic, published);
+    }
+  }
+
+  /** Records that messages of this topic share this transaction. */
+  public void markAsShared(String topic) {
+    sharingTopic = topic;
+  }
+
+  private void warnIfSharedAndAppendsImmediately() {
+    if (sharingTopic != null && deferredAppends == null) {
+      IMMEDIATE_APPEND_LOG.warnFor(
+          sharingTopic,
+          "A listener of topic {} has messages-per-transaction, and its appends lock their keys at"
+              + " once, because of bowline.outbox.immediate-appends or JTA. Its transactions can"
+              + " deadlock with each other, which stalls it. Remove one of the two settings. Logged"
+              + " at most once a minute",
+          sharingTopic);
     }
   }
 
@@ -382,11 +436,17 @@ public final class TrackedTransaction implements TransactionSynchronization {
   @Override
   public void afterCompletion(int status) {
     markEnded(status == STATUS_COMMITTED);
+    if (status == STATUS_ROLLED_BACK && directSends != null) {
+      directSends.warnOfConfirmedSend();
+    }
     TransactionSynchronizationUtils.invokeAfterCompletion(postponedCallbacks, status);
   }
 
   private void markEnded(boolean committed) {
     ended = true;
+    if (statusOfInbox != null) {
+      DirectSendTracker.stopTracking();
+    }
     if (guard != null) {
       guard.recordEndOfJpa(committed);
     }

@@ -30,6 +30,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class PlatformTransactionRunner implements ManagedTransactions {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.spring.SpringTransactions");
 
+  private static final String INBOX_TRANSACTION_NAME = "Bowline inbox";
+
   /** How long the start waits for a trial transaction: 5 s. */
   private static final Duration STARTUP_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
@@ -67,7 +69,7 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
   public static PlatformTransactionRunner ofInbox(
       PlatformTransactionManager manager, DataSource database) {
     DefaultTransactionDefinition how = new DefaultTransactionDefinition();
-    how.setName("Bowline inbox");
+    how.setName(INBOX_TRANSACTION_NAME);
     how.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 
     return new PlatformTransactionRunner(manager, database, how, connection -> {});
@@ -90,6 +92,15 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
     how.setIsolationLevel(isolation);
     how.setTimeout(timeoutSeconds);
     return new PlatformTransactionRunner(manager, database, how, connectionCheck);
+  }
+
+  /** Whether the thread is in the transaction of an inbox that is known to have a lower level. */
+  public static boolean isInInboxBelow(int isolation) {
+    Integer current = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
+    return current != null
+        && current < isolation
+        && INBOX_TRANSACTION_NAME.equals(
+            TransactionSynchronizationManager.getCurrentTransactionName());
   }
 
   public boolean isManagedBy(TransactionManager other) {

@@ -56,6 +56,7 @@ public final class SharedInboxTransaction {
   public static void handleEach(List<Received> messages, Connection connection, Handler listener)
       throws Exception {
     SharedInboxTransaction transaction = new SharedInboxTransaction(messages.size() > 1);
+    TrackedTransaction.current().markAsShared(messages.get(0).topic());
     if (messages.size() == 1) {
       transaction.handleInMessageScope(messages.get(0), listener);
       return;

@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.AtRisk;
+import io.bowline.engine.DirectSendTracker;
 import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.InboxFailureAction;
 import io.bowline.engine.InboxFailureAction.TransactionPhase;
@@ -26,6 +27,7 @@ import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
 import io.bowline.jdbc.engine.sql.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.UnsafeDatabase;
+import io.bowline.jdbc.engine.sql.UnsupportedDatabase;
 import io.bowline.machine.Machine;
 import io.bowline.message.Received;
 import java.sql.Connection;
@@ -171,7 +173,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     if (transactions.cachedDatabaseInfo() != null && !(manager instanceof JakartaTransactions)) {
       return;
     }
-    UnsafeDatabase unsafe =
+    RuntimeException unsafe =
         Threads.runCheckWithTimeout(
                 "bowline-database-check", START_CHECK_TIMEOUT, this::findUnsafeSetup)
             .orElse(null);
@@ -181,7 +183,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     }
   }
 
-  private Optional<UnsafeDatabase> findUnsafeSetup() throws Exception {
+  private Optional<RuntimeException> findUnsafeSetup() throws Exception {
     try {
       probe();
       if (manager instanceof JakartaTransactions) {
@@ -189,7 +191,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         manager.run(timeLimits.networkTimeout(), connection -> {});
       }
       return Optional.empty();
-    } catch (UnsafeDatabase unsafe) {
+    } catch (UnsafeDatabase | UnsupportedDatabase unsafe) {
       return Optional.of(unsafe);
     }
   }
@@ -295,7 +297,14 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   }
 
   private @Nullable AttemptFailure runAttempt(ProcessingTask task) {
-    return manager == null ? runOwnTransaction(task) : runManagedTransaction(manager, task);
+    try (DirectSendTracker.Scope sends = DirectSendTracker.openScope()) {
+      AttemptFailure failure =
+          manager == null ? runOwnTransaction(task) : runManagedTransaction(manager, task);
+      if (failure == null) {
+        sends.markCommitted();
+      }
+      return failure;
+    }
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.engine.DirectSendTracker;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
@@ -98,11 +99,12 @@ public final class OutboxTransactionRunner {
 
     <T> T runAndCommit(OutboxWork<T> work) throws Exception {
       BorrowedConnection borrowed = borrowConnection();
-      try {
+      try (DirectSendTracker.Scope sends = DirectSendTracker.openScope()) {
         T result = work.in(GuardedConnection.observingProxy(connection, dialect, transactionCheck));
         transactionCheck.verifyIntact();
         committing = true;
         connection.commit();
+        sends.markCommitted();
         return result;
       } catch (Throwable failure) {
         transactions.rollBackAfterFailure(borrowed, failure);

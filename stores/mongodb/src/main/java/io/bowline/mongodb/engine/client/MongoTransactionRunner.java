@@ -7,6 +7,7 @@ import com.mongodb.ReadPreference;
 import com.mongodb.TransactionOptions;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
+import io.bowline.engine.DirectSendTracker;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -86,15 +87,18 @@ public final class MongoTransactionRunner {
             .writeConcern(WriteConcern.MAJORITY)
             .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
             .build());
-    T result;
-    try {
-      result = runInOpenTransaction(session, work);
-    } catch (Throwable failure) {
-      abortQuietly(session);
-      throw failure;
+    try (DirectSendTracker.Scope sends = DirectSendTracker.openScope()) {
+      T result;
+      try {
+        result = runInOpenTransaction(session, work);
+      } catch (Throwable failure) {
+        abortQuietly(session);
+        throw failure;
+      }
+      commitWithRetries(session);
+      sends.markCommitted();
+      return result;
     }
-    commitWithRetries(session);
-    return result;
   }
 
   /**
