@@ -136,7 +136,7 @@ public final class RelayWarningLog {
   void logLaneFailure(int lane, Throwable failure) {
     recordFailure(failure);
     throttledLog.warn(
-        "Lane {} of outbox {} could not be processed; it is retried, and nothing is lost."
+        "Lane {} of outbox {} could not be processed; it is retried."
             + " Logged at most once a minute",
         lane,
         outbox,
@@ -146,7 +146,7 @@ public final class RelayWarningLog {
   public void logReadFailure(Throwable failure) {
     recordFailure(failure);
     throttledLog.warn(
-        "Outbox {} cannot be read; it is retried, and nothing is lost. Check the database. Logged"
+        "Outbox {} cannot be read; it is retried. Check the database. Logged"
             + " at most once a minute",
         outbox,
         failure);
