@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Outbox, inbox and the other stores in PostgreSQL, MariaDB, MySQL or H2. */
-// The modules named after "to" are compiled later.
-@SuppressWarnings({"opens", "module"})
+// The modules named after "to" are compiled later. H2 is an automatic module with a stable name.
+@SuppressWarnings({"opens", "module", "requires-automatic"})
 module io.bowline.jdbc {
   requires transitive io.bowline.core;
   requires transitive java.sql;
   requires org.slf4j;
+  requires static com.h2database;
   requires static jakarta.transaction;
 
   exports io.bowline.jdbc;

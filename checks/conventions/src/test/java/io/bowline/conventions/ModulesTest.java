@@ -85,6 +85,7 @@ final class ModulesTest {
       import io.bowline.Bowline;
       import io.bowline.codec.jackson.JacksonCodec;
       import io.bowline.consumer.Handler;
+      import io.bowline.jdbc.DurableProducer;
       import io.bowline.jdbc.JdbcOutbox;
       import io.bowline.jdbc.JdbcSchema;
       import io.bowline.message.Message;
@@ -114,6 +115,12 @@ final class ModulesTest {
                 c -> outbox.append(c, Message.to("orders").key("7").body(new Order(100), json)));
             try (var relay = OutboxRelay.of(outbox, bowline.producer("shop")).start()) {
               System.out.println("Received " + received.get());
+            }
+          }
+          for (int run = 0; run < 2; run++) { // H2 calls into the module, and the module into H2
+            try (var durable = DurableProducer.at(java.nio.file.Path.of(arguments[1]), "till")
+                .open(() -> Bowline.connect("memory://shop"))) {
+              durable.send(Message.to("orders").text("stored"));
             }
           }
           io.lettuce.core.RedisClient.create().shutdown(); // needs Netty, and connects to nothing
@@ -194,7 +201,8 @@ final class ModulesTest {
                 modules,
                 "-m",
                 "shop/shop.Shop",
-                String.valueOf(first))
+                String.valueOf(first),
+                folder.resolve("till").toString())
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("output").toFile())
             .start();

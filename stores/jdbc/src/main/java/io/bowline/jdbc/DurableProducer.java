@@ -64,7 +64,8 @@ public final class DurableProducer implements AutoCloseable {
    *
    * @param path the file, without the ending {@code .mv.db}; its folder is created if it is
    *     missing. Each instance of a service needs its own, on a disk that outlives it
-   * @param source the stable name of the producer, such as the service's name
+   * @param source the stable name of the producer, such as the service's name. Choose a new one if
+   *     the file was lost, since its key numbers then start again
    */
   public static DurableProducerBuilder at(Path path, String source) {
     return new DurableProducerBuilder(path, source);

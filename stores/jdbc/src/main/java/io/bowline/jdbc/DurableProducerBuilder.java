@@ -5,6 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.durable.DurableRelayConnection;
 import io.bowline.jdbc.engine.durable.FileDamageDetector;
+import io.bowline.jdbc.engine.durable.FileSalvager;
 import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
@@ -44,7 +45,7 @@ public final class DurableProducerBuilder {
    * Whether {@code send} waits until the message is on disk. The default is true. If it waits, a
    * power failure loses no acknowledged message, as far as the disk is reliable. Otherwise the
    * operating system has it: the process may crash without a loss, but a power failure or crash of
-   * the machine may lose the last seconds.
+   * the machine may lose the last seconds, or damage the file.
    */
   public DurableProducerBuilder forced(boolean waitsForDiskSync) {
     this.syncsToDisk = waitsForDiskSync;
@@ -112,9 +113,31 @@ public final class DurableProducerBuilder {
   }
 
   /**
+   * Copies the readable waiting messages of a damaged file into a new file, with their ids, key
+   * numbers and order. The damaged file stays unchanged, and no producer may have it open.
+   *
+   * <p>To send the messages, open the new file under the same source name until nothing is pending.
+   * Store nothing else in it, since it has no counters of keys. Then continue with an empty file
+   * and a new source name.
+   *
+   * @param newPath the file to create, without the ending {@code .mv.db}
+   * @return how many messages were copied. A warning in the log says how many waited
+   * @throws IllegalArgumentException if the damaged file is missing, or the new one exists
+   * @throws IllegalStateException if H2 is missing, or this process has the damaged file open
+   * @throws JdbcStoreException if the table of messages cannot be found, or the new file cannot be
+   *     written
+   */
+  public long salvageTo(Path newPath) {
+    return FileSalvager.salvage(path, Objects.requireNonNull(newPath), OUTBOX_NAME);
+  }
+
+  /**
    * Opens the file, or creates it, and accepts messages from then on. The broker may be down:
    * connecting is retried in the background, at least every {@link
    * DurableProducer#CONNECTS_AT_LEAST_EVERY}.
+   *
+   * <p>It first reads all waiting messages. Damage that leaves their table readable is logged as an
+   * error, and the relay is DEGRADED.
    *
    * @param brokerConnector connects, such as {@code () -> Bowline.connect("kafka://…")}. The
    *     connection is closed with the producer

@@ -424,13 +424,15 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   }
 
   /**
-   * The unsafe settings of the database, for health.
+   * The unsafe settings of the database, and damage to a durable producer's file, for health.
    *
    * @hidden for Bowline's engine
    */
   @Internal
   @Override
   public List<String> risks() {
-    return transactions.unsafeSettingWarnings();
+    List<String> risks = new ArrayList<>(AtRisk.of(database));
+    risks.addAll(transactions.unsafeSettingWarnings());
+    return risks;
   }
 }

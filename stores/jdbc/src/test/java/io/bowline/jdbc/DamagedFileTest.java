@@ -120,7 +120,7 @@ final class DamagedFileTest {
       Method read =
           fresh
               .loadClass(FileDamageDetector.class.getName())
-              .getDeclaredMethod("commits", Path.class);
+              .getDeclaredMethod("inspect", Path.class);
       read.setAccessible(true);
       read.invoke(null, file());
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import static io.bowline.jdbc.ObservedFile.setRetention;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -17,6 +18,8 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +44,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,17 +92,6 @@ final class DurableFileTest {
 
   private void sendWithNewKey(DurableProducer producer) {
     accepted.add(producer.send(message("order-" + accepted.size())));
-  }
-
-  /** Changes H2's retention while no other thread uses the file. */
-  private void setRetention(DurableProducer producer, Duration retention) throws Exception {
-    producer
-        .outbox()
-        .inTransaction(
-            connection -> {
-              ObservedFile.setRetention(database, retention);
-              return true;
-            });
   }
 
   private void growFile(DurableProducer producer, int bytes) throws Exception {
@@ -165,7 +158,7 @@ final class DurableFileTest {
           .outbox()
           .inTransaction(
               connection -> {
-                ObservedFile.setRetention(database, Duration.ZERO);
+                setRetention(connection, Duration.ZERO);
                 return mayCompact.getAndSet(true);
               });
       Patience.until("a compaction has filled the disk", full::get);
@@ -301,9 +294,14 @@ final class DurableFileTest {
 
   private static long countRows(Path database, String from) throws SQLException {
     try (Connection connection =
-            DriverManager.getConnection(
-                "jdbc:h2:async:" + database + ";MAX_COMPACT_TIME=0", "sa", "");
-        Statement statement = connection.createStatement();
+        DriverManager.getConnection(
+            "jdbc:h2:async:" + database + ";MAX_COMPACT_TIME=0", "sa", "")) {
+      return countRows(connection, from);
+    }
+  }
+
+  private static long countRows(Connection connection, String from) throws SQLException {
+    try (Statement statement = connection.createStatement();
         ResultSet count = statement.executeQuery("select count(*) from " + from)) {
       count.next();
       return count.getLong(1);
@@ -330,7 +328,9 @@ final class DurableFileTest {
         FutureTask<List<String>> result = new FutureTask<>(() -> producer.send(call));
         Thread sender = new Thread(result);
         sender.start();
-        Patience.until("the call waits", () -> sender.getState() == Thread.State.WAITING);
+        Patience.until(
+            "the call waits or has failed",
+            () -> result.isDone() || sender.getState() == Thread.State.WAITING);
         results.add(result);
       }
       return results;
@@ -353,7 +353,34 @@ final class DurableFileTest {
       for (int i = 0; i < calls.size(); i++) {
         assertEquals(List.of("a" + i, "b" + i), results.get(i).get());
       }
-      assertTrue(writes.get() <= 4, writes + " writes for two commits and their headers");
+      assertTrue(
+          writes.get() <= 6,
+          writes + " writes for two commits, their last blocks and their headers");
+    }
+  }
+
+  @Test
+  void anInvalidMessageDoesNotEndTheSharingOfCommits() throws Exception {
+    AtomicInteger writes = new AtomicInteger();
+    List<List<Message>> calls =
+        IntStream.range(0, 10).mapToObj(i -> call(i == 4 ? "half \ud83d" : "a" + i)).toList();
+    try (DurableProducer producer = openInOutage()) {
+      assertEquals(
+          List.of("a9"), sendTogether(producer, calls, writes::incrementAndGet).get(9).get());
+      assertTrue(writes.get() <= 6, writes + " writes for two commits");
+    }
+  }
+
+  @Test
+  void sendsThatAreNotForcedDoNotWaitForTheDisk() {
+    AtomicInteger forces = new AtomicInteger();
+    try (DurableProducer producer =
+        DurableProducer.at(database, "shop").forced(false).open(this::connect)) {
+      file.insteadOfForce = forces::incrementAndGet;
+      for (int i = 0; i < 20; i++) {
+        sendWithNewKey(producer);
+      }
+      assertTrue(forces.get() < 20, forces + " fsyncs");
     }
   }
 
@@ -385,19 +412,56 @@ final class DurableFileTest {
     try (DurableProducer producer =
         builder.forgetKeys(TOPIC, Duration.ofMillis(100)).open(this::connect)) {
       producer.send(call("a", "b"));
-      Patience.until("the key is forgotten", () -> countKeys() == 0);
+      Patience.until("the key is forgotten", () -> countKeys(producer) == 0);
       producer.send(call("c"));
       Patience.until("nothing waits", () -> producer.pending().rows() == 0);
     }
     assertEquals(List.of("a:1", "b:2", "c:1"), ReleasedFileTest.sent(broker, "k"));
   }
 
-  private long countKeys() {
+  private static long countKeys(DurableProducer producer) {
     try {
-      return countRows(database, "bowline_key_sequence");
-    } catch (SQLException failure) {
+      return producer
+          .outbox()
+          .inTransaction(connection -> countRows(connection, "bowline_key_sequence"));
+    } catch (Exception failure) {
       throw new IllegalStateException(failure);
     }
+  }
+
+  /** Loads the durable producer's engine anew, and hides a class of H2 from it. */
+  private static URLClassLoader engineWithout(String hiddenClass) {
+    URL[] code = {H2FileDataSource.class.getProtectionDomain().getCodeSource().getLocation()};
+    return new URLClassLoader(code, DurableFileTest.class.getClassLoader()) {
+      @Override
+      protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        if (name.equals(hiddenClass)) {
+          throw new ClassNotFoundException(name);
+        }
+        return name.startsWith(H2FileDataSource.class.getPackageName())
+                && findLoadedClass(name) == null
+            ? findClass(name)
+            : super.loadClass(name, resolve);
+      }
+    };
+  }
+
+  @Test
+  void anH2ThatCannotWriteInOrderStoresMessagesAfterOneWarning() throws Exception {
+    try (Warnings warnings = new Warnings(H2FileDataSource.class);
+        URLClassLoader engine = engineWithout("org.h2.store.fs.FilePathWrapper");
+        AutoCloseable opened =
+            (AutoCloseable)
+                engine
+                    .loadClass(H2FileDataSource.class.getName())
+                    .getConstructor(Path.class, String.class)
+                    .newInstance(database, H2FileDataSource.DRIVER_CLASS_NAME)) {
+      JdbcSchema.of((DataSource) opened).create();
+      JdbcOutbox outbox = JdbcOutbox.in((DataSource) opened, "durable").keySequences("shop");
+      accepted.add(outbox.inTransaction(connection -> outbox.append(connection, message("k"))));
+      assertEquals(1, warnings.count("A power failure may damage the file " + database));
+    }
+    checkThatExactlyTheAcceptedArrive();
   }
 
   /** An H2 whose connections have only the methods of JDBC. */

@@ -13,9 +13,11 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import org.h2.store.fs.FileBaseDefault;
 import org.h2.store.fs.FilePath;
 import org.h2.store.fs.async.FilePathAsync;
+import org.jspecify.annotations.Nullable;
 
 /** The real file of a durable producer, whose writes a test can watch, delay or fail. */
 final class ObservedFile implements AutoCloseable {
@@ -28,6 +30,11 @@ final class ObservedFile implements AutoCloseable {
 
   final Path path;
   volatile WriteListener beforeWrite = (position, bytes) -> {};
+  volatile LongConsumer beforeTruncate = size -> {};
+  volatile @Nullable Runnable insteadOfForce;
+
+  /** Saves two thread switches for each read, in a test that interrupts no thread. */
+  volatile boolean isSynchronous;
 
   interface WriteListener {
     void accept(long position, ByteBuffer bytes) throws IOException;
@@ -39,12 +46,21 @@ final class ObservedFile implements AutoCloseable {
     BY_NAME.put(path.getFileName(), this);
   }
 
-  /** Stores in a file, which may be open, after how long H2 reuses the space of a commit. */
+  /** Stores in a file that is not open after how long H2 reuses the space of a commit. */
   static void setRetention(Path database, Duration retention) throws SQLException {
     try (Connection connection =
-            DriverManager.getConnection("jdbc:h2:async:" + database, "sa", "");
-        Statement statement = connection.createStatement()) {
-      statement.execute("set retention_time " + retention.toMillis());
+        DriverManager.getConnection("jdbc:h2:async:" + database, "sa", "")) {
+      setRetention(connection, retention);
+    }
+  }
+
+  static void setRetention(DurableProducer producer, Duration retention) throws Exception {
+    producer.outbox().inTransaction(connection -> setRetention(connection, retention));
+  }
+
+  static boolean setRetention(Connection connection, Duration retention) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      return statement.execute("set retention_time " + retention.toMillis());
     }
   }
 
@@ -68,7 +84,9 @@ final class ObservedFile implements AutoCloseable {
     @Override
     public FileChannel open(String mode) throws IOException {
       ObservedFile observed = BY_NAME.get(Path.of(getName()));
-      return observed == null ? super.open(mode) : observed.new Channel(super.open(mode));
+      return observed == null
+          ? super.open(mode)
+          : observed.new Channel(observed.isSynchronous ? getBase().open(mode) : super.open(mode));
     }
   }
 
@@ -92,7 +110,12 @@ final class ObservedFile implements AutoCloseable {
 
     @Override
     public void force(boolean metaData) throws IOException {
-      real.force(metaData);
+      Runnable simulated = insteadOfForce;
+      if (simulated == null) {
+        real.force(metaData);
+      } else {
+        simulated.run();
+      }
     }
 
     @Override
@@ -107,6 +130,7 @@ final class ObservedFile implements AutoCloseable {
 
     @Override
     protected void implTruncate(long size) throws IOException {
+      beforeTruncate.accept(size);
       real.truncate(size);
     }
 

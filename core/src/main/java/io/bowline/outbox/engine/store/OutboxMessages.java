@@ -35,8 +35,7 @@ public final class OutboxMessages {
       String outboxName, MessageInterceptorChain interceptors, Message given) {
     Message message = interceptors.apply(given);
     String id = message.id().orElseGet(() -> ID_GENERATOR.next(ID_GENERATION_TIMEOUT));
-    requireNoUnpairedSurrogate(outboxName, "id", id);
-    message.key().ifPresent(key -> requireNoUnpairedSurrogate(outboxName, "key", key));
+    requireStorable(outboxName, message);
     if (HandlerCallContext.wouldSkipAsDuplicate(
         message.topic(), id, message.headers(), message.tag().orElse(null))) {
       throw new IllegalArgumentException(
@@ -44,6 +43,12 @@ public final class OutboxMessages {
               .formatted(LogSafeText.truncateAndEscape(id, 200), outboxName, message.topic()));
     }
     return message.id().isPresent() ? message : message.id(id);
+  }
+
+  /** Throws an {@link IllegalArgumentException} if the id or key cannot be stored unchanged. */
+  public static void requireStorable(String outboxName, Message message) {
+    message.id().ifPresent(id -> requireNoUnpairedSurrogate(outboxName, "id", id));
+    message.key().ifPresent(key -> requireNoUnpairedSurrogate(outboxName, "key", key));
   }
 
   private static void requireNoUnpairedSurrogate(String outbox, String fieldName, String text) {

@@ -5,6 +5,7 @@ import io.bowline.engine.Threads;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -59,7 +60,9 @@ public final class DurableWriter implements AutoCloseable {
     this.outbox = outbox;
     this.syncsToDisk = syncsToDisk;
     if (syncsToDisk) {
-      file.forceRegularly();
+      file.shortenRetention();
+    } else {
+      file.stopForcing();
     }
     this.writerTask =
         CompletableFuture.runAsync(
@@ -71,6 +74,8 @@ public final class DurableWriter implements AutoCloseable {
    * waits for the write, and keeps its interrupt flag.
    */
   public List<String> storeAndAwaitWrite(List<Message> messages) {
+    // An invalid message would fail its whole group, whose calls are then committed one by one.
+    messages.forEach(message -> OutboxMessages.requireStorable(outbox.name(), message));
     WriteRequest storing = new WriteRequest(messages, new CompletableFuture<>(), false);
     synchronized (this) {
       if (closed) {

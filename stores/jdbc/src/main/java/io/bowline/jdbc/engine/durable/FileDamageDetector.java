@@ -4,26 +4,24 @@ package io.bowline.jdbc.engine.durable;
 import io.bowline.engine.CauseChain;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.durable.FileSnapshot.Search;
 import io.bowline.jdbc.engine.sql.Dialect;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Recognises that the file of a durable producer is damaged. */
+/** Recognises that the file of a durable producer is damaged, or needs recovery after a crash. */
 public final class FileDamageDetector {
   private static final Logger log = LoggerFactory.getLogger(DurableProducer.class);
 
@@ -35,25 +33,32 @@ public final class FileDamageDetector {
   private static final String COUNT_TABLES =
       "select count(*) from information_schema.tables where table_schema <> 'INFORMATION_SCHEMA'";
 
-  /** The length of the footer text with which each commit ends in the file. */
-  private static final int FOOTER_BYTES = 128;
+  private static final String REMEDY =
+      "Copy its readable messages with DurableProducerBuilder.salvageTo, and send that file under"
+          + " the old source name. Then continue with an empty file and a new source name, since a"
+          + " version guard dead-letters key numbers that it has seen. Do not continue with a"
+          + " backup. See docs/operation/outbox.md";
 
-  private static final Pattern COMMIT_FOOTER =
-      Pattern.compile("chunk:\\p{XDigit}+,.*version:(\\p{XDigit}{1,15}),fletcher:");
+  private final Path file;
+  private final List<String> problems = new ArrayList<>();
+  private Map<Long, byte[]> recoveryWrites = Map.of();
 
-  private FileDamageDetector() {}
+  /** How many tables have data; 0 after a crash, when a table may be half created. */
+  private long tablesOfClosedFile;
+
+  private FileDamageDetector(Path file) {
+    this.file = file;
+  }
 
   /**
-   * The commits of a file, as H2 counts them.
+   * What a check found in a file that can be opened.
    *
-   * @param lastWrittenCommit the last one, according to the file's header, or to its end if it was
-   *     not closed
-   * @param lastReadableCommit the last one that H2 can find
-   * @param closedCleanly whether the file was closed in order
-   * @param tableCount how many tables have data in the last commit that H2 can find
+   * @param problems the damage, as reasons for health
+   * @param recoveryWrites the bytes to write before H2 opens the file, by position
    */
-  private record FileCommitState(
-      long lastWrittenCommit, long lastReadableCommit, boolean closedCleanly, long tableCount) {}
+  record Findings(List<String> problems, Map<Long, byte[]> recoveryWrites) {
+    static final Findings NONE = new Findings(List.of(), Map.of());
+  }
 
   /** Opens the file without changing it. */
   interface ReadOnlyConnector {
@@ -64,25 +69,113 @@ public final class FileDamageDetector {
    * Checks a file before H2 opens it for writing. H2 would return to the last commit that is intact
    * without reporting it, and overwrite the evidence.
    *
-   * @throws SQLException if commits or tables of a file that was closed are missing
+   * @throws SQLException if H2 cannot scan the waiting rows, or if commits or tables of a file that
+   *     was closed are missing
    */
-  static void checkBeforeOpening(Path file, ReadOnlyConnector readOnlyConnector)
+  static Findings checkBeforeOpening(Path file, ReadOnlyConnector readOnlyConnector)
       throws SQLException {
     if (!Files.isRegularFile(file)) {
-      return;
+      return Findings.NONE;
     }
     if (file.toFile().length() == 0) { // a crash during its creation leaves the file empty
-      log.warn("The file {} is empty. If it had messages, it was damaged, and they are lost", file);
-      return;
+      log.warn(
+          "The file {} is empty. If it was in use, it was damaged, and its messages and key numbers"
+              + " are lost: continue with a new source name",
+          file);
+      return Findings.NONE;
     }
-    FileCommitState commits = commits(file).orElse(null);
-    if (commits == null) {
-      return;
+    FileDamageDetector detector = inspect(file);
+    if (detector.tablesOfClosedFile > 0) {
+      requireAllTablesReadable(detector.tablesOfClosedFile, readOnlyConnector);
     }
-    if (commits.lastReadableCommit < commits.lastWrittenCommit) {
-      throwOrLogMissingCommits(file, commits);
-    } else if (commits.closedCleanly) { // after a kill, a table may be half created
-      requireAllTablesReadable(commits.tableCount, readOnlyConnector);
+    detector.problems.forEach(problem -> log.error("{}", problem));
+    return new Findings(List.copyOf(detector.problems), detector.recoveryWrites);
+  }
+
+  private static FileDamageDetector inspect(Path file) throws SQLException {
+    FileDamageDetector detector = new FileDamageDetector(file);
+    try {
+      H2FileDataSource.initializeFileSystems();
+      detector.checkLastCommit();
+    } catch (ClassNotFoundException | RuntimeException | LinkageError | OutOfMemoryError failure) {
+      // If the file is at fault, opening it reports why.
+      log.warn(
+          "The file {} could not be checked for damage, so missing messages may go unnoticed if H2"
+              + " opens it. Check the file and the version of H2",
+          file,
+          failure);
+    }
+    return detector;
+  }
+
+  private void checkLastCommit() throws SQLException {
+    long commitFromHeader;
+    try (FileSnapshot snapshot = new FileSnapshot(file, Search.FROM_HEADER)) {
+      if (snapshot.wasClosedCleanly() && snapshot.commit() >= snapshot.commitInHeader()) {
+        checkWaitingRows(snapshot);
+        // Table number 0 is H2's own catalog, and is not counted.
+        tablesOfClosedFile =
+            snapshot.store().getMapNames().stream()
+                .filter(name -> name.matches("table\\.[1-9]\\d*"))
+                .count();
+        return;
+      }
+      commitFromHeader = snapshot.commit();
+    }
+    try (FileSnapshot snapshot = openNewestCommit(commitFromHeader)) {
+      Map<Long, Long> later = snapshot.findLaterCommits();
+      long written = later.values().stream().reduce(snapshot.commitInHeader(), Math::max);
+      if (snapshot.commit() < written) {
+        refuseOrReportMissingCommits(snapshot, written);
+      }
+      if (snapshot.commit() < written || snapshot.commit() > commitFromHeader) {
+        recoveryWrites = snapshot.recoveryWrites(later.keySet());
+      }
+      checkWaitingRows(snapshot);
+    }
+  }
+
+  /** The search passes over a commit in which a message looks like the start of another commit. */
+  private FileSnapshot openNewestCommit(long commitFromHeader) {
+    FileSnapshot found = new FileSnapshot(file, Search.NEWEST_COMPLETE);
+    if (found.commit() >= commitFromHeader) {
+      return found;
+    }
+    found.close();
+    return new FileSnapshot(file, Search.FROM_HEADER);
+  }
+
+  private void checkWaitingRows(FileSnapshot snapshot) throws SQLException {
+    WaitingRowScanner scanner;
+    try {
+      scanner = new WaitingRowScanner(snapshot);
+      scanner.scan(row -> {});
+    } catch (RuntimeException | AssertionError failure) {
+      if (isCausedByMachine(failure)) {
+        throw failure;
+      }
+      throw new SQLException(
+          "its table of messages is unreadable", null, CORRUPT_FILE_CODE, failure);
+    }
+    if (scanner.unreadableRows() > 0) {
+      throw new SQLException(
+          "%d of its %d waiting rows are unreadable"
+              .formatted(scanner.unreadableRows(), scanner.rows()),
+          null,
+          CORRUPT_FILE_CODE);
+    }
+    if (scanner.damagedMessages() > 0) {
+      problems.add(
+          describeDamage(
+              file,
+              "%d of its %d waiting messages are unreadable or changed. An unreadable one parks its key, and the other keys are sent"
+                  .formatted(scanner.damagedMessages(), scanner.rows())));
+    } else if (scanner.findDamageElsewhere()) {
+      problems.add(
+          describeDamage(
+              file,
+              "its waiting messages are readable, but an index or another table is not, so storing"
+                  + " or sending may fail"));
     }
   }
 
@@ -110,79 +203,35 @@ public final class FileDamageDetector {
     }
   }
 
-  private static void throwOrLogMissingCommits(Path file, FileCommitState commits)
+  private void refuseOrReportMissingCommits(FileSnapshot snapshot, long written)
       throws SQLException {
     String missing =
         "it had %d commits, of which the last %d are missing or unreadable"
-            .formatted(
-                commits.lastWrittenCommit, commits.lastWrittenCommit - commits.lastReadableCommit);
-    if (commits.closedCleanly) {
+            .formatted(written, written - snapshot.commit());
+    if (snapshot.wasClosedCleanly()) {
       throw new SQLException(missing, null, CORRUPT_FILE_CODE);
     }
-    log.error(
-        "The file {} is incomplete: {}. A power failure does that to writes that had not reached"
-            + " the disk. Otherwise the file was damaged, and messages may be lost",
-        file,
-        missing);
+    problems.add(
+        ("The file %s is incomplete, so messages may be lost: %s. A power failure does that with"
+             + " forced(false). Otherwise the file was damaged. Key numbers may repeat, so if a"
+             + " version guard reads them, let the file run empty, and continue with a new source"
+             + " name")
+            .formatted(file, missing));
   }
 
-  /**
-   * Reads the file's commits without changing it, by reflection, since H2 is optional. Empty if H2
-   * cannot: opening it then reports why.
-   */
-  private static Optional<FileCommitState> commits(Path file) {
-    try {
-      // MVStore would initialize a subclass of FilePath first. A thread that connects to H2 takes
-      // the opposite order, and the two would deadlock.
-      Class.forName("org.h2.store.fs.FilePath");
-      Class<?> builder = Class.forName("org.h2.mvstore.MVStore$Builder");
-      Object settings = builder.getConstructor().newInstance();
-      builder.getMethod("fileName", String.class).invoke(settings, "async:" + file);
-      builder.getMethod("readOnly").invoke(settings);
-      Object store = builder.getMethod("open").invoke(settings);
-      try {
-        Map<?, ?> header = (Map<?, ?>) invokeGetter(store, "getStoreHeader");
-        long written = header.get("version") instanceof String hex ? Long.parseLong(hex, 16) : 0;
-        boolean closed = header.containsKey("clean");
-        if (!closed) {
-          written = Math.max(written, readCommitNumberInFooter(file));
-        }
-        long whole = (Long) invokeGetter(store, "getCurrentVersion");
-        Set<?> maps = (Set<?>) invokeGetter(store, "getMapNames");
-        // Table number 0 is H2's own catalog, and is not counted.
-        long tables =
-            maps.stream().filter(name -> name.toString().matches("table\\.[1-9]\\d*")).count();
-        return Optional.of(new FileCommitState(written, whole, closed, tables));
-      } finally {
-        store.getClass().getMethod("closeImmediately").invoke(store);
+  /** Whether reading failed because of the disk or the heap, which says nothing about the file. */
+  static boolean isCausedByMachine(Throwable failure) {
+    for (Throwable cause : CauseChain.of(failure)) {
+      if (cause instanceof IOException || cause instanceof OutOfMemoryError) {
+        return !(cause instanceof EOFException);
       }
-    } catch (ReflectiveOperationException | IOException failure) {
-      log.warn(
-          "The file {} could not be checked for damage, so missing messages may go unnoticed if H2"
-              + " opens it. Check the file and the version of H2",
-          file,
-          failure);
-      return Optional.empty();
     }
+    return false;
   }
 
-  /**
-   * Reads the number of the commit at the end of the file, or zero if there is none. H2 appends
-   * many commits before it updates the header.
-   */
-  private static long readCommitNumberInFooter(Path file) throws IOException {
-    byte[] end = new byte[FOOTER_BYTES];
-    try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
-      content.seek(Math.max(0, content.length() - end.length));
-      content.readFully(end);
-    }
-    Matcher footer = COMMIT_FOOTER.matcher(new String(end, StandardCharsets.ISO_8859_1));
-    return footer.lookingAt() ? Long.parseLong(footer.group(1), 16) : 0;
-  }
-
-  private static Object invokeGetter(Object store, String method)
-      throws ReflectiveOperationException {
-    return store.getClass().getMethod(method).invoke(store);
+  private static String describeDamage(Path file, @Nullable String damage) {
+    return "The file %s is damaged, so messages may be lost: %s. %s"
+        .formatted(file, damage, REMEDY);
   }
 
   /**
@@ -219,11 +268,6 @@ public final class FileDamageDetector {
    */
   static JdbcStoreException damagedFileError(Path path, Exception failure) {
     return new JdbcStoreException(
-        ("The file %s.mv.db is damaged, so messages may be lost: %s. Restore it from a copy, or"
-             + " move it away to begin with an empty one. H2's tool org.h2.tools.Recover extracts"
-             + " what is still readable")
-            .formatted(path, failure.getMessage()),
-        failure,
-        false);
+        describeDamage(Path.of(path + ".mv.db"), failure.getMessage()), failure, false);
   }
 }

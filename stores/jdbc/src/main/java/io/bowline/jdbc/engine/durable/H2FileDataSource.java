@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.durable;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.durable.FileDamageDetector.Findings;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -16,6 +18,7 @@ import java.sql.Driver;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
@@ -37,10 +40,13 @@ import org.slf4j.LoggerFactory;
  * <p>H2 uses an asynchronous file channel here: any other channel is closed, for all threads, when
  * a writing thread is interrupted.
  *
+ * <p>Each write is forced to disk, in order, by {@link OrderedFilePath}. {@link #stopForcing} ends
+ * that until the file is being closed, when H2 moves old messages.
+ *
  * <p>Only one thread at a time has a connection: if H2 is killed while several transactions write,
  * it may keep half of one.
  */
-public final class H2FileDataSource implements DataSource, AutoCloseable {
+public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable {
   public static final String DRIVER_CLASS_NAME = "org.h2.Driver";
 
   private static final Logger log = LoggerFactory.getLogger(H2FileDataSource.class);
@@ -57,13 +63,16 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
           + ";LOB_TIMEOUT=1000";
 
   /** H2's error code for a file that another process has open. */
-  private static final int FILE_IN_USE_CODE = 90_020;
+  static final int FILE_IN_USE_CODE = 90_020;
+
+  private static final String UNORDERED_FILE_SYSTEM = "async:";
 
   /** The files that this process has open: H2 would share them between two databases. */
   private static final Set<Path> OPEN_FILES = ConcurrentHashMap.newKeySet();
 
   private final Driver driver;
   private final Path path;
+  private final String fileSystem;
   private final String url;
   private final Object stateLock = new Object();
   private final ReentrantLock exclusiveConnectionLock = new ReentrantLock(true);
@@ -71,7 +80,10 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
   private boolean closed;
   private boolean lacksStoreAccess;
   private volatile @Nullable H2Store store;
-  private volatile boolean forcesRegularly;
+  private volatile List<String> damage = List.of();
+  private volatile boolean forcesWrites;
+  private volatile boolean shortensRetention;
+  private volatile Runnable resumeForcing = () -> {};
 
   /** The last connection, kept for its parsed statements; null while it is in use. */
   private @Nullable Connection idleConnection;
@@ -93,7 +105,9 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
       throw new IllegalArgumentException(
           "H2 takes no path with a semicolon, but it was " + this.path);
     }
-    this.url = "jdbc:h2:async:" + this.path;
+    this.fileSystem = registerFileSystem();
+    this.forcesWrites = !fileSystem.equals(UNORDERED_FILE_SYSTEM);
+    this.url = "jdbc:h2:" + fileSystem + this.path;
     if (!OPEN_FILES.add(this.path)) {
       throw new IllegalStateException(
           "The file " + this.path + ".mv.db is open in this process already: share that producer");
@@ -135,6 +149,42 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
               + ", which reads the files of 2.5. If Spring Boot sets the version, change its"
               + " property h2.version");
     }
+  }
+
+  /** Returns the prefix for the file's path. */
+  private String registerFileSystem() {
+    try {
+      // H2 may be on the class path while this is a module, which module-info cannot express.
+      Module h2 = initializeFileSystems().getModule();
+      getClass().getModule().addReads(h2).addExports(getClass().getPackageName(), h2);
+      return OrderedFilePath.register() + UNORDERED_FILE_SYSTEM;
+    } catch (ClassNotFoundException | LinkageError failure) {
+      log.warn(
+          "A power failure may damage the file {}.mv.db or lose its last messages, because this"
+              + " version of H2 cannot be made to write in order: {}. Use {}",
+          path,
+          failure.toString(),
+          RECOMMENDED_H2_ARTIFACT);
+      return UNORDERED_FILE_SYSTEM;
+    }
+  }
+
+  /**
+   * Initializes H2's {@code FilePath} before any subclass. A thread that connects to H2 takes that
+   * order, and would deadlock with one that takes the other.
+   */
+  static Class<?> initializeFileSystems() throws ClassNotFoundException {
+    return Class.forName("org.h2.store.fs.FilePath");
+  }
+
+  static boolean isOpen(Path path) {
+    return OPEN_FILES.contains(path.toAbsolutePath().normalize());
+  }
+
+  /** The damage that was found when the file was opened. */
+  @Override
+  public List<String> risks() {
+    return damage;
   }
 
   /** Opens or closes the file on a separate thread, because H2 fails in an interrupted one. */
@@ -180,10 +230,16 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
   }
 
   private Connection checkForDamageAndOpen() throws SQLException {
-    FileDamageDetector.checkBeforeOpening(
-        Path.of(path + ".mv.db"),
-        () -> connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;ACCESS_MODE_DATA=r"));
-    return open();
+    List<Path> folders = FileRecovery.foldersToForce(path);
+    Findings findings =
+        FileDamageDetector.checkBeforeOpening(
+            Path.of(path + ".mv.db"),
+            () -> connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;ACCESS_MODE_DATA=r"));
+    damage = findings.problems();
+    FileRecovery.write(UNORDERED_FILE_SYSTEM + path + ".mv.db", findings.recoveryWrites());
+    Connection connection = open();
+    folders.forEach(FileRecovery::forceFolder);
+    return connection;
   }
 
   private Connection open() throws SQLException {
@@ -193,6 +249,7 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
     try (Statement statement = connection.createStatement()) {
       findAndConfigureStore(connection);
       statement.execute("set db_close_delay 0"); // a tool may have stored another in the file
+      checkpoint(connection, true);
       return connection;
     } catch (SQLException failure) {
       connection.close();
@@ -296,7 +353,7 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
             && idleConnection == null
             && !connection.isClosed()
             && connection.getAutoCommit()) {
-          forceIfDue(connection);
+          adjustRetention();
           idleConnection = connection;
         } else {
           connection.close();
@@ -307,18 +364,28 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
     }
   }
 
-  /** Forces the file to disk after every few commits, so that H2 can reuse its space sooner. */
-  void forceRegularly() {
-    forcesRegularly = true;
+  /** Leaves it to the operating system when and in which order writes reach the disk. */
+  void stopForcing() {
+    if (forcesWrites) {
+      forcesWrites = false;
+      resumeForcing = OrderedFilePath.suspendOrdering(fileSystem + path + ".mv.db");
+    }
   }
 
-  private void forceIfDue(Connection connection) {
+  /** Lets H2 reuse space sooner, for a producer that never calls {@link #stopForcing}. */
+  void shortenRetention() {
+    shortensRetention = true;
+  }
+
+  private void adjustRetention() {
     try {
-      if (forcesRegularly && store != null && store.isForceDue()) {
-        checkpoint(connection, true);
+      if (store != null && !forcesWrites) {
+        store.protectCommitsOnDisk();
+      } else if (store != null && shortensRetention) {
+        store.shortenRetention();
       }
-    } catch (SQLException failure) { // the next send reports a disk that fails
-      log.debug("The file {}.mv.db could not be forced to disk", path, failure);
+    } catch (SQLException failure) { // H2 has closed the file, which the next send reports
+      log.debug("The retention of {}.mv.db could not be set", path, failure);
     }
   }
 
@@ -356,9 +423,8 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
     try (Statement statement = connection.createStatement()) {
       statement.execute(syncsToDisk ? "checkpoint sync" : "checkpoint");
     }
-    if (syncsToDisk && forcesRegularly && store != null) {
+    if (syncsToDisk && store != null) {
       store.recordForce();
-      store.shortenRetention();
     }
   }
 
@@ -399,7 +465,11 @@ public final class H2FileDataSource implements DataSource, AutoCloseable {
 
   private void closeConnections() {
     synchronized (stateLock) {
+      if (closed) {
+        return;
+      }
       closed = true;
+      resumeForcing.run();
       OPEN_FILES.remove(path);
       try {
         runUninterruptibly(

@@ -5,23 +5,25 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The operations of H2's storage engine, {@code MVStore}, that SQL does not offer. They are called
  * by reflection, and only by the thread that has the file's connection.
  */
 final class H2Store {
-  /** If sends are forced to disk, the other commits are forced once there are this many. */
-  private static final int MAX_UNFORCED_COMMITS = 8;
-
   /**
-   * For how many commits H2 leaves an obsolete one in the file. After a crash, H2 follows a chain
-   * of up to 22 commits from the file's header to the last one. By default it overwrites a link of
-   * that chain before it updates the header, and a crash in between loses all later commits. After
-   * a power failure, the chain ends at the last forced commit.
+   * For how many commits H2 leaves an obsolete one in the file, counted from the last that is on
+   * disk. After a crash, H2 follows a chain of up to 22 commits from the file's header to the last
+   * one. By default it overwrites a link of that chain before it updates the header. The rest is a
+   * margin for the commits of one connection.
    */
-  private static final int COMMITS_KEPT_FOR_RECOVERY = 24 + MAX_UNFORCED_COMMITS;
+  private static final int COMMITS_KEPT_FOR_RECOVERY = 32;
+
+  private static final int MAX_COMMIT_TIMES = 64;
 
   /** How long H2 assumes that a write needs to reach the disk, and keeps a commit at least. */
   private static final int DEFAULT_RETENTION_MILLIS = 45_000;
@@ -36,7 +38,10 @@ final class H2Store {
   private final Method getCurrentVersion;
   private final Method getRetentionTime;
   private final Method setRetentionTime;
-  private long lastForcedCommit;
+  private final Deque<CommitTime> unforcedCommits = new ArrayDeque<>();
+  private long lastCommitOnDisk;
+
+  private record CommitTime(long commit, long writtenByNanos) {}
 
   /**
    * Finds the store of a connection.
@@ -58,12 +63,29 @@ final class H2Store {
     this.setRetentionTime = found.getClass().getMethod("setRetentionTime", int.class);
   }
 
-  boolean isForceDue() throws SQLException {
-    return (Long) invoke(getCurrentVersion) - lastForcedCommit >= MAX_UNFORCED_COMMITS;
+  void recordForce() throws SQLException {
+    lastCommitOnDisk = (Long) invoke(getCurrentVersion);
+    unforcedCommits.clear();
   }
 
-  void recordForce() throws SQLException {
-    lastForcedCommit = (Long) invoke(getCurrentVersion);
+  /**
+   * Keeps H2 from overwriting what the last commit on disk needs, while writes are not forced. H2's
+   * retention counts from when data was written, not from when it became obsolete. So H2 would
+   * overwrite old messages whose new copies only the operating system has.
+   */
+  void protectCommitsOnDisk() throws SQLException {
+    long current = (Long) invoke(getCurrentVersion);
+    long retention = TimeUnit.MILLISECONDS.toNanos((Integer) invoke(getRetentionTime));
+    long now = System.nanoTime();
+    if (unforcedCommits.isEmpty()
+        || now - unforcedCommits.getLast().writtenByNanos > retention / MAX_COMMIT_TIMES) {
+      unforcedCommits.add(new CommitTime(current, now));
+    }
+    while (!unforcedCommits.isEmpty()
+        && now - unforcedCommits.getFirst().writtenByNanos >= retention) {
+      lastCommitOnDisk = unforcedCommits.remove().commit;
+    }
+    invoke(setVersionsToKeep, COMMITS_KEPT_FOR_RECOVERY + (int) (current - lastCommitOnDisk));
   }
 
   /**

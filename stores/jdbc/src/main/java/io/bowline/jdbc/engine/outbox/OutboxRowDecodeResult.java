@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.engine.CauseChain;
 import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.OutboxRow;
@@ -20,6 +21,9 @@ record OutboxRowDecodeResult(long id, @Nullable OutboxRow decodedRow, String dec
   /** Selects rows by id. The order makes PostgreSQL use the primary key despite its statistics. */
   static final String SELECT_BY_IDS =
       "select id, key_number, message from bowline_outbox where id in (%s) order by id";
+
+  /** H2's storage engine ends its messages with their code, which is 6 for a corrupt file. */
+  private static final String H2_CORRUPT_PAGE_SUFFIX = "/6]";
 
   /**
    * Decodes the message of a row, or records why that failed.
@@ -43,12 +47,35 @@ record OutboxRowDecodeResult(long id, @Nullable OutboxRow decodedRow, String dec
   static Map<Long, OutboxRowDecodeResult> fetchByIds(Transaction transaction, List<Long> ids)
       throws SQLException {
     Map<Long, OutboxRowDecodeResult> rows = new HashMap<>();
-    SqlInClause.queryInParts(
-            transaction,
-            SELECT_BY_IDS,
-            row -> decode(row.getLong(1), row.getLong(2), row.getBytes(3)),
-            ids)
-        .forEach(row -> rows.put(row.id, row));
+    try {
+      SqlInClause.queryInParts(
+              transaction,
+              SELECT_BY_IDS,
+              row -> decode(row.getLong(1), row.getLong(2), row.getBytes(3)),
+              ids)
+          .forEach(row -> rows.put(row.id, row));
+    } catch (SQLException failure) {
+      if (!isCorruptPageOfH2(failure)) {
+        throw failure;
+      }
+      for (long id : ids) {
+        rows.putAll(
+            ids.size() == 1
+                ? Map.of(id, new OutboxRowDecodeResult(id, null, "H2's file is damaged"))
+                : fetchByIds(transaction, List.of(id)));
+      }
+    }
     return rows;
+  }
+
+  /** H2 keeps a large message on pages of its own, so damage there affects few rows. */
+  private static boolean isCorruptPageOfH2(SQLException failure) {
+    for (Throwable cause : CauseChain.of(failure)) {
+      if (cause.getClass().getName().equals("org.h2.mvstore.MVStoreException")
+          && String.valueOf(cause.getMessage()).endsWith(H2_CORRUPT_PAGE_SUFFIX)) {
+        return true;
+      }
+    }
+    return false;
   }
 }

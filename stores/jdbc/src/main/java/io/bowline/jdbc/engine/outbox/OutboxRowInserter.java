@@ -77,6 +77,13 @@ public final class OutboxRowInserter {
     }
   }
 
+  /** Inserts a message that has its id and its number from another table. */
+  public void insertWithNumber(Message message, long keyNumber) throws SQLException {
+    transaction.update(
+        INSERT.formatted(transaction.dialect().nowMillisSql()),
+        columnValues(message, OutboxMessages.lane(message), keyNumber).toArray());
+  }
+
   private void numberAndInsert(List<Message> messages, @Nullable String source)
       throws SQLException {
     Iterator<Long> numbers = assignKeyNumbers(messages, source).iterator();
