@@ -49,6 +49,10 @@ public final class Benchmarks {
   }
 
   void run() throws Exception {
+    if (options.benchmarkKinds().contains(BenchmarkKind.PAUSES)) {
+      new PausesScenario(options, out).run(); // it has no rounds
+      return;
+    }
     out.printf(
         "%s, %d processors, Java %s; %d rounds of %.1f s after %d warm-ups%n",
         LocalDate.now(ZoneOffset.UTC),
@@ -98,9 +102,6 @@ public final class Benchmarks {
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.SEARCH)) {
       TextSearchScenario.run(options, out);
-    }
-    if (options.benchmarkKinds().contains(BenchmarkKind.PAUSES)) {
-      new PausesScenario(options, out).run();
     }
   }
 }

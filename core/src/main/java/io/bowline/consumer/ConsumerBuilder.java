@@ -42,6 +42,7 @@ import io.bowline.transport.Connected;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.QueueLocking;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -124,6 +125,7 @@ public final class ConsumerBuilder {
   private @Nullable GapListener gapListener;
   private @Nullable GapStore gapStore;
   private EarlierReleaseCheck.@Nullable Service service;
+  private boolean advisesRetryStore = true;
   private @Nullable SentLog sentLog;
   private double maxCallsPerSecond = Double.POSITIVE_INFINITY;
   private @Nullable CircuitBreaker breaker;
@@ -828,6 +830,16 @@ public final class ConsumerBuilder {
   }
 
   /**
+   * Turns off the warning that advises a retry store.
+   *
+   * @hidden for Spring listeners that can have none
+   */
+  @Internal
+  public void suppressRetryStoreAdvice() {
+    this.advisesRetryStore = false;
+  }
+
+  /**
    * With the in-memory broker, replaces the retry store and the gap store if they belong to a real
    * broker.
    *
@@ -884,7 +896,11 @@ public final class ConsumerBuilder {
       closeChecks.run();
       throw failure;
     }
-    ConsumerStartLogger.logConsumerStarted(settings, handler);
+    boolean locksQueues = QueueLocking.isKnownOf(broker.transport());
+    ConsumerStartLogger.logConsumerStarted(settings, handler, locksQueues);
+    if (locksQueues && (advisesRetryStore || retryStore != null)) {
+      BlockingRetryWarning.logIfRetriesWaitLong(settings, handler);
+    }
     broker.opened().accept(consumer);
     return consumer;
   }

@@ -14,10 +14,10 @@ final class ConsumerStartLogger {
 
   private ConsumerStartLogger() {}
 
-  static void logConsumerStarted(ConsumerSettings settings, Object handler) {
+  static void logConsumerStarted(ConsumerSettings settings, Object handler, boolean locksQueues) {
     TagFilter tags = settings.subscription().tags();
     log.info(
-        "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}",
+        "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}{}",
         settings.group(),
         settings.topic(),
         tags.passesAll() ? "" : ", for the tags " + tags,
@@ -26,7 +26,10 @@ final class ConsumerStartLogger {
             : "",
         describeOrdering(settings),
         describeConcurrency(settings),
-        describeDeadLetters(settings));
+        describeDeadLetters(settings),
+        locksQueues && settings.gapSettings().store() == null
+            ? ", no detection of lost numbers (this broker needs a gap store for that)"
+            : "");
   }
 
   static void logStoresReplaced(String topic, String group) {

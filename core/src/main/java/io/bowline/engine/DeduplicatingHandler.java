@@ -20,6 +20,11 @@ public interface DeduplicatingHandler {
     return false;
   }
 
+  /** Whether its consumer can have a retry store, in the handler's own database. */
+  default boolean allowsRetryStore() {
+    return !canReorder();
+  }
+
   /** The database in which the handler records processed messages. */
   RequiredStore database();
 }

@@ -2,6 +2,7 @@
 package io.bowline.transport;
 
 import io.bowline.transport.ScriptedSubscription.Sharing;
+import io.bowline.transport.engine.QueueLocking;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ public final class ScriptedTransport implements Transport {
   private volatile @Nullable Prefetching prefetching;
   private volatile boolean lanesHeldAlone = true;
   private volatile boolean inTurns;
+  private volatile boolean locksQueues;
   private volatile Duration lateness = Subscription.USUAL_LATENESS;
   private volatile boolean pipelines;
   private volatile boolean refusesInOrder;
@@ -100,6 +102,12 @@ public final class ScriptedTransport implements Transport {
     inTurns = true;
   }
 
+  /** From now on it reports that an unsettled batch locks its queue for the whole group. */
+  public void lockQueues() {
+    shareLanesInTurns();
+    locksQueues = true;
+  }
+
   /** From now on members know that messages may be late for so long. */
   public void lateness(Duration most) {
     lateness = most;
@@ -145,6 +153,9 @@ public final class ScriptedTransport implements Transport {
 
   @Override
   public <C> Optional<C> capability(Class<C> type) {
+    if (locksQueues && type == QueueLocking.class) {
+      return Optional.of(type.cast(new QueueLocking() {}));
+    }
     return type.isInstance(growable)
         ? Optional.of(type.cast(growable))
         : Transport.super.capability(type);

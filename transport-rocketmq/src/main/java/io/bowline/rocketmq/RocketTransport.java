@@ -45,6 +45,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.EnsuredGroups;
+import io.bowline.transport.engine.QueueLocking;
 import io.bowline.transport.engine.ReadAheadMemoryBudget;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
@@ -62,7 +63,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** RocketMQ through its proxies. Thread-safe. */
-final class RocketTransport implements Transport, GroupStarting, TopicDeleting, AtRisk {
+final class RocketTransport
+    implements Transport, GroupStarting, TopicDeleting, AtRisk, QueueLocking {
   private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   private final RocketSettings settings;

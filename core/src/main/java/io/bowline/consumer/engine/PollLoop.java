@@ -15,7 +15,6 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.Transport;
-import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -273,15 +272,6 @@ final class PollLoop {
             && AssignedLaneState.runningCount(heldMessages.allLanes())
                 < parts.limits().maxRunningCalls(),
         starvedLanes);
-  }
-
-  LaneSharing laneSharing() {
-    boolean shared = !subscriptionState.holdsLanesAlone();
-    return new LaneSharing(
-        shared && subscriptionState.lanePausing().deliversAfterSettling(),
-        shared
-            && TransportCapabilityLookup.lossFacts(subscriptionState.subscription())
-                .deliversInTurns());
   }
 
   SubscriptionDrainer drainer() {

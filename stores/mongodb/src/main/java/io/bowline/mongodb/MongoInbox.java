@@ -242,6 +242,11 @@ public final class MongoInbox {
     }
 
     @Override
+    public boolean allowsRetryStore() {
+      return false;
+    }
+
+    @Override
     public RequiredStore database() {
       return transactionRunner;
     }

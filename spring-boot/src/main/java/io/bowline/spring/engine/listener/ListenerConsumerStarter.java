@@ -395,7 +395,12 @@ public record ListenerConsumerStarter(
     interceptors.orderedStream().forEach(builder::intercept);
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
     startContext.testStores.applyTo(builder);
-    builder.describeService(startContext.declaredGroups::contains, findRetryStore());
+    RetryStore availableStore = findRetryStore();
+    builder.describeService(startContext.declaredGroups::contains, availableStore);
+    if (availableStore == null
+        || listener.methods().stream().anyMatch(one -> one.beanDependsOn(JdbcVersionGuard.class))) {
+      builder.suppressRetryStoreAdvice();
+    }
   }
 
   private @Nullable RetryStore findRetryStore() {
