@@ -51,6 +51,11 @@ final class ReleasedWaitingMessagesIT {
 
   ReleasedWaitingMessagesIT(TestDatabases kind, int version) throws Exception {
     database = ReleasedTables.restored(kind, version);
+    // The samples record a real broker for the group, which would hold a consumer in memory.
+    try (Connection connection = database.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("delete from bowline_gap_chain where source = 'bowline-placement'");
+    }
   }
 
   static Stream<Arguments> samples() {
