@@ -94,7 +94,8 @@ public final class EarlierReleaseCheck {
           "Group {} of {} is new, and its store knows other groups of that topic, which this"
               + " service lacks: {}. If the group was renamed, an inbox of the new name does not"
               + " know what was processed, so each message that both groups receive takes effect"
-              + " twice. In that case stop this release, and restore the former name. Logged once",
+              + " twice. In that case stop this release, and restore the former name. That group"
+              + " will repeat what has arrived since the renaming. Logged once",
           settings.group(),
           settings.topic(),
           absent);
