@@ -36,6 +36,7 @@ final class OnOutboxNotReplaced implements ConfigurationCondition {
             .toList();
     return own.isEmpty()
         || own.contains(INJECTED_NAME)
+        || Stream.of(beans.getAliases(INJECTED_NAME)).anyMatch(own::contains)
         || own.stream().map(beans::getBeanDefinition).anyMatch(BeanDefinition::isPrimary);
   }
 

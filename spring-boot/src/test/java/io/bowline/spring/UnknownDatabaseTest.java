@@ -17,6 +17,7 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -38,6 +39,13 @@ final class UnknownDatabaseTest {
   static class Wrapping {
     @Bean
     @Primary
+    OutboxStore wrapper(JdbcOutbox ofStarter) {
+      return (OutboxStore) new ProxyFactory(ofStarter).getProxy();
+    }
+  }
+
+  static class WrappingByAlias {
+    @Bean({"wrapper", "outbox"})
     OutboxStore wrapper(JdbcOutbox ofStarter) {
       return (OutboxStore) new ProxyFactory(ofStarter).getProxy();
     }
@@ -105,9 +113,10 @@ final class UnknownDatabaseTest {
             });
   }
 
-  @Test
-  void aPrimaryStoreCanWrapThatOfTheStarter() {
-    Shop shop = new Shop(false).with(Wrapping.class);
+  @ParameterizedTest
+  @ValueSource(classes = {Wrapping.class, WrappingByAlias.class})
+  void theStoreOfTheRelayCanWrapThatOfTheStarter(Class<?> wrapping) {
+    Shop shop = new Shop(false).with(wrapping);
     shop.run(
         context -> {
           context
