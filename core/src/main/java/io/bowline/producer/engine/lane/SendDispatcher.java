@@ -200,8 +200,7 @@ final class SendDispatcher {
           TimeUnit.NANOSECONDS.toMillis(waitedNanos),
           transport.keepsPipelinedOrder()
               ? ", or use Order.PIPELINED, with which a message that the broker turns away is"
-                  + " stored after later ones. That helps neither an outbox, nor a producer that"
-                  + " was opened before its broker was first reached"
+                  + " stored after later ones. That does not help an outbox"
               : "");
     }
   }
