@@ -71,11 +71,15 @@ public final class ThrottledLog {
   /**
    * Counts an occurrence of a cause. Returns 0 if it is not to be logged now, and otherwise how
    * often it has occurred in all. The 10th, the 100th and so on are logged too, since the size of a
-   * burst that ends within a minute would otherwise never be logged.
+   * burst that ends within a minute would otherwise never be logged. Causes that find no room share
+   * one count, since they would otherwise evict each other and each be logged as new.
    */
   public synchronized long countTotalToLog(String cause) {
-    boolean isDue = allows(cause);
-    long total = Objects.requireNonNull(lastLoggedByCause.get(cause)).totalCount;
+    boolean hasRoom =
+        lastLoggedByCause.size() < MAX_CAUSES - 1 || lastLoggedByCause.containsKey(cause);
+    String counted = hasRoom ? cause : "other causes";
+    boolean isDue = allows(counted);
+    long total = Objects.requireNonNull(lastLoggedByCause.get(counted)).totalCount;
     return isDue || isPowerOfTen(total) ? total : 0;
   }
 

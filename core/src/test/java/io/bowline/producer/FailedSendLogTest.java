@@ -54,4 +54,14 @@ final class FailedSendLogTest {
     assertEquals(1, log.with(topic + " was not confirmed (100000 so far)").size());
     assertTrue(log.with(topic).size() < 20);
   }
+
+  @Test
+  void failuresOnManyTopicsAreThrottledToo() {
+    ReliableProducer closed = builder.open();
+    closed.close();
+    for (int i = 0; i < 1500; i++) {
+      var unused = closed.send(Message.to(topic + "-" + i % 300));
+    }
+    assertTrue(log.with(topic).size() < 600);
+  }
 }
