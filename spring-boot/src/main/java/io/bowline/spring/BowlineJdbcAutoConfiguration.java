@@ -12,6 +12,7 @@ import io.bowline.jdbc.engine.tables.MissingTableFinder;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.access.TestContextOutboxIsolation;
+import io.bowline.spring.engine.access.TestContextStoreIsolation;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.databases.RoutedDatabase;
 import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
@@ -190,13 +191,17 @@ public final class BowlineJdbcAutoConfiguration {
   @Lazy
   @ConditionalOnMissingBean
   RetryStore bowlineRetryStore(
-      DataSource database, BowlineTableCreator tables, DatabaseProperties routing) {
+      DataSource database,
+      BowlineTableCreator tables,
+      DatabaseProperties routing,
+      ApplicationContext context) {
     routing.requireSingleDatabase(
         database,
         "The retry store",
         "its own thread chooses no target. Declare a bean JdbcRetryStore.in(pool) on a database"
             + " that belongs to no tenant, since it holds the messages of all");
-    return JdbcRetryStore.in(CallerTransactionGuard.unwrapSpringProxy(database));
+    return TestContextStoreIsolation.replaceIfOfRealBroker(
+        JdbcRetryStore.in(CallerTransactionGuard.unwrapSpringProxy(database)), context);
   }
 
   /**

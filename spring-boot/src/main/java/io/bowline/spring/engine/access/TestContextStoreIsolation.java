@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.access;
 
+import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
+import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.retrystore.RetryStore;
+import org.springframework.context.ApplicationContext;
 
 /**
  * Gives the listeners of a test context stores in memory, where their own belong to a real broker.
@@ -15,6 +18,28 @@ public final class TestContextStoreIsolation {
   private final boolean isTestContext = TestContextBrokerIsolation.isLoadingCachedTestContext();
   private final RetryStore retryStore = new InMemoryRetryStore();
   private final GapStore gapStore = new InMemoryGapStore();
+
+  /**
+   * Chooses the default retry store bean. A test that injects it must see the keys of its own
+   * listeners, and not those of the real service. A second broker may be real, and needs the table.
+   */
+  public static RetryStore replaceIfOfRealBroker(RetryStore store, ApplicationContext context) {
+    boolean isTestInMemory =
+        TestContextBrokerIsolation.isLoadingCachedTestContext()
+            && context.getEnvironment().getProperty("bowline.address", "").startsWith("memory:")
+            && context.getBeanNamesForType(Bowline.class).length == 1;
+    return isTestInMemory && recordsAnyGroup(store) ? new InMemoryRetryStore() : store;
+  }
+
+  private static boolean recordsAnyGroup(RetryStore store) {
+    try {
+      return PlacementStore.of(store).stream()
+          .flatMap(placements -> placements.readAll().stream())
+          .anyMatch(placement -> !placement.owner().isOutbox());
+    } catch (RuntimeException unreadable) { // each consumer checks again when it starts
+      return false;
+    }
+  }
 
   public void applyTo(ConsumerBuilder builder) {
     if (isTestContext) {

@@ -13,6 +13,7 @@ import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.Billing;
 import io.bowline.spring.BowlineAutoConfiguration;
 import io.bowline.spring.BowlineJdbcAutoConfiguration;
@@ -143,6 +144,8 @@ final class TestContextBrokerIsolationTest {
       Patience.until("it is billed", () -> seen.contains("one"));
       DataSource database = test.getApplicationContext().getBean(DataSource.class);
       assertEquals(Set.of(), JdbcRetryStore.in(database).groups(Billing.TOPIC));
+      RetryStore injected = test.getApplicationContext().getBean(RetryStore.class);
+      assertEquals(Set.of(Billing.GROUP), injected.groups(Billing.TOPIC));
     } finally {
       test.markApplicationContextDirty(null);
     }
