@@ -15,6 +15,7 @@ import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -160,6 +161,32 @@ final class DamagedMessagesTest {
             one ->
                 assertArrayEquals(
                     stored.get(Integer.parseInt(one.messageId().substring(1))).body(), one.body()));
+  }
+
+  @Test
+  void messagesThatRecoveryDiscardsCanBeSalvagedFromACopy() throws IOException {
+    byte[] crashed;
+    Message early = message(0, "anna", 20_000);
+    try (DurableProducer producer = shop().open(DamagedMessagesTest::noBroker)) {
+      producer.send(early);
+      IntStream.range(1, 5).forEach(i -> producer.send(message(i, "anna", 200)));
+      crashed = Files.readAllBytes(file);
+    }
+    // Erases the header of the commit with the first body, which all later commits need.
+    String content = new String(crashed, StandardCharsets.ISO_8859_1);
+    String body = new String(early.body(), StandardCharsets.ISO_8859_1);
+    int at =
+        Math.max(content.indexOf(body.substring(0, 8)), content.indexOf(body.substring(8, 16)));
+    int header = content.lastIndexOf("chunk:", at);
+    Arrays.fill(crashed, header, header + 16, (byte) 0);
+    Files.write(file, crashed);
+
+    try (DurableProducer producer = shop().open(DamagedMessagesTest::noBroker)) {
+      assertEquals(0, producer.pending().rows());
+    }
+
+    DurableProducerBuilder copy = DurableProducer.at(folder.resolve("shop.incomplete"), "shop");
+    assertEquals(5, copy.salvageTo(folder.resolve("salvaged")));
   }
 
   @Test

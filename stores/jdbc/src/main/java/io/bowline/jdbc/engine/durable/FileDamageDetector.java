@@ -42,6 +42,7 @@ public final class FileDamageDetector {
   private final Path file;
   private final List<String> problems = new ArrayList<>();
   private Map<Long, byte[]> recoveryWrites = Map.of();
+  private boolean discardsCommits;
 
   /** How many tables have data; 0 after a crash, when a table may be half created. */
   private long tablesOfClosedFile;
@@ -89,6 +90,9 @@ public final class FileDamageDetector {
       requireAllTablesReadable(detector.tablesOfClosedFile, readOnlyConnector);
     }
     detector.problems.forEach(problem -> log.error("{}", problem));
+    if (detector.discardsCommits) {
+      FileRecovery.keepCopy(file);
+    }
     return new Findings(List.copyOf(detector.problems), detector.recoveryWrites);
   }
 
@@ -124,6 +128,7 @@ public final class FileDamageDetector {
     }
     try (FileSnapshot snapshot = openNewestCommit(commitFromHeader)) {
       Map<Long, Long> later = snapshot.findLaterCommits();
+      discardsCommits = !later.isEmpty();
       long written = later.values().stream().reduce(snapshot.commitInHeader(), Math::max);
       if (snapshot.commit() < written) {
         refuseOrReportMissingCommits(snapshot, written);

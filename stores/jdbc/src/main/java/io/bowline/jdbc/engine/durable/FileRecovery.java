@@ -23,6 +23,30 @@ final class FileRecovery {
 
   private FileRecovery() {}
 
+  /**
+   * Copies a file whose last commits recovery will erase, since their messages may be readable. It
+   * leaves the producer room on the disk, and keeps an earlier copy, so that copies do not pile up.
+   */
+  static void keepCopy(Path file) {
+    Path copy = Path.of(file.toString().replaceFirst("\\.mv\\.db$", ".incomplete.mv.db"));
+    try {
+      if (file.toFile().getUsableSpace() < 2 * Files.size(file)) {
+        throw new IOException("The disk has too little room");
+      }
+      Files.copy(file, copy);
+      log.warn(
+          "The incomplete file was copied to {}. DurableProducerBuilder.salvageTo may find the"
+              + " missing messages there. Delete the copy afterwards",
+          copy);
+    } catch (IOException failure) {
+      log.warn(
+          "The incomplete file was not copied to {}, so its missing messages cannot be salvaged:"
+              + " {}",
+          copy,
+          failure.toString());
+    }
+  }
+
   /** Writes bytes, given by position, into a file that H2 has not opened yet. */
   static void write(String prefixedFile, Map<Long, byte[]> writes) throws SQLException {
     if (writes.isEmpty()) {
