@@ -10,6 +10,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.ReceiveEngine;
+import io.bowline.engine.Internal;
 import io.bowline.engine.MissingLoggerWarning;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.producer.ProducerBuilder;
@@ -250,7 +251,17 @@ public final class Bowline implements AutoCloseable {
       List<Audited> topicUses, BiFunction<BrokerAdmin, Audited, TopicAudit> auditor) {
     List<TopicAudit> topics = topicUses.stream().map(use -> auditor.apply(admin(), use)).toList();
     topics.forEach(broker.retentions()::read);
-    return new AuditReport(broker.config().address().toString(), topics);
+    return new AuditReport(displayAddress(), topics);
+  }
+
+  /**
+   * The broker's address without its secrets.
+   *
+   * @hidden for the Spring starter
+   */
+  @Internal
+  public String displayAddress() {
+    return broker.config().address().toString();
   }
 
   /**

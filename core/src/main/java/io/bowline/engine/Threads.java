@@ -164,4 +164,17 @@ public final class Threads {
     }
     return !thread.isAlive();
   }
+
+  /**
+   * Waits for a pool that was shut down. Returns false after the timeout, or after an interrupt,
+   * which stays set.
+   */
+  public static boolean awaitTermination(ExecutorService pool, long timeoutNanos) {
+    try {
+      return pool.awaitTermination(timeoutNanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
 }

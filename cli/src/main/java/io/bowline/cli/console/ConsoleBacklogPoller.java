@@ -120,14 +120,14 @@ final class ConsoleBacklogPoller implements AutoCloseable {
    * Adds a notice to the page if the broker did not answer the last count. Returns the state of the
    * connection, for the page's layout.
    */
-  String reportConnectionState(PageContext page) {
+  ConnectionState reportConnectionState(PageContext page) {
     String failure = lastBrokerFailure;
     if (failure != null) {
       page.reportBrokerUnreachable(
           broker.queryCache, failure.replaceFirst("\\.?$", ". Trying again."));
-      return "cut off";
+      return ConnectionState.CUT_OFF;
     }
-    return firstBacklogPollDone.isDone() ? "connected" : "connecting";
+    return firstBacklogPollDone.isDone() ? ConnectionState.CONNECTED : ConnectionState.CONNECTING;
   }
 
   @Override

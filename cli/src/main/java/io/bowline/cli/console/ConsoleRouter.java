@@ -125,7 +125,7 @@ final class ConsoleRouter implements AutoCloseable {
   ConsoleResponse handleRequest(
       String method, String path, HttpRequestParameters parameters, String user) {
     PageContext page = new PageContext(parameters, formatter);
-    String state = monitor.reportConnectionState(page);
+    ConnectionState state = monitor.reportConnectionState(page);
     int status = 200;
     Map<String, Object> form =
         changeWorkflow != null && path.equals("/confirm")
@@ -183,7 +183,7 @@ final class ConsoleRouter implements AutoCloseable {
   }
 
   private String renderInLayout(
-      PageView view, PageContext page, String path, String connectionState) {
+      PageView view, PageContext page, String path, ConnectionState connectionState) {
     Map<String, Object> model = page.layoutModel();
     model.putAll(
         PageView.model(
@@ -194,11 +194,9 @@ final class ConsoleRouter implements AutoCloseable {
             "broker",
             broker.queryCache.displayAddress(),
             "state",
-            connectionState,
+            connectionState.label,
             "stateLevel",
-            connectionState.equals("connected")
-                ? "good"
-                : connectionState.equals("cut off") ? "bad" : "none",
+            connectionState.styleClass,
             "changes",
             changeWorkflow != null,
             "sections",

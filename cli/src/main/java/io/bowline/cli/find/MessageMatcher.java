@@ -195,33 +195,39 @@ public final class MessageMatcher {
   private Sighting.Content extractContent(
       @Nullable String type, Map<String, String> headers, byte[] body) {
     Map.Entry<String, String> header = findHeader(headers);
+    HeaderLines listed = listHeaders(withExcerpts ? headers : Map.of(), bodyBytes.orElse(0));
     return new Sighting.Content(
         type,
         header == null ? null : shorten(header.getKey() + ": " + header.getValue()),
         header != null && !isInBody(body),
-        withExcerpts ? listHeaders(headers, bodyBytes.orElse(0)) : List.of(),
+        listed.lines,
+        listed.isCut,
         bodyBytes.isEmpty() ? null : BodyText.of(body, bodyBytes.getAsInt()),
         withExcerpts
             ? BodyExcerpt.of(body, findTextIn(body), bodyBytes.orElse(0)).orElse(null)
             : null);
   }
 
+  private record HeaderLines(List<String> lines, boolean isCut) {}
+
   /** Lists headers within about this many bytes. An ellipsis marks each cut. */
-  private static List<String> listHeaders(Map<String, String> headers, int maxBytes) {
+  private static HeaderLines listHeaders(Map<String, String> headers, int maxBytes) {
     List<String> lines = new ArrayList<>();
     int left = maxBytes;
+    boolean isCut = false;
     for (Map.Entry<String, String> header : new TreeMap<>(headers).entrySet()) {
       if (left <= 0) {
         lines.add("…");
-        break;
+        return new HeaderLines(lines, true);
       }
-      String line =
-          LogSafeText.truncateAndEscape(
-              header.getKey() + ": " + header.getValue(), Math.max(MAX_HEADER_CHARS, left / 8));
+      String whole = header.getKey() + ": " + header.getValue();
+      int maxChars = Math.max(MAX_HEADER_CHARS, left / 8);
+      isCut |= whole.codePointCount(0, whole.length()) > maxChars;
+      String line = LogSafeText.truncateAndEscape(whole, maxChars);
       lines.add(line);
       left -= HEADER_OVERHEAD_BYTES + line.length();
     }
-    return lines;
+    return new HeaderLines(lines, isCut);
   }
 
   private static String shorten(String header) {

@@ -31,19 +31,20 @@ public record Sighting(
       @Nullable String matchingHeader,
       boolean matchesOnlyByHeader,
       List<String> headers,
+      boolean hasCutHeaders,
       @Nullable BodyText body,
       @Nullable BodyExcerpt excerpt) {
-    static final Content NONE = new Content(null, null, false, List.of(), null, null);
+    static final Content NONE = new Content(null, null, false, List.of(), false, null, null);
 
     /** What must differ for a copy to be shown again. Places add headers of their own. */
     public Content withoutHeaders() {
-      return new Content(type, matchingHeader, matchesOnlyByHeader, List.of(), body, excerpt);
+      return new Content(
+          type, matchingHeader, matchesOnlyByHeader, List.of(), false, body, excerpt);
     }
 
     /** Whether a part of the body or of the headers is left out. */
     public boolean isCut() {
-      return (body != null && body.isCut())
-          || headers.stream().anyMatch(line -> line.endsWith("…"));
+      return (body != null && body.isCut()) || hasCutHeaders;
     }
   }
 

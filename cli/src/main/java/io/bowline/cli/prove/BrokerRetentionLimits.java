@@ -5,6 +5,7 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.cli.prove.check.GuaranteeChecker;
 import io.bowline.cli.text.Spans;
+import io.bowline.transport.engine.SideQueueFindings;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -44,7 +45,7 @@ final class BrokerRetentionLimits {
     return audit.findings().stream()
         .filter(one -> one.status() == status && LIMIT_CHECK_NAMES.contains(one.check().name()))
         // A limit of a dead-letter queue, or of somebody else's, explains no loss in the topic.
-        .filter(one -> !one.check().where().endsWith("queues of topic " + audit.topic()))
+        .filter(one -> !SideQueueFindings.isAboutSideQueue(one, audit.topic()))
         .map(Finding::read);
   }
 

@@ -10,7 +10,6 @@ import io.bowline.consumer.HandleContext;
 import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.admission.CallAdmissionGate;
 import io.bowline.consumer.engine.admission.CircuitStateMachine;
-import io.bowline.consumer.engine.admission.TokenBucket;
 import io.bowline.consumer.engine.backlog.BacklogAlarm;
 import io.bowline.consumer.engine.backlog.BacklogMonitor;
 import io.bowline.consumer.engine.backlog.BacklogNotifier;
@@ -324,10 +323,7 @@ public final class ConsumerAssembler {
   }
 
   private CallAdmissionGate createAdmissionGate(SteadyClock clock, HandlerThreadPool threads) {
-    double perSecond = limits.callsPerSecond();
     CircuitBreaker breaker = settings.breaker();
-    TokenBucket limit =
-        Double.isInfinite(perSecond) ? null : new TokenBucket(perSecond, clock.nanos());
     CircuitStateMachine circuit =
         breaker == null
             ? null
@@ -339,7 +335,7 @@ public final class ConsumerAssembler {
                 broker.machine().random());
     return new CallAdmissionGate(
         describeConsumer(),
-        limit,
+        limits,
         circuit,
         settings.sharedConcurrency(),
         clock::nanos,

@@ -486,9 +486,7 @@ public final class ReceiveEngine
     synchronized (limitChangeLock) {
       double before = parts.limits().callsPerSecond();
       if (perSecond != before) {
-        // The gate goes first, since it restarts the wait that health compares with the rate.
         parts.gate().changeRate(perSecond);
-        parts.limits().setCallsPerSecond(perSecond);
         log.info(
             "Consumer {} of {} changed its rate limit from {} to {}",
             group(),

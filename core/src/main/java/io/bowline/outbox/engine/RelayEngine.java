@@ -522,12 +522,8 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void awaitPoolShutdown(ExecutorService pool, long deadlineNanos) {
-    try {
-      boolean ended = pool.awaitTermination(deadlineNanos - clock.nanos(), TimeUnit.NANOSECONDS);
-      log.debug("Relay {} of outbox {} ended {}: {}", relayId, outboxLabel, pool, ended);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    boolean ended = Threads.awaitTermination(pool, deadlineNanos - clock.nanos());
+    log.debug("Relay {} of outbox {} ended {}: {}", relayId, outboxLabel, pool, ended);
   }
 
   private boolean endLanesAndWait(Duration timeout) {

@@ -17,6 +17,8 @@ import java.util.List;
 public final class UnknownValues {
   private static final String REMEDY =
       "ask the operator of the broker, or look the value up in the broker's documentation";
+
+  /** Also marks a critical check that became a warning, since a finding has no field for that. */
   private static final String POSSIBLE_LOSS = "It may lose confirmed messages or not.";
 
   private UnknownValues() {}

@@ -52,7 +52,13 @@ class KeyQueueRunnerTest {
     FailurePolicy handling =
         new FailurePolicy(Retry.attempts(3), HandlerFailureClassifier.DEFAULT, false);
     CallAdmissionGate gate =
-        new CallAdmissionGate("test", null, null, null, System::nanoTime, threads::runAfter);
+        new CallAdmissionGate(
+            "test",
+            new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT),
+            null,
+            null,
+            System::nanoTime,
+            threads::runAfter);
     ConsumerHealthMonitor monitor =
         new ConsumerHealthMonitor(
             "test",

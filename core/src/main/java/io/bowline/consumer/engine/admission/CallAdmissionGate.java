@@ -5,6 +5,7 @@ import io.bowline.consumer.engine.admission.AdmissionWaitQueue.WaitingCall;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.Durations;
 import io.bowline.engine.SharedConcurrency;
 import java.time.Duration;
@@ -48,6 +49,7 @@ public final class CallAdmissionGate {
   private static final long PROBE_START_TIMEOUT_NANOS = Duration.ofMillis(100).toNanos();
 
   private final String consumerName;
+  private final CallLimits limits;
 
   private final @Nullable CircuitStateMachine circuit;
   private final SharedConcurrency.@Nullable ConsumerPermits sharedConcurrency;
@@ -103,20 +105,21 @@ public final class CallAdmissionGate {
    * Creates the gate of one consumer.
    *
    * @param consumerName names the consumer in the log
-   * @param rateLimit null for no rate limit
+   * @param limits has the rate, which only this gate changes
    * @param circuit null for no circuit breaker
    * @param shared null if no other consumer shares the limit on running calls
    */
   public CallAdmissionGate(
       String consumerName,
-      @Nullable TokenBucket rateLimit,
+      CallLimits limits,
       @Nullable CircuitStateMachine circuit,
       @Nullable SharedConcurrency shared,
       LongSupplier nanoClock,
       DelayScheduler timer) {
     this.consumerName = consumerName;
     this.circuit = circuit;
-    this.rateLimit = rateLimit;
+    this.limits = limits;
+    this.rateLimit = bucketForCurrentRate(null, nanoClock.getAsLong());
     this.nanoClock = nanoClock;
     this.timer = timer;
     this.sharedConcurrency =
@@ -295,15 +298,21 @@ public final class CallAdmissionGate {
         // Health must not judge the wait under the old rate by the new one.
         state = new State(state.pause(), state.openCircuit(), now, state.isPastOutageLimit());
       }
-      if (Double.isInfinite(perSecond)) {
-        rateLimit = null;
-      } else {
-        rateLimit =
-            before == null ? new TokenBucket(perSecond, now) : before.withRate(perSecond, now);
-      }
+      limits.setCallsPerSecond(perSecond);
+      rateLimit = bucketForCurrentRate(before, now);
       updateAdmitsWithoutLock();
     }
     wakeWaiting();
+  }
+
+  private @Nullable TokenBucket bucketForCurrentRate(@Nullable TokenBucket before, long nowNanos) {
+    double perSecond = limits.callsPerSecond();
+    if (Double.isInfinite(perSecond)) {
+      return null;
+    }
+    return before == null
+        ? new TokenBucket(perSecond, nowNanos)
+        : before.withRate(perSecond, nowNanos);
   }
 
   public synchronized void pause(String why) {

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
  * A rate limit: tokens arrive at a steady rate, and unused ones are kept up to the burst. Any
  * period has at most its share of the rate plus one burst. Pure; not thread-safe.
  */
-public final class TokenBucket {
+final class TokenBucket {
   private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
   /** The burst is the tokens that arrive in this many seconds, but at least 1. */
@@ -19,7 +19,7 @@ public final class TokenBucket {
   private long lastRefillNanos;
 
   /** Creates a bucket that is full at the given time, in nanoseconds. */
-  public TokenBucket(double perSecond, long nowNanos) {
+  TokenBucket(double perSecond, long nowNanos) {
     tokensPerNano = perSecond / NANOS_PER_SECOND;
     burstTokens = Math.max(1, perSecond * BURST_SECONDS);
     tokens = burstTokens;

@@ -12,11 +12,9 @@ import io.bowline.backlog.engine.BacklogAdvisor;
 import io.bowline.backlog.engine.ScalingConstraints;
 import io.bowline.engine.LevelLog;
 import io.bowline.engine.ThrottledLog;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -28,9 +26,6 @@ import org.slf4j.event.Level;
 public final class BacklogAlarm {
   private static final Logger log = LoggerFactory.getLogger(BacklogAlarm.class);
 
-  /** The handlers are sampled once a second, so rates over a shorter time mean nothing. */
-  private static final long MIN_MEASURED_NANOS = Duration.ofSeconds(2).toNanos();
-
   private final String consumerName;
   private final String topic;
   private final String group;
@@ -39,21 +34,13 @@ public final class BacklogAlarm {
   private final BacklogNotifier notifier;
   private final GroupCapacityEstimator capacityEstimator;
   private final Function<OptionalInt, ScalingConstraints> constraints;
-  private final BacklogRates rates = new BacklogRates();
+  private final BacklogRateWindow window = new BacklogRateWindow();
   private final ThrottledLog throttledLog = new ThrottledLog(log);
-  private @Nullable Conditions conditions;
-  private long measuredSinceNanos;
-  private BacklogRates.@Nullable Sample lastSample;
   private BacklogAdvice.Limit loggedLimit = BacklogAdvice.Limit.UNKNOWN;
-  private boolean wasBehind;
   private volatile Optional<Diagnosis> latestDiagnosis = Optional.empty();
 
   /** Advice, with what it was computed from. */
   private record Diagnosis(BacklogView view, int ownedLaneCount, Team team, BacklogAdvice advice) {}
-
-  /** What must stay the same for measurements to be averaged. */
-  private record Conditions(
-      int ownedLaneCount, int concurrency, double rateLimit, String heldBack) {}
 
   /** Estimates the members and handlers that the group has for its backlog. */
   @FunctionalInterface
@@ -111,31 +98,13 @@ public final class BacklogAlarm {
             memorySnapshot.acknowledgedCount(),
             memorySnapshot.handlerLoadSums());
     ScalingConstraints scaling = constraints.apply(maxBusyMembers);
-    Conditions current =
-        new Conditions(ownedLanes, team.concurrency(), team.perSecond(), team.heldBack());
-    if (!current.equals(conditions) && change != BacklogLevel.Change.FELL) {
-      conditions = current;
-      restartRates(nowNanos);
-    } else if (lastSample != null
-        && isBehind(view)
-        && (!wasBehind || isBurst(lastSample, sample, change))) {
-      // The last interval began before the burst, and counts only if that was no quiet time.
-      boolean wasBusy =
-          rates.rates().atWork()
-              >= BacklogAdvisor.SATURATION_THRESHOLD * team.concurrency() * scaling.busyDatabases();
-      restartRates(wasBusy ? lastSample.nanos() : nowNanos);
-      if (wasBusy) {
-        rates.add(lastSample);
-      }
+    if (window.addSample(sample, ownedLanes, team, scaling, change, isBehind(view))) {
+      loggedLimit = BacklogAdvice.Limit.UNKNOWN;
     }
-    wasBehind = isBehind(view);
-    rates.add(sample);
-    lastSample = sample;
     if (!level.isHigh() && change == BacklogLevel.Change.NONE) {
       return;
     }
-    BacklogRates measured =
-        nowNanos - measuredSinceNanos < MIN_MEASURED_NANOS ? new BacklogRates() : rates;
+    BacklogRates measured = window.ratesAt(nowNanos);
     BacklogAdvice advice =
         BacklogAdvisor.advise(view, measured.rates(), team, policy.drainWithin(), scaling);
     latestDiagnosis =
@@ -154,26 +123,6 @@ public final class BacklogAlarm {
     return level.isHigh()
         || view.messages().orElse(0) > policy.above() / 2
         || view.age().filter(age -> age.compareTo(policy.olderThan().dividedBy(2)) > 0).isPresent();
-  }
-
-  private void restartRates(long sinceNanos) {
-    rates.restart();
-    measuredSinceNanos = sinceNanos;
-    loggedLimit = BacklogAdvice.Limit.UNKNOWN;
-  }
-
-  /**
-   * Whether the backlog has turned high or doubled, and grown more than twice as fast as before.
-   */
-  private boolean isBurst(
-      BacklogRates.Sample before, BacklogRates.Sample now, BacklogLevel.Change change) {
-    if (before.messages().isEmpty()) {
-      return change == BacklogLevel.Change.ROSE;
-    }
-    long added = now.messages().orElse(0) - before.messages().getAsLong();
-    double expected = Math.max(0, rates.rates().growth()) * (now.nanos() - before.nanos()) / 1e9;
-    return added > 2 * expected
-        && (change == BacklogLevel.Change.ROSE || added > before.messages().getAsLong());
   }
 
   private void reportCrossing(BacklogView view, BacklogAdvice advice) {

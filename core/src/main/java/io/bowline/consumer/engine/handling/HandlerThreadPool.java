@@ -212,10 +212,6 @@ public final class HandlerThreadPool {
 
   /** Waits after {@link #stop} until all handlers have ended, or the time is over. */
   public void awaitStopped(Duration timeout) {
-    try {
-      var unused = handlerPool.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    Threads.awaitTermination(handlerPool, timeout.toNanos());
   }
 }

@@ -61,7 +61,7 @@ public final class ConsumerHealthMonitor {
   private final AtomicInteger consecutiveParkedKeyMessages = new AtomicInteger();
 
   private volatile LastFailure lastFailure = new LastFailure("", null);
-  private volatile @Nullable BlockReason postponement;
+  private volatile @Nullable Postponement postponement;
   private final StuckMessageScanner messageScan = new StuckMessageScanner();
   private Supplier<List<InFlightMessage>> runningRetryStoreMessages = List::of;
   private BooleanSupplier hasRetryStoreMessages = () -> false;
@@ -209,14 +209,17 @@ public final class ConsumerHealthMonitor {
     return reasons;
   }
 
-  private BlockReason toPostponement(Postponed failure) {
+  private record Postponement(BlockReason reason, boolean isForContestedRow) {}
+
+  private Postponement toPostponement(Postponed failure) {
     Throwable cause = failure.getCause();
     String why =
         cause instanceof SerializationFailure
             ? String.valueOf(cause.getMessage())
             : (cause == null ? failure : cause).getClass().getName();
-    BlockReason before = postponement;
-    return new BlockReason(why, before == null ? nanoClock.getAsLong() : before.sinceNanos());
+    Postponement before = postponement;
+    long since = before == null ? nanoClock.getAsLong() : before.reason.sinceNanos();
+    return new Postponement(new BlockReason(why, since), cause instanceof SerializationFailure);
   }
 
   /**
@@ -440,11 +443,11 @@ public final class ConsumerHealthMonitor {
   }
 
   private @Nullable BlockReason reportedPostponement() {
-    BlockReason latest = postponement;
+    Postponement latest = postponement;
     BlockReason contested = waitForContestedRow;
-    return latest == null || (contested != null && contested.reason().equals(latest.reason()))
+    return latest == null || (contested != null && latest.isForContestedRow)
         ? contested
-        : latest;
+        : latest.reason;
   }
 
   private boolean shouldLogStatusChange(Status status) {

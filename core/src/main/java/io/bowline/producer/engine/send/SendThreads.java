@@ -152,12 +152,8 @@ public final class SendThreads {
   }
 
   private static void awaitTermination(ExecutorService pool, long timeoutNanos) {
-    try {
-      if (!pool.awaitTermination(timeoutNanos, TimeUnit.NANOSECONDS)) {
-        log.warn("Tasks of {} are still running after the closing", pool);
-      }
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
+    if (!Threads.awaitTermination(pool, timeoutNanos) && !Thread.currentThread().isInterrupted()) {
+      log.warn("Tasks of {} are still running after the closing", pool);
     }
   }
 }

@@ -14,6 +14,7 @@ import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
 import io.bowline.consumer.engine.held.Arrivals;
 import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.HandlerInvocation;
+import io.bowline.engine.CallLimits;
 import io.bowline.engine.SharedConcurrency;
 import io.bowline.retry.Retry;
 import java.io.IOException;
@@ -52,11 +53,12 @@ class CallAdmissionGateTest {
 
   private CallAdmissionGate gate(double perSecond) {
     return new CallAdmissionGate(
-        "test", new TokenBucket(perSecond, 0), null, null, () -> now, this::later);
+        "test", new CallLimits(1, 1, perSecond), null, null, () -> now, this::later);
   }
 
   private CallAdmissionGate unlimited() {
-    return new CallAdmissionGate("test", null, null, null, () -> now, this::later);
+    return new CallAdmissionGate(
+        "test", new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT), null, null, () -> now, this::later);
   }
 
   private CallAdmissionGate breaking(int failures) {
@@ -69,7 +71,13 @@ class CallAdmissionGateTest {
     CircuitStateMachine circuit =
         new CircuitStateMachine(
             breaker, giveUpAfter, Retry.attempts(5), HandlerFailureClassifier.DEFAULT, () -> 0);
-    return new CallAdmissionGate("test", null, circuit, null, () -> now, this::later);
+    return new CallAdmissionGate(
+        "test",
+        new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT),
+        circuit,
+        null,
+        () -> now,
+        this::later);
   }
 
   private void later(Duration delay, Runnable task) {
@@ -571,7 +579,13 @@ class CallAdmissionGateTest {
   }
 
   private CallAdmissionGate sharing(SharedConcurrency shared) {
-    return new CallAdmissionGate("test", null, null, shared, () -> now, this::later);
+    return new CallAdmissionGate(
+        "test",
+        new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT),
+        null,
+        shared,
+        () -> now,
+        this::later);
   }
 
   private void runTimers() {

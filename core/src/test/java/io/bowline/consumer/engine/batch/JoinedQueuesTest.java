@@ -20,6 +20,7 @@ import io.bowline.consumer.engine.held.KeyScheduler;
 import io.bowline.consumer.engine.held.ProcessingOutcome;
 import io.bowline.consumer.engine.held.ReadyKeyDispatcher;
 import io.bowline.consumer.engine.held.RedeliveryTracker;
+import io.bowline.engine.CallLimits;
 import io.bowline.machine.Machine;
 import io.bowline.transport.Await;
 import java.time.Duration;
@@ -43,7 +44,13 @@ class JoinedQueuesTest {
   private final KeyQueueOperations steps =
       new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(() -> 100, false), threads);
   private final CallAdmissionGate gate =
-      new CallAdmissionGate("test", null, null, null, () -> 0, (wait, task) -> {});
+      new CallAdmissionGate(
+          "test",
+          new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT),
+          null,
+          null,
+          () -> 0,
+          (wait, task) -> {});
   private Predicate<InFlightMessage> diverted = message -> false;
   private Duration backOff = Duration.ofHours(1);
   private final Diversion diversion =

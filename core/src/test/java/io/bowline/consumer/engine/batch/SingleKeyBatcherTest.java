@@ -26,6 +26,7 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
 import io.bowline.consumer.engine.held.ReadyKeyDispatcher;
+import io.bowline.engine.CallLimits;
 import io.bowline.machine.Machine;
 import io.bowline.retry.Retry;
 import io.bowline.transport.ScriptedTransport;
@@ -53,7 +54,13 @@ class SingleKeyBatcherTest {
           null,
           new Random(1));
   private final CallAdmissionGate gate =
-      new CallAdmissionGate("test", null, null, null, () -> 0, threads::runAfter);
+      new CallAdmissionGate(
+          "test",
+          new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT),
+          null,
+          null,
+          () -> 0,
+          threads::runAfter);
   private final HandlerCallBatcher batches =
       new SingleKeyBatcher(
           3,

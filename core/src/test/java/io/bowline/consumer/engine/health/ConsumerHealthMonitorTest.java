@@ -29,7 +29,13 @@ class ConsumerHealthMonitorTest {
   private long now = MINUTE;
   private final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
   private final CallAdmissionGate gate =
-      new CallAdmissionGate("test", null, null, null, () -> now, (delay, task) -> {});
+      new CallAdmissionGate(
+          "test",
+          new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT),
+          null,
+          null,
+          () -> now,
+          (delay, task) -> {});
   private final ConsumerHealthMonitor monitor =
       new ConsumerHealthMonitor(
           "test",

@@ -12,6 +12,7 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
 import io.bowline.consumer.engine.held.ReadyKeyDispatcher;
+import io.bowline.engine.CallLimits;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues;
@@ -78,7 +79,12 @@ final class SteppedMember implements AutoCloseable {
             () -> new Limits(2, 3, 1 << 20),
             new ScriptedTransport(),
             new CallAdmissionGate(
-                "test", null, null, null, clock::nanos, steps.threads()::runAfter),
+                "test",
+                new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT),
+                null,
+                null,
+                clock::nanos,
+                steps.threads()::runAfter),
             machine,
             clock,
             removed -> counted.add(removed.message.text()),

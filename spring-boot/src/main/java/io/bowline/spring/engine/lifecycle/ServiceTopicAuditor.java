@@ -91,7 +91,7 @@ public final class ServiceTopicAuditor {
               .anyMatch(
                   one ->
                       one.status() == Finding.Status.FAIL && warned.contains(one.check().name()))) {
-            throw new AuditRefused(new AuditReport(addressOf(broker), List.of(again)));
+            throw new AuditRefused(new AuditReport(broker.displayAddress(), List.of(again)));
           }
         });
   }
@@ -128,7 +128,7 @@ public final class ServiceTopicAuditor {
     }
     // Bowline.audit would log findings again that an earlier audit has logged.
     TopicAudit audit = TopicAuditor.auditDespiteFailures(broker.admin(), topic);
-    String address = addressOf(broker);
+    String address = broker.displayAddress();
     List<Finding> fresh =
         audit.findings().stream()
             .filter(one -> !one.isFine() && logged.add(new LoggedFinding(address, one)))
@@ -153,17 +153,12 @@ public final class ServiceTopicAuditor {
   }
 
   private boolean skipIfInMemory(Bowline broker) {
-    boolean inMemory = addressOf(broker).startsWith("memory:");
+    boolean inMemory = broker.displayAddress().startsWith("memory:");
     if (inMemory && !loggedInMemory) {
       loggedInMemory = true;
       log.info("Nothing was audited (bowline.audit), since the in-memory broker has no settings");
     }
     return inMemory;
-  }
-
-  /** The broker may be a bean of the application, whose address only a report reveals. */
-  private static String addressOf(Bowline broker) {
-    return broker.audit(List.of()).broker();
   }
 
   /** Waits a while for the audits in the background, so that a short job logs its findings too. */

@@ -11,6 +11,7 @@ import io.bowline.rabbitmq.engine.audit.ExchangeRouter.Reach;
 import io.bowline.rabbitmq.engine.connect.RabbitVersion;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
+import io.bowline.transport.engine.SideQueueFindings;
 import io.bowline.transport.engine.UnknownValues;
 import java.time.Duration;
 import java.util.Comparator;
@@ -112,7 +113,7 @@ final class RabbitQueueChecks {
   List<Finding> checkAsQueuesOfOthers() {
     return toWarnings(
         checkAll(),
-        "other queues",
+        "other",
         "if nobody relies on that queue, leave or unbind it; otherwise tell its owner");
   }
 
@@ -130,7 +131,7 @@ final class RabbitQueueChecks {
                     queue -> retentionOf(List.of(queue)).compareTo(MIN_DEAD_LETTER_TTL) < 0)),
             checkExpires(),
             checkLasting(temporaryQueues)),
-        "the dead-letter queues",
+        "the dead-letter",
         "keep the dead letters in a durable queue without an expiry, a length limit or a TTL below"
             + " 7 days");
   }
@@ -152,7 +153,8 @@ final class RabbitQueueChecks {
         .map(
             one ->
                 new Finding(
-                    Check.warning(one.check().name(), role + " of " + findingLocation),
+                    Check.warning(
+                        one.check().name(), SideQueueFindings.locationOf(role, findingLocation)),
                     one.status(),
                     one.read(),
                     one.meaning(),
