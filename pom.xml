@@ -570,12 +570,12 @@
       </build>
     </profile>
     <profile>
-      <!-- For the full check after a plain ./verify: leaves out the tests that have run there. -->
+      <!-- For the full check after the lint and a plain ./verify: leaves out the tests that have run there. -->
       <id>added</id>
       <properties>
         <bowline.excluded>long,contract</bowline.excluded>
-        <!-- A module that only the full check tests sets this to false; ./verify finds those modules by it. -->
-        <bowline.unit-tests-done>true</bowline.unit-tests-done>
+        <!-- Patterns of unit tests, which ./verify passes in this variable. -->
+        <bowline.tests-done>${env.UNIT_TESTS_DONE}</bowline.tests-done>
       </properties>
       <build>
         <plugins>
@@ -583,7 +583,9 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
-              <skipTests>${bowline.unit-tests-done}</skipTests>
+              <excludes>
+                <exclude>**/*$*,${bowline.tests-done}</exclude>
+              </excludes>
             </configuration>
           </plugin>
         </plugins>
@@ -600,6 +602,16 @@
               <artifactId>maven-failsafe-plugin</artifactId>
               <configuration>
                 <groups>contract</groups>
+                <!-- Only classes with @Execution overlap their tests: the brokers' kits, which mostly wait. -->
+                <systemPropertyVariables>
+                  <junit.jupiter.execution.parallel.enabled>true</junit.jupiter.execution.parallel.enabled>
+                  <junit.jupiter.execution.parallel.config.executor-service>worker_thread_pool</junit.jupiter.execution.parallel.config.executor-service>
+                  <junit.jupiter.execution.parallel.config.strategy>fixed</junit.jupiter.execution.parallel.config.strategy>
+                  <junit.jupiter.execution.parallel.config.fixed.parallelism>3</junit.jupiter.execution.parallel.config.fixed.parallelism>
+                  <junit.jupiter.execution.parallel.config.fixed.max-pool-size>3</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
+                </systemPropertyVariables>
+                <!-- Each JVM would start servers of its own. -->
+                <forkCount>1</forkCount>
               </configuration>
             </plugin>
           </plugins>

@@ -17,7 +17,6 @@
     <jmh.version>1.37</jmh.version>
     <spring-kafka.version>4.1.1</spring-kafka.version>
     <spring-rabbit.version>4.1.1</spring-rabbit.version>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

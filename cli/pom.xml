@@ -13,10 +13,6 @@
   <name>Bowline command line</name>
   <description>Audit, backlog, gaps, dead letters and outboxes from a terminal: one jar with all transports</description>
 
-  <properties>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
-  </properties>
-
   <dependencyManagement>
     <dependencies>
       <!-- The clients bring different ones, of which only one can be in a jar. -->

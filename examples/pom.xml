@@ -16,7 +16,6 @@
   <properties>
     <!-- The README's program is one file that can be copied. -->
     <bowline.errorprone>-Xep:DefaultPackage:OFF</bowline.errorprone>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

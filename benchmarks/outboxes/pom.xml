@@ -17,7 +17,6 @@
     <gruelbox.version>4.2.268</gruelbox.version>
     <namastack.version>1.6.0</namastack.version>
     <spring-boot.version>4.0.6</spring-boot.version>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

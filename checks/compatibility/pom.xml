@@ -14,7 +14,6 @@
   <description>Tests that programs written against a released version keep working</description>
 
   <properties>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

@@ -16,7 +16,6 @@
 
   <properties>
     <spring-boot.version>4.2.1</spring-boot.version>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

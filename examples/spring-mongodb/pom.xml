@@ -16,7 +16,6 @@
   <properties>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring.version>7.1.1</spring.version>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

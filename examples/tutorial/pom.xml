@@ -18,7 +18,6 @@
     <spring.version>7.1.1</spring.version>
     <flyway.version>12.11.0</flyway.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

@@ -18,7 +18,8 @@
     <!-- The starter looks at the same files. -->
     <spotless.check.skip>true</spotless.check.skip>
     <bowline.errorprone>-XepDisableAllChecks</bowline.errorprone>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
+    <!-- These tests have the names of those that ./verify runs on the other version of Boot. -->
+    <bowline.tests-done />
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Set for another version of Boot 4, with those that it brings: the long tier does. -->

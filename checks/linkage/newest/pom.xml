@@ -15,7 +15,6 @@
 
   <properties>
     <jackson.version>3.3.1</jackson.version>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

@@ -30,7 +30,6 @@
     <!-- The module that owns these tests checks their sources. -->
     <spotless.check.skip>true</spotless.check.skip>
     <bowline.errorprone>-XepDisableAllChecks</bowline.errorprone>
-    <bowline.unit-tests-done>false</bowline.unit-tests-done>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

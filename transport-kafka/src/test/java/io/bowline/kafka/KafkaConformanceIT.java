@@ -10,9 +10,12 @@ import io.bowline.transport.TransportConfig;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The kit on a real broker, with the classic group protocol and cooperative rebalances. */
 @Tag("contract")
+@Execution(ExecutionMode.CONCURRENT)
 final class KafkaConformanceIT extends TransportConformance {
 
   @Override

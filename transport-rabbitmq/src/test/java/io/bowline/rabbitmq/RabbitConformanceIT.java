@@ -10,8 +10,11 @@ import io.bowline.testkit.servers.Servers;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Tag("contract")
+@Execution(ExecutionMode.CONCURRENT)
 final class RabbitConformanceIT extends TransportConformance {
   @Override
   protected BrokerFixture broker() {

@@ -12,9 +12,12 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** What every transport does, on a real RocketMQ. */
 @Tag("contract")
+@Execution(ExecutionMode.CONCURRENT)
 final class RocketConformanceIT extends TransportConformance {
   private static final Duration LEASE = Duration.ofSeconds(6);
 

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.bowline.engine.Internal;
 import japicmp.cmp.JApiCmpArchive;
@@ -139,6 +140,7 @@ final class PublicApiTest {
 
   @Test
   void eachExceptionHasAReasonAndIsNeeded() {
+    assumeFalse(ReleasedJars.ONLY_LAST, "an exception may be for an earlier release");
     List<ApiChange> all = changes.values().stream().flatMap(List::stream).toList();
     List<String> wrong =
         exceptions.stream()

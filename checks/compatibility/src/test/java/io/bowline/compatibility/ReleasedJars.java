@@ -23,7 +23,12 @@ record ReleasedJars(String commit, List<String> modules, Path folder) {
   /** The repository. */
   static final Path ROOT = Path.of(System.getProperty("bowline.root", "../..")).toAbsolutePath();
 
-  /** Those of each commit in {@code releases.txt}. Skips the calling test if there are none. */
+  /**
+   * Whether the earlier releases are left to the full check, since each takes a minute to build.
+   */
+  static final boolean ONLY_LAST = Boolean.getBoolean("bowline.only-last-release");
+
+  /** Those of the commits in {@code releases.txt}. Skips the calling test if there are none. */
   static List<ReleasedJars> given() throws IOException {
     String cache = System.getProperty("bowline.released", "");
     if (cache.isEmpty()) {
@@ -34,10 +39,12 @@ record ReleasedJars(String commit, List<String> modules, Path folder) {
       LoggerFactory.getLogger(ReleasedJars.class).warn(reason);
       abort(reason);
     }
-    return Files.readAllLines(ROOT.resolve("checks/compatibility/releases.txt")).stream()
-        .filter(line -> !line.isBlank() && !line.startsWith("#"))
-        .map(line -> parse(List.of(line.split(" +")), cache))
-        .toList();
+    List<ReleasedJars> all =
+        Files.readAllLines(ROOT.resolve("checks/compatibility/releases.txt")).stream()
+            .filter(line -> !line.isBlank() && !line.startsWith("#"))
+            .map(line -> parse(List.of(line.split(" +")), cache))
+            .toList();
+    return ONLY_LAST ? all.subList(all.size() - 1, all.size()) : all;
   }
 
   private static ReleasedJars parse(List<String> words, String cache) {

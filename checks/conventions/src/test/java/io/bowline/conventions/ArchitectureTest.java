@@ -519,6 +519,13 @@ final class ArchitectureTest {
     onlyIn(ZOOKEEPER, "org.apache.curator..").check(ALL);
     onlyIn(ZOOKEEPER, "org.apache.zookeeper..").check(ALL);
     onlyIn(CLI, "picocli..").check(ALL);
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(MONGODB, TESTKIT, SPRING, CLI, EXAMPLES)
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("com.mongodb..")
+        .check(ALL);
   }
 
   @Test

@@ -94,11 +94,6 @@ final class SourceRulesTest {
   }
 
   @Test
-  void everyFileHasItsLicence() {
-    holds(TextRules::licences);
-  }
-
-  @Test
   void noPathOfOneMachineIsReported() {
     holds(TextRules::machinePaths);
   }
@@ -106,11 +101,6 @@ final class SourceRulesTest {
   @Test
   void noRegistryIsNamed() {
     holds(TextRules::registries);
-  }
-
-  @Test
-  void onlyItsTransportKnowsABroker() {
-    holds(TextRules::brokerPackages);
   }
 
   @Test

@@ -22,12 +22,15 @@ import org.junit.jupiter.api.Test;
 final class ExhaustedPoolTest {
   private static final String CURE = "a pool of its own";
 
-  @AutoClose
-  private final HikariDataSource pool = TestDatabases.pool("jdbc:h2:mem:" + UUID.randomUUID(), 1);
+  @AutoClose private final HikariDataSource pool = new HikariDataSource();
+  private final Connection ofCaller;
 
-  private final Connection ofCaller = pool.getConnection();
-
-  ExhaustedPoolTest() throws SQLException {}
+  ExhaustedPoolTest() throws SQLException {
+    pool.setJdbcUrl("jdbc:h2:mem:" + UUID.randomUUID());
+    pool.setMaximumPoolSize(1);
+    pool.setConnectionTimeout(250); // a running pool reads this only every 30 s
+    ofCaller = pool.getConnection();
+  }
 
   @AfterEach
   void returnConnection() throws SQLException {
@@ -48,7 +51,6 @@ final class ExhaustedPoolTest {
 
   @Test
   void locksNameTheCure() {
-    pool.setConnectionTimeout(250);
     try (KeyLock locks = LeasedLocks.in(JdbcLockLeases.in(pool, "balances"))) {
       String error =
           assertThrows(JdbcStoreException.class, () -> locks.take("anna", Duration.ZERO))

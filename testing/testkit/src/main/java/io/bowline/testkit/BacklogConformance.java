@@ -36,6 +36,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests what tools read of a broker: the backlog of a group, and the list of topics. */
 abstract class BacklogConformance extends SharingConformance {
@@ -165,6 +166,7 @@ abstract class BacklogConformance extends SharingConformance {
   }
 
   @Test
+  @ResourceLock(BROKER)
   final void aBrokerThatHangsIsNotWaitedForLong() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(1);

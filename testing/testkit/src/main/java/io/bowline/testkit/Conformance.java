@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,8 +24,11 @@ import org.junit.jupiter.api.TestInstance;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class Conformance {
+  /** The resource that a test locks for itself if it kills or pauses the broker. */
+  static final String BROKER = "io.bowline.testkit.broker";
+
   private BrokerFixture fixture;
-  private @Nullable BrokerTestEnvironment env;
+  private final Map<Thread, BrokerTestEnvironment> environments = new ConcurrentHashMap<>();
 
   /** The broker under test; called once for the class. */
   protected abstract BrokerFixture broker();
@@ -52,17 +55,22 @@ abstract class Conformance {
 
   @BeforeEach
   final void openEnvironment(TestInfo test) {
-    env = null;
+
     String name = test.getTestMethod().orElseThrow().getName();
     String reason = impossible().get(name);
     Assumptions.assumeTrue(reason == null, () -> "Impossible here: " + name + ": " + reason);
-    env = new BrokerTestEnvironment(fixture);
+    environments.put(Thread.currentThread(), new BrokerTestEnvironment(fixture));
   }
 
   @AfterEach
   final void closeEnvironment() {
-    if (env != null) {
-      env.close();
+    BrokerTestEnvironment env = environments.get(Thread.currentThread());
+    try {
+      if (env != null) {
+        env.close();
+      }
+    } finally {
+      environments.remove(Thread.currentThread());
     }
   }
 
@@ -70,8 +78,15 @@ abstract class Conformance {
     return fixture;
   }
 
+  /** The environment of this thread's test. Other threads can ask only while no tests overlap. */
   final BrokerTestEnvironment env() {
-    return Objects.requireNonNull(env, "the environment of this behaviour");
+    BrokerTestEnvironment own = environments.get(Thread.currentThread());
+    if (own != null) {
+      return own;
+    }
+    List<BrokerTestEnvironment> open = List.copyOf(environments.values());
+    assertEquals(1, open.size(), "running tests: call env() on the thread of the test");
+    return open.get(0);
   }
 
   /** Returns the timeout that tests configure when they expect it to expire: 3 s. */

@@ -26,6 +26,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests how a transport sends messages and reports their outcomes. */
 abstract class SendingConformance extends Conformance {
@@ -133,11 +134,12 @@ abstract class SendingConformance extends Conformance {
   @Test
   final void manyThreadsMaySendAtOnce() throws InterruptedException {
     TopicAndGroups place = env().createTopic(4);
+    BrokerTestEnvironment env = env();
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       int lane = i;
       String[] texts = IntStream.range(0, 50).mapToObj(n -> lane + "-" + n).toArray(String[]::new);
-      threads.add(new Thread(() -> env().sendTextsAndConfirm(place, lane, texts)));
+      threads.add(new Thread(() -> env.sendTextsAndConfirm(place, lane, texts)));
     }
     threads.forEach(Thread::start);
     for (Thread thread : threads) {
@@ -178,6 +180,7 @@ abstract class SendingConformance extends Conformance {
   }
 
   @Test
+  @ResourceLock(BROKER)
   final void aSeveredSendEndsUnknown() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(1);
@@ -193,6 +196,7 @@ abstract class SendingConformance extends Conformance {
   }
 
   @Test
+  @ResourceLock(BROKER)
   final void sendNeverBlocksWhileTheBrokerIsPaused() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(2);

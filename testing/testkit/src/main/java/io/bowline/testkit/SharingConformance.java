@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
 import io.bowline.testkit.engine.broker.RecordedDelivery;
 import io.bowline.testkit.engine.broker.RecordingGroupMember;
@@ -276,11 +277,11 @@ abstract class SharingConformance extends SettlingConformance {
    */
   private List<Delivery> pollExpectingTimeout(
       TopicAndGroups place, Subscription subscription, Duration timeout) {
-    return env()
-        .callExpectingNoBlock(
-            "An empty poll of " + timeout,
-            () -> env().sendTextsAndConfirm(place, 0, "late"),
-            () -> subscription.poll(10, timeout));
+    BrokerTestEnvironment env = env();
+    return env.callExpectingNoBlock(
+        "An empty poll of " + timeout,
+        () -> env.sendTextsAndConfirm(place, 0, "late"),
+        () -> subscription.poll(10, timeout));
   }
 
   @Test

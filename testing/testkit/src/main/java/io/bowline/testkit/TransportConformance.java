@@ -41,6 +41,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.ResourceLockTarget;
 
 /**
  * The tests that every transport must pass. The tests of a transport inherit them:
@@ -63,16 +66,22 @@ import org.junit.jupiter.api.Test;
  * another lease.
  *
  * <p>Each test uses its own names, so that one broker serves the whole class. Some tests pause or
- * kill the broker, so nothing else may use it at the same time. A test that needs several unsettled
- * deliveries of a lane sends before it subscribes, and holds at most six. The tests for sending,
- * settling, sharing, backlogs, copies, filters and new groups are in the superclasses of this
- * class.
+ * kill the broker, so nothing else may use it at the same time. With JUnit's parallel execution and
+ * {@code @Execution(CONCURRENT)} on your class, the other tests overlap. A test that needs several
+ * unsettled deliveries of a lane sends before it subscribes, and holds at most six. The tests for
+ * sending, settling, sharing, backlogs, copies, filters and new groups are in the superclasses of
+ * this class.
  */
+@ResourceLock(
+    value = Conformance.BROKER,
+    mode = ResourceAccessMode.READ,
+    target = ResourceLockTarget.CHILDREN)
 public abstract class TransportConformance extends SelectingConformance {
   /** Lets a subclass run these tests against its transport. */
   protected TransportConformance() {}
 
   @Test
+  @ResourceLock(BROKER)
   final void aRestartLosesNoConfirmedMessage() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(2);
@@ -93,6 +102,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   @Tag("long")
+  @ResourceLock(BROKER)
   final void sendsAndSubscriptionsResumeAfterARestart() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(2);
@@ -107,6 +117,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   @Tag("long")
+  @ResourceLock(BROKER)
   final void aDeliveryFromBeforeARestartSettlesTrulyOrNotAtAll() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(2);
@@ -135,6 +146,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   @Tag("long")
+  @ResourceLock(BROKER)
   final void aPauseEndsNoSubscription() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(1);
@@ -156,6 +168,7 @@ public abstract class TransportConformance extends SelectingConformance {
   }
 
   @Test
+  @ResourceLock(BROKER)
   final void aLostConnectionOfConsumersIsReportedUntilItIsBack() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(1);
@@ -186,6 +199,7 @@ public abstract class TransportConformance extends SelectingConformance {
   }
 
   @Test
+  @ResourceLock(BROKER)
   final void closingIsBoundedWhileTheBrokerIsPaused() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     TopicAndGroups place = env().createTopic(1);
@@ -205,13 +219,14 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void anAddressWithoutBrokerIsNamedInTime() {
+    BrokerTestEnvironment env = env();
     TransportConfig nowhere = fixture().nowhere().connectTimeout(shortTimeout());
     TransportException failure =
         env()
             .callExpectingNoBlock(
                 "Connecting to an unreachable address",
                 () -> {},
-                () -> assertThrows(TransportException.class, () -> env().connect(nowhere)));
+                () -> assertThrows(TransportException.class, () -> env.connect(nowhere)));
     assertEquals(Verdict.UNKNOWN, failure.verdict(), failure.getMessage());
     String host = nowhere.address().hosts(0).get(0);
     String name = host.endsWith(":0") ? host.substring(0, host.length() - 2) : host;

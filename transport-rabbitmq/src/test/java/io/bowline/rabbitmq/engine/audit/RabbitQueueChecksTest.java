@@ -10,6 +10,7 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
 import io.bowline.rabbitmq.engine.audit.ExchangeRouter.Reach;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
+import io.bowline.transport.engine.SideQueueFindings;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -220,5 +221,23 @@ final class RabbitQueueChecksTest {
         new RabbitQueueChecks(
             "t", Fact.of(List.of(letters)), Fact.of("4.3.6"), queue -> Reach.NONE);
     assertEquals(warnings, checks.checkAsDeadLetterQueues(Set.of()).size());
+  }
+
+  @Test
+  void aFindingAboutASideQueueIsRecognisedAsSuch() {
+    RabbitQueueChecks checks =
+        new RabbitQueueChecks(
+            "t",
+            Fact.of(List.of(queueWith("max-length=5"))),
+            Fact.of("4.3.6"),
+            queue -> Reach.NONE);
+    List<Finding> findings =
+        List.of(
+            checks.checkAll().get(0),
+            checks.checkAsQueuesOfOthers().get(0),
+            checks.checkAsDeadLetterQueues(Set.of()).get(0));
+    assertEquals(
+        List.of(false, true, true),
+        findings.stream().map(one -> SideQueueFindings.isAboutSideQueue(one, "t")).toList());
   }
 }
