@@ -193,7 +193,7 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineManyRetries", alertstate="firing", severity="ticket", source="shop", topic="orders"}'
             value: 1
-  - name: BowlineOrderBroken among the first sends to a topic
+  - name: a reordering among the first sends to a topic is reported
     interval: 1m
     input_series:
       - series: 'bowline_producer_reordered_total{instance="a",source="shop",topic="orders"}'

@@ -22,6 +22,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Internal;
 import java.util.List;
 import java.util.Map;
@@ -494,7 +495,8 @@ final class ArchitectureTest {
             DescribedPredicate.describe("forwarders", ArchitectureTest::isForwarder),
             DescribedPredicate.alwaysTrue())
         .ignoreDependency(
-            DescribedPredicate.alwaysTrue(), JavaClass.Predicates.equivalentTo(Internal.class))
+            DescribedPredicate.alwaysTrue(),
+            JavaClass.Predicates.belongToAnyOf(Internal.class, CheckReturnValue.class))
         .check(ALL);
   }
 

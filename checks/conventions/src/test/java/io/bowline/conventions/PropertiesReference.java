@@ -36,7 +36,8 @@ final class PropertiesReference {
     files =
         all.stream()
             .filter(file -> file.isJava() && file.isMain())
-            .filter(file -> !file.path().startsWith("examples/")) // they have an Order of their own
+            // These have an Order of their own.
+            .filter(file -> !file.path().matches("(examples|benchmarks)/.*"))
             .sorted(Comparator.comparing(SourceFile::name))
             .toList();
     for (SourceFile file : files) {
