@@ -526,9 +526,14 @@ public abstract class OutboxStoreConformance {
 
   private void appendRowsAndDeleteHalf(
       OutboxStore store, List<LaneLease> leases, int from, int to) {
-    append(
-        outboxName,
-        IntStream.range(from, to).mapToObj(i -> keyedMessage("k" + i, "m" + i)).toList());
+    // On a busy machine, one transaction for all keys would outlast MongoDB's limit of a minute.
+    for (int first = from; first < to; first += 400) {
+      append(
+          outboxName,
+          IntStream.range(first, Math.min(to, first + 400))
+              .mapToObj(i -> keyedMessage("k" + i, "m" + i))
+              .toList());
+    }
     for (LaneLease lease : leases) {
       List<OutboxRow> rows = readAllRows(store, lease);
       assertTrue(deleteRowsIfLeased(store, lease, rows.subList(0, rows.size() / 2)));
