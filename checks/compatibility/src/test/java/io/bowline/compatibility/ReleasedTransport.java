@@ -25,6 +25,7 @@ final class ReleasedTransport implements BrokerFixture {
   private final TransportProvider provider;
 
   ReleasedTransport() {
+    Assumptions.assumeFalse(ReleasedJars.ONLY_LAST, "this transport is of an earlier release");
     try {
       Path jar =
           ReleasedJars.given().stream()

@@ -55,7 +55,6 @@ abstract class Conformance {
 
   @BeforeEach
   final void openEnvironment(TestInfo test) {
-
     String name = test.getTestMethod().orElseThrow().getName();
     String reason = impossible().get(name);
     Assumptions.assumeTrue(reason == null, () -> "Impossible here: " + name + ": " + reason);
