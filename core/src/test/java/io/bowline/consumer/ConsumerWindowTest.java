@@ -112,7 +112,7 @@ class ConsumerWindowTest {
     broker.retentions().read(kept(Duration.ofDays(8)));
     ConsumerBuilder builder = new ConsumerBuilder(broker, "orders", "billing");
     builder.redeliveredFor(Duration.ofDays(6));
-    Logger logger = (Logger) LoggerFactory.getLogger("io.bowline.consumer.LongRetention");
+    Logger logger = (Logger) LoggerFactory.getLogger("io.bowline.warnings.long-retention");
     ListAppender<ILoggingEvent> logged = new ListAppender<>();
     logged.start();
     logger.addAppender(logged);

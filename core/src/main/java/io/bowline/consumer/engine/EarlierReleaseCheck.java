@@ -25,9 +25,10 @@ import org.slf4j.LoggerFactory;
  * the warning. Thread-safe.
  */
 public final class EarlierReleaseCheck {
-  private static final Logger newGroupLog = LoggerFactory.getLogger("io.bowline.consumer.NewGroup");
+  private static final Logger newGroupLog =
+      LoggerFactory.getLogger("io.bowline.warnings.new-group");
   private static final Logger retryLog =
-      LoggerFactory.getLogger("io.bowline.consumer.UnreadRetryStore");
+      LoggerFactory.getLogger("io.bowline.warnings.unread-retry-store");
 
   /** How long a program gets to start its other groups. */
   private static final Duration START_OF_OTHER_GROUPS = Duration.ofSeconds(5);

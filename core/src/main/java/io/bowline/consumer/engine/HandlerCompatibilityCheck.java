@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 public final class HandlerCompatibilityCheck {
   private static final Logger log = LoggerFactory.getLogger(HandlerCompatibilityCheck.class);
   private static final Logger retentionLog =
-      LoggerFactory.getLogger("io.bowline.consumer.LongRetention");
+      LoggerFactory.getLogger("io.bowline.warnings.long-retention");
 
   /**
    * The most inboxes and version guards inside the user's handler that are checked; a handler might

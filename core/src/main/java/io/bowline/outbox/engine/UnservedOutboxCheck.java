@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * One thread at a time calls it.
  */
 final class UnservedOutboxCheck {
-  private static final Logger log = LoggerFactory.getLogger("io.bowline.outbox.UnservedOutbox");
+  private static final Logger log = LoggerFactory.getLogger("io.bowline.warnings.unserved-outbox");
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(30);
   private static final Duration TOLERATED_WAIT = Duration.ofMinutes(1);
