@@ -62,6 +62,18 @@ class ConsumerCloseTest {
   }
 
   @Test
+  void theLaneOfACallThatOutlastsTheTimeoutIsNotReturnedEarly() throws InterruptedException {
+    fixture.hold("hangs");
+    ScriptedSubscription member = fixture.start();
+    member.deliver(1, "a", "hangs", Map.of());
+    fixture.awaitBegun("hangs");
+    member.deliver(0, "a", "waits", Map.of());
+    Await.until("both arrived", () -> member.handedOut() == 2);
+    fixture.consumer().close(Duration.ofMillis(20));
+    assertEquals(Set.of(0), member.abandonedLanes());
+  }
+
+  @Test
   void unfinishedMessagesAreListedByLaneAndIdRunningOnesFirst() throws InterruptedException {
     fixture.hold("hangs");
     ScriptedSubscription member = fixture.start();

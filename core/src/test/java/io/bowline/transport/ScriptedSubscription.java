@@ -40,6 +40,7 @@ public final class ScriptedSubscription
 
   private final List<Delivery> fetched = new ArrayList<>();
   private final Map<Integer, String> limits = new ConcurrentHashMap<>();
+  private final Set<Integer> abandonedLanes = ConcurrentHashMap.newKeySet();
   private volatile int pausable;
   private volatile @Nullable String readFailure;
   private volatile boolean inTurns;
@@ -266,6 +267,16 @@ public final class ScriptedSubscription
     }
     handedOut.addAndGet(taken.size());
     return taken;
+  }
+
+  @Override
+  public void suspendFetching(Set<Integer> abandoned) {
+    abandonedLanes.addAll(abandoned);
+  }
+
+  /** The lanes whose messages it was allowed to return before it closed. */
+  public Set<Integer> abandonedLanes() {
+    return Set.copyOf(abandonedLanes);
   }
 
   /** Says from now on that this lane has reached a limit. */

@@ -229,8 +229,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     while (AssignedLaneState.runningCount(leavingLanes) > 0
         && clock.instant().isBefore(leaveDeadline)) {
       // Read first, so that every result of these lanes is acknowledged before they are returned.
-      List<AssignedLaneState> idle =
-          leavingLanes.stream().filter(lane -> lane.runningCount() == 0).toList();
+      List<AssignedLaneState> idle = findIdle(leavingLanes);
       acknowledger.awaitAndSettleAll(1);
       abandonToOtherMembers(idle);
       // A prefetching subscription is not polled once no message is in memory, since it would
@@ -239,8 +238,15 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
         subscriptionState.subscription().poll(0, Duration.ZERO);
       }
     }
+    // A call that still runs is interrupted only after the subscription has closed, which can take
+    // seconds. Its lane stays until then, or later messages of its key could overtake it.
+    List<AssignedLaneState> idle = findIdle(leavingLanes);
     acknowledger.settleAll();
-    abandonToOtherMembers(leavingLanes);
+    abandonToOtherMembers(idle);
+  }
+
+  private static List<AssignedLaneState> findIdle(List<AssignedLaneState> lanes) {
+    return lanes.stream().filter(lane -> lane.runningCount() == 0).toList();
   }
 
   /** Fetches no more, and lets a transport that shares lanes return the messages of these. */
