@@ -89,6 +89,7 @@ public final class LongPollReceiver {
   private int messagesAwaitingPollThread;
 
   private int totalOpenReceives;
+  private boolean suspended;
   private boolean stopped;
   private volatile long lastFailureNanos = System.nanoTime();
   private volatile @Nullable TransportException fatalFailure;
@@ -125,8 +126,11 @@ public final class LongPollReceiver {
    * Sets how many more messages the member wants, and receives them.
    *
    * @param takenSinceLastCall the messages that the polling thread has counted since its last call
+   * @param isSuspended whether to receive only at failing masters, since nothing but an answer ends
+   *     the report of their failure
    */
-  synchronized void updateDemand(int wantedCount, int takenSinceLastCall) {
+  synchronized void updateDemand(int wantedCount, int takenSinceLastCall, boolean isSuspended) {
+    suspended = isSuspended;
     wantedMessages = wantedCount;
     messagesAwaitingPollThread -= takenSinceLastCall;
     receiveMore();
@@ -201,6 +205,7 @@ public final class LongPollReceiver {
           MasterReceiveState master =
               masters.computeIfAbsent(name, any -> new MasterReceiveState());
           while (!master.backingOff
+              && (!suspended || master.failure != null)
               && master.openReceives < master.allowedReceives
               && wantedMessages - messagesAwaitingPollThread > master.requestedMessages) {
             startReceive(

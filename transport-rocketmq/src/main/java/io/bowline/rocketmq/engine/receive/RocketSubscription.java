@@ -416,7 +416,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       int batch = RocketSettings.MAX_MESSAGES_PER_RECEIVE;
       capacity = Math.min(capacity, (readAheadLimit + batch - 1) / batch * batch);
     }
-    receiver.updateDemand(suspension == null ? capacity : 0, receivedSinceLastDemand);
+    receiver.updateDemand(capacity, receivedSinceLastDemand, suspension != null);
     receivedSinceLastDemand = 0;
   }
 
