@@ -4,6 +4,7 @@ package io.bowline.rocketmq;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
+import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -115,6 +116,28 @@ final class RocketHandOverIT {
     paused.resume();
     producer.send(Message.to(topic).key("late").text("third")).join();
     Patience.until("the resumed member reads", () -> handledByKey.containsKey("late"));
+  }
+
+  @Test
+  void healthAdvisesStoppingAMemberWhoseOpenCircuitKeepsTheQueues() {
+    sendToEachKey("first");
+    ReliableConsumer cutOff =
+        bowline
+            .consumer(topic, topic)
+            .retry(Retry.forever())
+            .circuitBreaker(CircuitBreaker.after(2).on(IllegalStateException.class))
+            .start(
+                message -> {
+                  throw new IllegalStateException("The dependency is down");
+                });
+    Patience.until(
+        "health names the cure",
+        () -> cutOff.health().toString().contains("If only this instance fails, stop it"),
+        cutOff::health);
+    sendToEachKey("second");
+    startMemberThatNeedsAllAttempts();
+    cutOff.close();
+    awaitHandledInOrder(List.copyOf(laneByKey.keySet()));
   }
 
   @Test

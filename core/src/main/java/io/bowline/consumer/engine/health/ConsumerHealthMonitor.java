@@ -88,6 +88,9 @@ public final class ConsumerHealthMonitor {
   /** When lanes were lost recently; replaced, never changed. */
   private volatile List<Long> laneLossTimesNanos = List.of();
 
+  /** Whether the messages in memory keep later ones from the other members of the group. */
+  private volatile boolean blocksOtherMembers;
+
   private volatile int heldMessageCount;
   private volatile long heldBytes;
   private String subscriptionFailureText = "";
@@ -196,7 +199,7 @@ public final class ConsumerHealthMonitor {
     consecutiveParkedKeyMessages.incrementAndGet();
   }
 
-  private List<String> externalAndParkedKeyReasons() {
+  private List<String> additionalDegradedReasons() {
     List<String> reasons = new ArrayList<>(externalDegradedReasons.get());
     int inARow = consecutiveParkedKeyMessages.get();
     if (inARow >= ConsumerHealthEvaluator.CONSECUTIVE_FAILURE_THRESHOLD) {
@@ -205,6 +208,11 @@ public final class ConsumerHealthMonitor {
               + inARow
               + " messages all became dead letters, because their keys are parked. Fix the cause,"
               + " and unpark the keys");
+    }
+    if (blocksOtherMembers && heldMessageCount > 0 && gateState().openCircuit() != null) {
+      reasons.add(
+          "its open circuit keeps the queues of an orderly group from the other members. If only"
+              + " this instance fails, stop it");
     }
     return reasons;
   }
@@ -257,6 +265,9 @@ public final class ConsumerHealthMonitor {
         messageScan.scanMessages(
             memory, runningRetryStoreMessages.get(), hasMessagesSinceNanos, now);
     waitForContestedRow = messageScan.findWaitForContestedRow();
+    blocksOtherMembers =
+        !subscription.holdsLanesAlone()
+            && TransportCapabilityLookup.lanePausing(subscription).deliversAfterSettling();
     deliveryObstacles =
         new DeliveryObstacles(
             blockedLaneDetector.findBlockedLanes(
@@ -420,7 +431,7 @@ public final class ConsumerHealthMonitor {
                 latest.failedStoreName,
                 reportedPostponement()),
             gateState(),
-            externalAndParkedKeyReasons(),
+            additionalDegradedReasons(),
             deliveryObstacles,
             (int) recent);
     return rules.evaluate(snapshot, now);
