@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * has a logger of its own, since a team may accept that.
  */
 final class BlockingRetryWarning {
-  private static final Logger log = LoggerFactory.getLogger(BlockingRetryWarning.class);
+  private static final Logger log = LoggerFactory.getLogger("io.bowline.warnings.blocking-retries");
   private static final Duration MAX_TOLERATED_WAIT = Duration.ofSeconds(10);
 
   /** After this many attempts, a back-off that doubles has reached its longest delay. */

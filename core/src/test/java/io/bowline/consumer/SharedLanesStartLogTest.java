@@ -32,6 +32,7 @@ final class SharedLanesStartLogTest {
   void longRetriesGetAWarningThatNamesDrainingAsTheFirstStep() {
     String log = logOfStart(sharing());
     assertTrue(log.contains("for up to 91 s") && log.contains(WARNING), log);
+    assertTrue(log.contains("the logger io.bowline.warnings.blocking-retries"), log);
     assertTrue(log.contains("first retry-store.mode=drain"), log);
     assertTrue(logOfStart(sharing().retry(Retry.forever())).contains("without a limit"));
   }
@@ -88,19 +89,19 @@ final class SharedLanesStartLogTest {
   }
 
   private static synchronized String logOfStart(ConsumerBuilder builder, Handler handler) {
-    Logger consumers = (Logger) LoggerFactory.getLogger("io.bowline.consumer");
+    Logger allLines = (Logger) LoggerFactory.getLogger("io.bowline");
     Logger startLines = (Logger) LoggerFactory.getLogger(ReliableConsumer.class);
     Level before = startLines.getLevel();
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.list = new CopyOnWriteArrayList<>();
     appender.start();
-    consumers.addAppender(appender);
+    allLines.addAppender(appender);
     startLines.setLevel(Level.INFO);
     try {
       builder.start(handler).close();
     } finally {
       startLines.setLevel(before);
-      consumers.detachAppender(appender);
+      allLines.detachAppender(appender);
     }
     return appender.list.stream()
         .map(ILoggingEvent::getFormattedMessage)
