@@ -38,9 +38,9 @@ public final class BlockIdsBuilder {
   }
 
   /**
-   * The text before each number, to distinguish ids of several counters. The default is none. That
-   * logs a warning, because an inbox skips a message whose number another counter has given before.
-   * Pass an empty text if all senders of the topic share one counter.
+   * The text before each number, to distinguish ids of several counters. The default is none.
+   * Leaving it unset logs a warning, because an inbox skips a message whose number another counter
+   * has given before. Pass an empty text if all senders of the topic share one counter.
    *
    * @throws IllegalArgumentException if it has more than 64 characters
    */
