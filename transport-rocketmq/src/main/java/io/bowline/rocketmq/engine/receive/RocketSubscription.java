@@ -133,7 +133,8 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   public void start() {
     updateDemand(0);
     receiveLimits.memory().trackUsage(heldMessages.undelivered()::bytes);
-    log.info("Reading {} with {}", member.topicAndGroup(), member.invisibleTime());
+    log.info(
+        "Reading {} with an invisible time of {}", member.topicAndGroup(), member.invisibleTime());
   }
 
   @Override
