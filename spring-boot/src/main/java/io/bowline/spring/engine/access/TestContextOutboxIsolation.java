@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class TestContextOutboxIsolation implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(TestContextOutboxIsolation.class);
+  private static final Logger realDatabaseLog =
+      LoggerFactory.getLogger("io.bowline.warnings.test-on-real-database");
 
   /** The database and the outbox of each test context that is open. */
   private static final Set<List<String>> OUTBOXES_IN_USE = ConcurrentHashMap.newKeySet();
@@ -56,7 +58,13 @@ public final class TestContextOutboxIsolation implements AutoCloseable {
               one ->
                   PlacementStore.recordsRealBroker(
                       one, TopicBrokerPlacement.GroupOrOutbox.outbox(name)))) {
-        log.info("Outbox {} belongs to a real broker, so this test context uses {}", name, own);
+        realDatabaseLog.warn(
+            "Outbox {} belongs to a real broker, so this test context uses {}. It still shares that"
+                + " service's other tables. If it has the same source, it also uses up its key"
+                + " numbers, which real consumers then miss. Give the test a database of its own,"
+                + " or another bowline.source",
+            name,
+            own);
         return own;
       }
       outbox = List.of(databaseId.call(), name);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.access;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -20,6 +21,7 @@ import io.bowline.spring.BowlineJdbcAutoConfiguration;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.BowlineListenerAutoConfiguration;
 import io.bowline.spring.BrokerAwayTest;
+import io.bowline.spring.ConnectionLog;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Cluster;
@@ -136,8 +138,9 @@ final class TestContextBrokerIsolationTest {
   @Test
   void aContextRunsBesideTheStoresOfARealService() throws Exception {
     TestContext test = new TestContextManager(OnUsedDatabase.class).getTestContext();
-    try {
+    try (ConnectionLog log = new ConnectionLog()) {
       assertNotEquals("shop", outboxOf(test));
+      assertThat(log.warnings()).anyMatch(line -> line.contains("uses up its key numbers"));
       JdbcOutbox outbox = test.getApplicationContext().getBean(JdbcOutbox.class);
       outbox.inTransaction(connection -> outbox.append(connection, Billing.order("one")));
       List<Object> seen = test.getApplicationContext().getBean(WithUsedDatabase.class).seen();
