@@ -57,8 +57,20 @@ public final class SlowJvmConnectRetrier {
    * @param timeout how long an attempt waits for the broker
    */
   public <T> T connectRetryingWhileJvmStarts(String scheme, Duration timeout, Supplier<T> attempt) {
-    int most = attemptedSchemes.add(scheme) ? MAX_FIRST_CONNECT_ATTEMPTS : 1;
-    for (int tried = 1; tried < most; tried++) {
+    if (attemptedSchemes.contains(scheme)) {
+      return attempt.get();
+    }
+    try {
+      return connectWithRetries(timeout, attempt);
+    } finally {
+      // Connections that began meanwhile have waited for the same classes, so they count as first
+      // too.
+      attemptedSchemes.add(scheme);
+    }
+  }
+
+  private <T> T connectWithRetries(Duration timeout, Supplier<T> attempt) {
+    for (int tried = 1; tried < MAX_FIRST_CONNECT_ATTEMPTS; tried++) {
       var atHalf = classesLoadedAfter.apply(timeout.dividedBy(2));
       var nearEnd = classesLoadedAfter.apply(timeout.minus(timeout.dividedBy(10)));
       try {

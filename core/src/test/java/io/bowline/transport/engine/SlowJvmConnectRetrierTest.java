@@ -57,4 +57,13 @@ final class SlowJvmConnectRetrierTest {
     assertEquals(3, attemptsUntilGivenUp(start, Verdict.UNKNOWN));
     assertEquals(1, attemptsUntilGivenUp(start, Verdict.UNKNOWN));
   }
+
+  @Test
+  void aConnectionThatBeginsDuringTheFirstIsRepeatedToo() {
+    SlowJvmConnectRetrier start = loading(80);
+    int ofSecond =
+        start.connectRetryingWhileJvmStarts(
+            "some", TIMEOUT, () -> attemptsUntilGivenUp(start, Verdict.UNKNOWN));
+    assertEquals(3, ofSecond);
+  }
 }
