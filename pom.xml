@@ -41,7 +41,6 @@
     <module>examples/tutorial</module>
     <module>examples</module>
     <module>benchmarks</module>
-    <module>benchmarks/outboxes</module>
     <module>benchmarks/parallel-consumer</module>
     <module>benchmarks/spring</module>
     <module>checks/conventions</module>

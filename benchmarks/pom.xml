@@ -24,7 +24,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- RabbitMQ's client, Lettuce and the tools of RocketMQ each bring another Netty. -->
+      <!-- RabbitMQ's client and the tools of RocketMQ each bring another Netty. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -57,14 +57,6 @@
       <artifactId>bowline-store-jdbc</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.bowline</groupId>
-      <artifactId>bowline-store-mongodb</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.bowline</groupId>
-      <artifactId>bowline-store-redis</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
     </dependency>
@@ -78,10 +70,6 @@
       <artifactId>postgresql</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.mariadb.jdbc</groupId>
-      <artifactId>mariadb-java-client</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.springframework.kafka</groupId>
       <artifactId>spring-kafka</artifactId>
       <version>${spring-kafka.version}</version>
@@ -90,10 +78,6 @@
       <groupId>org.springframework.amqp</groupId>
       <artifactId>spring-rabbit</artifactId>
       <version>${spring-rabbit.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-tracing-bridge-otel</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>

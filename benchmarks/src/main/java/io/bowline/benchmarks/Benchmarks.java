@@ -2,21 +2,17 @@
 package io.bowline.benchmarks;
 
 import io.bowline.benchmarks.consume.ConsumerBenchmarkRunner;
-import io.bowline.benchmarks.consume.ScalingScenario;
-import io.bowline.benchmarks.effects.ExactlyOnceBenchmarkRunner;
+import io.bowline.benchmarks.effects.KafkaInboxScenario;
 import io.bowline.benchmarks.headline.BenchmarkResultsUpdater;
-import io.bowline.benchmarks.letters.SummaryScenario;
 import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.measure.BenchmarkOptions.BenchmarkKind;
 import io.bowline.benchmarks.outbox.DurableFileScenario;
 import io.bowline.benchmarks.outbox.OutboxBenchmarkRunner;
 import io.bowline.benchmarks.pauses.PausesScenario;
 import io.bowline.benchmarks.quiet.IdleConsumerScenario;
-import io.bowline.benchmarks.search.TextSearchScenario;
 import io.bowline.benchmarks.send.HighLatencyBurstScenario;
 import io.bowline.benchmarks.send.ProducerBenchmarkRunner;
 import io.bowline.benchmarks.spring.ShopScenario;
-import io.bowline.benchmarks.uneven.UnevenLoadBenchmarkRunner;
 import java.io.PrintStream;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -68,25 +64,15 @@ public final class Benchmarks {
       if (options.benchmarkKinds().contains(BenchmarkKind.CONSUME) && !broker.equals("none")) {
         new ConsumerBenchmarkRunner(options, out).run(broker);
       }
-      if (options.benchmarkKinds().contains(BenchmarkKind.UNEVEN) && !broker.equals("none")) {
-        new UnevenLoadBenchmarkRunner(options, out).run(broker);
-      }
       if (options.benchmarkKinds().contains(BenchmarkKind.QUIET)) {
         new HighLatencyBurstScenario(options, out).run(broker);
         if (broker.equals("kafka")) {
           new IdleConsumerScenario(options, out).run();
         }
       }
-      if (options.benchmarkKinds().contains(BenchmarkKind.SCALING) && !broker.equals("none")) {
-        new ScalingScenario(options, out, broker).run();
-      }
-      if (options.benchmarkKinds().contains(BenchmarkKind.RETRIES)
-          && List.of("kafka", "rabbitmq").contains(broker)) {
-        new UnevenLoadBenchmarkRunner(options, out).runRetryStoreBenchmark(broker);
-      }
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.EFFECTS)) {
-      ExactlyOnceBenchmarkRunner.run(options, out);
+      KafkaInboxScenario.run(options, out);
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.OUTBOX)) {
       OutboxBenchmarkRunner.run(options, out);
@@ -96,12 +82,6 @@ public final class Benchmarks {
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.SPRING)) {
       ShopScenario.run(options, out);
-    }
-    if (options.benchmarkKinds().contains(BenchmarkKind.LETTERS)) {
-      SummaryScenario.run(options, out);
-    }
-    if (options.benchmarkKinds().contains(BenchmarkKind.SEARCH)) {
-      TextSearchScenario.run(options, out);
     }
   }
 }

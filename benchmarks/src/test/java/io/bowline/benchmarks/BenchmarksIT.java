@@ -16,7 +16,8 @@ final class BenchmarksIT {
   @Test
   void kafkaIsMeasured() throws Exception {
     String printed = BenchmarksTest.printed("send", "kafka");
-    assertEquals(9, BenchmarksTest.lines(printed, "bare"), printed);
+    assertEquals(3, BenchmarksTest.lines(printed, "bare"), printed);
+    assertEquals(1, BenchmarksTest.lines(printed, "hand-written"), printed);
     assertEquals(3, BenchmarksTest.lines(printed, "Bowline"), printed);
     assertEquals(2, BenchmarksTest.lines(printed, "Spring"), printed);
     assertEquals(2, BenchmarksTest.lines(printed, "with Actuator"), printed);
@@ -40,8 +41,9 @@ final class BenchmarksIT {
   @Test
   void readersOfKafkaAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("consume", "kafka");
-    assertEquals(4, BenchmarksTest.lines(printed, "bare"), printed);
-    assertEquals(6, BenchmarksTest.lines(printed, "Bowline"), printed);
+    assertEquals(1, BenchmarksTest.lines(printed, "bare"), printed);
+    assertEquals(1, BenchmarksTest.lines(printed, "hand-written"), printed);
+    assertEquals(2, BenchmarksTest.lines(printed, "Bowline"), printed);
     assertEquals(1, BenchmarksTest.lines(printed, "ceiling"), printed);
   }
 
@@ -60,29 +62,9 @@ final class BenchmarksIT {
   }
 
   @Test
-  void unevenTrafficIsMeasuredOnKafka() throws Exception {
-    String printed = BenchmarksTest.printed("uneven", "kafka");
-    assertEquals(4, Collections.frequency(ways(printed), "Bowline, 64 handlers"), printed);
-    assertEquals(4, Collections.frequency(ways(printed), "Parallel Consumer, 64"), printed);
-    assertEquals(1, Collections.frequency(ways(printed), "Bowline"), printed);
-  }
-
-  @Test
   void quietServicesAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("quiet", "all");
     assertEquals(3, Collections.frequency(ways(printed), "Bowline"), printed);
-  }
-
-  @Test
-  void theSummaryOfDeadLettersIsMeasured() throws Exception {
-    String printed = BenchmarksTest.printed("letters", "kafka");
-    assertEquals(2, BenchmarksTest.lines(printed, "1"), printed);
-  }
-
-  @Test
-  void theRetryStoreIsMeasuredOnKafka() throws Exception {
-    String printed = BenchmarksTest.printed("retries", "kafka");
-    assertEquals(List.of("without the store", "with the store", "with the store"), ways(printed));
   }
 
   @Test
@@ -91,61 +73,18 @@ final class BenchmarksIT {
     List<String> all = ways(printed);
     assertEquals("plain threads, JDBC batches with deduplication", all.get(0), printed);
     assertEquals("Bowline's inbox, across keys", all.get(3), printed);
-    List<String> ways = all.subList(5, all.size());
-    List<String> inbox =
-        List.of(
-            "the transaction alone",
-            "Bowline's inbox",
-            "Bowline's inbox, 10 messages in a transaction");
-    for (int at = 0; at < 12; at += 3) {
-      assertEquals(inbox, ways.subList(at, at + 3), printed);
-    }
-    assertEquals(
-        List.of("two bare SETs", "Bowline's claim and done", "no purge", "while purged"),
-        ways.subList(12, ways.size()),
-        printed);
+    assertEquals(5, all.size(), printed);
   }
 
   @Test
   void theOutboxIsMeasured() throws Exception {
     String printed = BenchmarksTest.printed("outbox", "none");
-    List<String> ways = ways(printed);
-    List<String> appends =
-        List.of(
-            "the transaction alone",
-            "with a bare insert of it",
-            "with Bowline's outbox",
-            "with key sequences too");
-    assertEquals(appends, ways.subList(0, 4), printed);
-    assertEquals(appends, ways.subList(4, 8), printed);
     assertEquals(
         List.of(
-            "naive poller, no order",
-            "Bowline",
-            "Bowline, key sequences",
-            "gruelbox, no order",
-            "Namastack"),
-        ways.subList(8, 13),
-        printed);
-    assertEquals(List.of("naive poller, no order", "Bowline"), ways.subList(13, 15), printed);
-    assertEquals(
-        List.of("Bowline", "Bowline", "Bowline, key sequences", "Bowline, key sequences"),
-        ways.subList(15, 19),
-        printed);
-    assertEquals(
-        List.of(
-            "without scheduling",
-            "with scheduled messages",
-            "single messages",
-            "%,d at once".formatted(1_250)),
-        ways.subList(19, 23),
-        printed);
-    assertEquals(List.of("poller, 1 key", "Bowline, 1 key"), ways.subList(23, 25), printed);
-    assertEquals(
-        List.of(
-            "hand-written outbox and inbox",
-            "Bowline, as recommended",
-            "Bowline, with tracing too",
+            "poller, 1 key",
+            "Bowline, 1 key",
+            "poller, %,d keys".formatted(10_000),
+            "Bowline, %,d keys".formatted(10_000),
             "Bowline, 1 instance",
             "Bowline, 3 instances",
             "Bowline, 10 instances",
@@ -155,7 +94,7 @@ final class BenchmarksIT {
             "Bowline",
             "Bowline, not forced",
             "bare H2, no relay"),
-        ways.subList(43, ways.size()),
+        ways(printed),
         printed);
   }
 

@@ -65,6 +65,7 @@ final class BenchmarksTest {
     assertEquals(Duration.ofMillis(1500), options.measurementDuration());
     assertEquals("[kafka] [7, 8]", options.brokers() + " " + options.bodySizes());
     assertEquals(2, options.benchmarkKinds().size());
+    assertEquals("[kafka, none]", BenchmarkOptions.parse("kafka", "none").brokers().toString());
     assertEquals("[CONSUME]", BenchmarkOptions.parse("consume").benchmarkKinds().toString());
     assertEquals("[EFFECTS]", BenchmarkOptions.parse("effects").benchmarkKinds().toString());
     assertEquals("[OUTBOX]", BenchmarkOptions.parse("outbox").benchmarkKinds().toString());

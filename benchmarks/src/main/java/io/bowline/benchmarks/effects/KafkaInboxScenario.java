@@ -3,6 +3,8 @@ package io.bowline.benchmarks.effects;
 
 import io.bowline.benchmarks.harness.BenchmarkMessages;
 import io.bowline.benchmarks.harness.BenchmarkScenario;
+import io.bowline.benchmarks.harness.ScenarioRunner;
+import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.measure.MeasurementResult;
 import io.bowline.benchmarks.measure.NamedContestant;
 import io.bowline.benchmarks.measure.PreciseWaiter;
@@ -17,6 +19,7 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
+import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -41,7 +44,7 @@ import org.apache.kafka.common.TopicPartition;
  * From Kafka to PostgreSQL: an update and an insert for each message, whose key is its account. All
  * contestants have the same number of threads and connections, and read the same log.
  */
-final class KafkaInboxScenario implements BenchmarkScenario {
+public final class KafkaInboxScenario implements BenchmarkScenario {
   /** The number of threads, and also of partitions and of connections. */
   private static final int THREADS = 8;
 
@@ -57,7 +60,7 @@ final class KafkaInboxScenario implements BenchmarkScenario {
 
   private final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
   private final BenchmarkDatabase database = BenchmarkDatabase.startDurablePostgres(THREADS);
-  private final BenchmarkAccountTables tables = new BenchmarkAccountTables(database, 0);
+  private final BenchmarkAccountTables tables = new BenchmarkAccountTables(database);
   private final String topic = kafka.replaceTopic(THREADS);
   private final long messageCount;
   private final LongAdder committedCount = new LongAdder();
@@ -76,7 +79,7 @@ final class KafkaInboxScenario implements BenchmarkScenario {
     void apply(Map<String, Long> numbers) throws SQLException;
   }
 
-  KafkaInboxScenario(Duration measurementDuration) throws Exception {
+  private KafkaInboxScenario(Duration measurementDuration) throws Exception {
     messageCount = Math.max(10_000, MESSAGES_PER_SECOND * measurementDuration.toMillis() / 1_000);
     database.execute("create table seen (id text primary key, at timestamptz default now())");
     // The inbox has such an index too, for purging.
@@ -88,6 +91,13 @@ final class KafkaInboxScenario implements BenchmarkScenario {
         messageCount,
         number ->
             Message.to(topic).key("" + random.nextInt(BenchmarkAccountTables.ACCOUNTS)).body(body));
+  }
+
+  /** Measures the inbox, and prints its table as Markdown. */
+  public static void run(BenchmarkOptions options, PrintStream out) throws Exception {
+    out.printf("%n## Effects once%n");
+    new ScenarioRunner(options, out, "effects/s")
+        .runScenario(() -> new KafkaInboxScenario(options.measurementDuration()));
   }
 
   @Override

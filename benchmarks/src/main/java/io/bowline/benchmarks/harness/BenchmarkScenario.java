@@ -15,11 +15,6 @@ public interface BenchmarkScenario extends AutoCloseable {
   /** The implementations to compare, with the baselines first. */
   List<NamedContestant<BenchmarkScenario.Measurer>> contestants();
 
-  /** A note below the table, created after all measurements. */
-  default String tableFootnote() throws Exception {
-    return "";
-  }
-
   @Override
   void close();
 

@@ -57,7 +57,6 @@ public final class ScenarioRunner {
         BenchmarkRoundRunner.measureAll(options, chosen, one -> one.name(), this::measureOnce);
     out.printf("%n### %s%n%n%s", scenario.title(), TABLE_HEADER.formatted(rateUnit));
     chosen.forEach(entry -> out.print(formatTableRow(entry, turns)));
-    out.print(scenario.tableFootnote());
     out.flush();
   }
 

@@ -170,8 +170,8 @@ public final class BenchmarkResultsUpdater {
           page + " has no table that begins with\n" + ReadmePerformanceTable.TABLE_HEADER);
     }
 
-    // The paragraph below the table is replaced with it.
-    String rest = text.substring(start).replaceFirst("(\\|.*\n)+\n.*\n", "");
+    // The two paragraphs below the table are replaced with it.
+    String rest = text.substring(start).replaceFirst("(\\|.*\n)+(\n.*\n){2}", "");
     Files.writeString(page, text.substring(0, start) + table.toMarkdown() + rest);
   }
 }

@@ -2,6 +2,7 @@
 package io.bowline.benchmarks.headline;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -10,6 +11,7 @@ record ParsedResultTable(String title, List<String> lines) {
   static final int RATE_COLUMN = 0;
   static final int RATIO_COLUMN = 1;
   static final int CPU_COLUMN = 2;
+  private static final String BASELINE_RATIO = "1.00 (1.00 to 1.00)";
 
   /**
    * Finds the first table whose title has the given prefix. The result has no lines if there is no
@@ -45,6 +47,14 @@ record ParsedResultTable(String title, List<String> lines) {
   /** The ratio as printed. A division of the rounded rates could give another one. */
   double ratio(String rowLabel) {
     return number(rowLabel, RATIO_COLUMN);
+  }
+
+  /** Compares two lines. Only a ratio to the table's baseline has the range of its rounds. */
+  String formatRatio(String rowLabel, String otherLabel) {
+    return cell(otherLabel, RATIO_COLUMN).equals(BASELINE_RATIO)
+        ? cell(rowLabel, RATIO_COLUMN)
+        : String.format(
+            Locale.ROOT, "%.2f", number(rowLabel, RATE_COLUMN) / number(otherLabel, RATE_COLUMN));
   }
 
   private Optional<String> findCell(String rowLabel, int column) {

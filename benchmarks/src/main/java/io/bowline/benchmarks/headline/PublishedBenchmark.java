@@ -43,7 +43,7 @@ record PublishedBenchmark(
           new PublishedBenchmark(
               "outbox",
               "outbox none --seconds 2 --rounds 7 --warm-ups 5",
-              "^Draining.* 2 ms away.*: (poller|Bowline), (1 key|10,000 keys)",
+              "^Draining",
               List.of(
                   new ChartBarSpec(
                       "draining an outbox",
@@ -71,7 +71,7 @@ record PublishedBenchmark(
                       "sending to Kafka, 100 B", BARE_KAFKA_LABEL, "pipelined", "100 | Bowline"))),
           new PublishedBenchmark(
               "send-metrics",
-              "send kafka --sizes 100 --seconds 1 --rounds 7 --warm-ups 3",
+              "send kafka --sizes 100 --seconds 1 --rounds 7 --warm-ups 7",
               "^with metrics",
               List.of()),
           new PublishedBenchmark(
@@ -102,20 +102,12 @@ record PublishedBenchmark(
                       "5 ms",
                       BOWLINE_1_KIB_LABEL + ", 64 handlers"))),
           new PublishedBenchmark(
-              "consume-far-kafka",
-              "consume kafka --sizes 1024 --seconds 1 --rounds 5 --warm-ups 2",
-              "ms away",
-              List.of()),
-          new PublishedBenchmark(
               "consume-rabbitmq",
               "consume rabbitmq --sizes 1024 --seconds 0.6 --rounds 9 --warm-ups 3",
               "^2 ms away",
               List.of()),
-          new PublishedBenchmark(
-              "uneven",
-              "uneven kafka --sizes 1024 --seconds 2 --rounds 3 --warm-ups 1",
-              "^runs|^Zipf",
-              List.of()),
+          new PublishedBenchmark("pauses", "pauses", "", List.of()),
+          new PublishedBenchmark("file", "file", "", List.of()),
           new PublishedBenchmark(
               "trickle", "outbox none --seconds 13 --rounds 5", "^A trickle", List.of()),
           new PublishedBenchmark(

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -42,15 +43,9 @@ public record BenchmarkOptions(
     SEND,
     /** Measures consumers. */
     CONSUME,
-    /** Measures uneven load: long sequences of one key, hot keys, a failing key and a slow link. */
-    UNEVEN,
     /** Measures idle consumers, and bursts of sends after an idle period. */
     QUIET,
-    /** More members during a backlog, and changes of their limits. */
-    SCALING,
-    /** Consumers with a retry store. */
-    RETRIES,
-    /** Measures the inbox and the dedupe store, which make effects happen exactly once. */
+    /** Measures the inbox between Kafka and PostgreSQL. */
     EFFECTS,
     /** A database's outbox, and its delivery to Kafka. */
     OUTBOX,
@@ -58,10 +53,6 @@ public record BenchmarkOptions(
     FILE,
     /** Whole Spring Boot services, on PostgreSQL and Kafka. */
     SPRING,
-    /** The summary of many dead letters on Kafka. */
-    LETTERS,
-    /** The search for a message by text on Kafka. */
-    SEARCH,
     /** The delays of orders in deployments, crashes and failures. */
     PAUSES
   }
@@ -71,7 +62,7 @@ public record BenchmarkOptions(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|uneven|quiet|scaling|retries|effects|outbox|file|spring|letters|search] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|quiet|effects|outbox|file|spring] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run pauses [kafka|rabbitmq|rocketmq|all] [--only pattern] [--seed 1]
       benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n]
@@ -85,7 +76,7 @@ public record BenchmarkOptions(
    */
   public static BenchmarkOptions parse(String... args) {
     boolean quick = Arrays.asList(args).contains("--quick");
-    List<String> brokers = ALL_BROKERS;
+    Set<String> brokers = new LinkedHashSet<>();
     List<Integer> sizes = quick ? List.of(100, 1024) : List.of(100, 1024, 10_240);
     double seconds = quick ? 1 : 4;
     int rounds = quick ? 3 : 7;
@@ -100,22 +91,10 @@ public record BenchmarkOptions(
       switch (option) {
         case "--quick" -> {}
         case "--threads" -> threads = true;
-        case "send",
-            "consume",
-            "uneven",
-            "quiet",
-            "scaling",
-            "retries",
-            "effects",
-            "outbox",
-            "file",
-            "spring",
-            "letters",
-            "search",
-            "pauses" ->
+        case "send", "consume", "quiet", "effects", "outbox", "file", "spring", "pauses" ->
             sides = Set.of(BenchmarkKind.valueOf(option.toUpperCase(Locale.ROOT)));
-        case "all" -> brokers = ALL_BROKERS;
-        case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);
+        case "all" -> brokers.addAll(ALL_BROKERS);
+        case "kafka", "rabbitmq", "rocketmq", "none" -> brokers.add(option);
         case "--sizes" ->
             sizes =
                 Arrays.stream(takeOptionValue(option, rest).split(","))
@@ -130,7 +109,16 @@ public record BenchmarkOptions(
       }
     }
     Duration time = Duration.ofMillis((long) (seconds * 1000));
-    return new BenchmarkOptions(brokers, sizes, time, rounds, warmUps, only, threads, sides, seed);
+    return new BenchmarkOptions(
+        brokers.isEmpty() ? ALL_BROKERS : List.copyOf(brokers),
+        sizes,
+        time,
+        rounds,
+        warmUps,
+        only,
+        threads,
+        sides,
+        seed);
   }
 
   private static String takeOptionValue(String option, Deque<String> rest) {

@@ -21,7 +21,7 @@ import java.util.concurrent.Callable;
 public final class IsolatedModuleLoader implements AutoCloseable {
   private final URLClassLoader classLoader;
 
-  /** Loads the benchmark module with this name, such as {@code outboxes}. */
+  /** Loads the benchmark module with this name, such as {@code spring}. */
   public IsolatedModuleLoader(String name) throws IOException {
     Path target = Path.of(System.getProperty("bowline.root", "."), "benchmarks", name, "target");
     this.classLoader =

@@ -6,6 +6,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,48 +26,18 @@ final class BowlineOutboxAdapter implements OutboxUnderTest {
   private final Bowline bowline;
   private final JdbcOutbox outbox;
   private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
-  private boolean traced;
-  private boolean closesBowline;
   private @Nullable OutboxRelay relay;
 
-  private BowlineOutboxAdapter(OutboxFixture fixture, String topic, JdbcOutbox outbox)
-      throws Exception {
-    this(fixture, topic, outbox, OutboxBenchmarkMessages.KEY_COUNT, fixture.kafka.bowline);
-  }
-
-  BowlineOutboxAdapter(
-      OutboxFixture fixture, String topic, JdbcOutbox outbox, int keyCount, Bowline bowline)
-      throws Exception {
-    this.keyCount = keyCount;
-    this.bowline = bowline;
+  BowlineOutboxAdapter(OutboxFixture fixture, DelayedConnections route, String topic, int keyCount)
+      throws SQLException {
     this.fixture = fixture;
     this.topic = topic;
-    this.outbox = outbox;
-    fixture.database.execute("truncate bowline_outbox, bowline_outbox_sent, bowline_key_sequence");
-  }
-
-  static Opener opener(boolean withKeySequences) {
-    return (fixture, topic) -> {
-      JdbcOutbox plain = JdbcOutbox.in(fixture.database.dataSource(), topic);
-      return new BowlineOutboxAdapter(
-          fixture, topic, withKeySequences ? plain.keySequences(topic) : plain);
-    };
-  }
-
-  static Opener of(JdbcOutbox outbox) {
-    return (fixture, topic) -> new BowlineOutboxAdapter(fixture, topic, outbox);
-  }
-
-  /** Makes this outbox append its messages within traces. */
-  BowlineOutboxAdapter withTracing() {
-    traced = true;
-    return this;
-  }
-
-  /** Makes {@code close} also close the connection to the broker. */
-  BowlineOutboxAdapter closingBowline() {
-    closesBowline = true;
-    return this;
+    this.keyCount = keyCount;
+    fixture.database.execute("truncate bowline_outbox");
+    outbox = JdbcOutbox.in(route.pool, topic);
+    // Each turn has a new topic, and a connection gives large batches only to its first 32
+    // partitions.
+    bowline = route.connect();
   }
 
   @Override
@@ -75,8 +46,6 @@ final class BowlineOutboxAdapter implements OutboxUnderTest {
     // Creates the outbox lanes before the measurement.
     near.beat("earlier", Duration.ofSeconds(1));
     near.leave("earlier");
-    JdbcOutbox writer =
-        outbox.numbered() ? outbox : traced ? near.observations(BenchmarkTracing.REGISTRY) : near;
     for (int from = 0; from < messages; from += APPENDS_PER_TRANSACTION) {
       List<Message> some = new ArrayList<>();
       for (int number = from;
@@ -86,7 +55,7 @@ final class BowlineOutboxAdapter implements OutboxUnderTest {
             OutboxBenchmarkMessages.message(topic, number)
                 .key(OutboxBenchmarkMessages.key(number, keyCount)));
       }
-      writer.inTransaction(connection -> writer.append(connection, some));
+      near.inTransaction(connection -> near.append(connection, some));
     }
   }
 
@@ -106,8 +75,6 @@ final class BowlineOutboxAdapter implements OutboxUnderTest {
     if (relay != null) {
       relay.close();
     }
-    if (closesBowline) {
-      bowline.close();
-    }
+    bowline.close();
   }
 }

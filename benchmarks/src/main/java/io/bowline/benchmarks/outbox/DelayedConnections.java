@@ -16,29 +16,19 @@ final class DelayedConnections implements AutoCloseable {
   private final LatencyProxy brokerProxy;
   final HikariDataSource pool = new HikariDataSource();
   final Bowline bowline;
-
-  /** A connection to the broker with the same added latency, which traces its sends. */
-  final Bowline tracedBowline;
-
   final String bootstrapServers;
 
   DelayedConnections(OutboxFixture fixture, Duration roundTrip) throws IOException {
     databaseProxy = new LatencyProxy(fixture.database.address(), roundTrip);
     brokerProxy = new LatencyProxy(fixture.kafka.address, roundTrip);
     pool.setJdbcUrl(databaseProxy.address());
-    bowline = connect(false);
-    tracedBowline = connect(true);
+    bowline = connect();
     bootstrapServers = KafkaBenchmarkBroker.bootstrapServers(brokerProxy.address());
   }
 
   /** A further connection to the broker, which the caller closes. */
-  Bowline connect(boolean tracing) {
-    Bowline.Builder builder = Bowline.at(brokerProxy.address()).connectTimeout(Patience.connect());
-    return (tracing ? builder.observations(BenchmarkTracing.REGISTRY) : builder).connect();
-  }
-
-  String brokerAddress() {
-    return brokerProxy.address();
+  Bowline connect() {
+    return Patience.connect(brokerProxy.address());
   }
 
   long databaseRoundTrips() {
@@ -49,8 +39,7 @@ final class DelayedConnections implements AutoCloseable {
   public void close() {
     try (databaseProxy;
         brokerProxy;
-        pool;
-        tracedBowline) {
+        pool) {
       bowline.close();
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);

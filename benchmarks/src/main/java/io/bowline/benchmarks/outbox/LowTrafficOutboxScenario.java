@@ -16,6 +16,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 
 /**
@@ -77,8 +78,7 @@ record LowTrafficOutboxScenario(BenchmarkOptions options, PrintStream out) {
         new MessageLatencyRecorder(
             (int) Math.max(2, options.measurementDuration().toSeconds() * options.rounds()));
     try (ArrivalRecordingConsumer arrivals =
-            new ArrivalRecordingConsumer(fixture.kafka.bootstrapServers, topic, delays);
-        FixedRateLoadGenerator schedule = FixedRateLoadGenerator.withJitter(1)) {
+        new ArrivalRecordingConsumer(fixture.kafka.bootstrapServers, topic, delays)) {
       for (int i = 0; i < 100; i++) {
         appendInTransaction(outboxes.get(i % instances), topic, -1 - i);
       }
@@ -87,9 +87,7 @@ record LowTrafficOutboxScenario(BenchmarkOptions options, PrintStream out) {
           roundTripsPerSecond(
               route,
               () -> {
-                schedule.run(
-                    delays,
-                    number -> appendInTransaction(outboxes.get(number % instances), topic, number));
+                appendOnePerSecond(outboxes, topic, delays);
                 arrivals.awaitAll();
               });
       sleepForMeasurementPeriods(options.rounds()); // several relays poll less only after a minute
@@ -97,10 +95,22 @@ record LowTrafficOutboxScenario(BenchmarkOptions options, PrintStream out) {
       return "| Bowline, %s | %s | %.0f | %.0f |%n"
           .formatted(
               instances == 1 ? "1 instance" : instances + " instances",
-              MessageLatencyRecorder.formatPercentiles(
-                  List.of(delays), MessageLatencyRecorder.MeasuredFrom.COMMIT),
+              delays.formatPercentiles(),
               busy,
               resting);
+    }
+  }
+
+  /** Random moments keep the appends out of step with the relays' polls. */
+  private static void appendOnePerSecond(
+      List<JdbcOutbox> outboxes, String topic, MessageLatencyRecorder delays) throws Exception {
+    long begin = System.nanoTime();
+    long second = Duration.ofSeconds(1).toNanos();
+    for (int number = 0; number < delays.messageCount(); number++) {
+      PreciseWaiter.sleepUntil(
+          begin + number * second + ThreadLocalRandom.current().nextLong(second));
+      appendInTransaction(outboxes.get(number % outboxes.size()), topic, number);
+      delays.recordCommit(number);
     }
   }
 

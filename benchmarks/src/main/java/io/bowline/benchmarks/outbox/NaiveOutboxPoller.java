@@ -25,7 +25,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 final class NaiveOutboxPoller implements OutboxUnderTest {
   /** What Bowline sets in the Kafka client of a relay. */
-  static final Map<String, Object> RELAY_BATCH_SETTINGS =
+  private static final Map<String, Object> RELAY_BATCH_SETTINGS =
       Map.of("batch.size", 384 << 10, "linger.ms", 1);
 
   private static final int BATCH_SIZE = 500;
@@ -45,36 +45,17 @@ final class NaiveOutboxPoller implements OutboxUnderTest {
   private final DataSource dataSource;
   private final KafkaProducer<String, byte[]> producer;
 
-  NaiveOutboxPoller(OutboxFixture fixture, String topic) throws SQLException {
-    this(
-        fixture,
-        topic,
-        OutboxBenchmarkMessages.KEY_COUNT,
-        fixture.database.dataSource(),
-        openProducer(fixture.kafka.bootstrapServers, RELAY_BATCH_SETTINGS));
-  }
-
-  NaiveOutboxPoller(
-      OutboxFixture fixture,
-      String topic,
-      int keyCount,
-      DataSource dataSource,
-      KafkaProducer<String, byte[]> producer)
+  NaiveOutboxPoller(OutboxFixture fixture, DelayedConnections route, String topic, int keyCount)
       throws SQLException {
-    this.keyCount = keyCount;
-    this.dataSource = dataSource;
     this.fixture = fixture;
     this.topic = topic;
-    this.producer = producer;
+    this.keyCount = keyCount;
+    dataSource = route.pool;
     fixture.database.execute(CREATE_TABLE_SQL);
     fixture.database.execute("truncate bench_naive");
-  }
-
-  static KafkaProducer<String, byte[]> openProducer(
-      String hosts, Map<String, Object> batchSettings) {
-    Map<String, Object> settings = new HashMap<>(batchSettings);
-    settings.putAll(Map.of("bootstrap.servers", hosts, "acks", "all"));
-    return new KafkaProducer<>(settings, new StringSerializer(), new ByteArraySerializer());
+    Map<String, Object> settings = new HashMap<>(RELAY_BATCH_SETTINGS);
+    settings.putAll(Map.of("bootstrap.servers", route.bootstrapServers, "acks", "all"));
+    producer = new KafkaProducer<>(settings, new StringSerializer(), new ByteArraySerializer());
   }
 
   @Override

@@ -16,6 +16,6 @@ interface OutboxUnderTest extends AutoCloseable {
   /** Opens an outbox for one measurement. */
   @FunctionalInterface
   interface Opener {
-    OutboxUnderTest open(OutboxFixture fixture, String topic) throws Exception;
+    OutboxUnderTest open(String topic) throws Exception;
   }
 }

@@ -2,118 +2,70 @@
 package io.bowline.benchmarks.outbox;
 
 import io.bowline.benchmarks.harness.BenchmarkScenario;
+import io.bowline.benchmarks.measure.MeasurementResult;
 import io.bowline.benchmarks.measure.NamedContestant;
-import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.benchmarks.measure.ResourceUsageMeter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /**
  * One relay drains an outbox with few or many keys, with added network latency to its database and
  * its broker.
  */
 final class RemoteOutboxDrainScenario implements BenchmarkScenario {
-  private static final String POLLER_LABEL = "poller";
+  private static final Duration ROUND_TRIP = Duration.ofMillis(2);
+
+  /** The number of waiting messages for each second of a measurement. */
+  private static final int BACKLOG_PER_SECOND = 25_000;
 
   private final OutboxFixture fixture = new OutboxFixture();
-  private final int roundTripMillis;
-  private final int backlogPerMeasuredSecond;
   private final DelayedConnections delayedConnections;
 
-  /**
-   * @param roundTripMillis the added round trip
-   * @param backlogPerMeasuredSecond the number of waiting messages for each second of a measurement
-   */
-  RemoteOutboxDrainScenario(int roundTripMillis, int backlogPerMeasuredSecond) throws IOException {
-    this.roundTripMillis = roundTripMillis;
-    this.backlogPerMeasuredSecond = backlogPerMeasuredSecond;
-    this.delayedConnections = new DelayedConnections(fixture, Duration.ofMillis(roundTripMillis));
+  RemoteOutboxDrainScenario() throws IOException {
+    delayedConnections = new DelayedConnections(fixture, ROUND_TRIP);
   }
 
   @Override
   public String title() {
-    return "Draining with PostgreSQL and Kafka %d ms away, 1 KiB".formatted(roundTripMillis);
+    return "Draining with PostgreSQL and Kafka %d ms away, 1 KiB".formatted(ROUND_TRIP.toMillis());
   }
 
   @Override
-  public List<NamedContestant<BenchmarkScenario.Measurer>> contestants() {
-    List<NamedContestant<BenchmarkScenario.Measurer>> entries = new ArrayList<>();
-    for (int keys : List.of(1, 10, OutboxBenchmarkMessages.KEY_COUNT)) {
+  public List<NamedContestant<Measurer>> contestants() {
+    List<NamedContestant<Measurer>> entries = new ArrayList<>();
+    for (int keys : List.of(1, OutboxBenchmarkMessages.KEY_COUNT)) {
       String with = keys == 1 ? ", 1 key" : ", %,d keys".formatted(keys);
-      entries.add(
-          NamedContestant.baseline(
-              POLLER_LABEL + with,
-              pollerMeasurement(keys, NaiveOutboxPoller.RELAY_BATCH_SETTINGS)));
+      OutboxUnderTest.Opener poller =
+          topic -> new NaiveOutboxPoller(fixture, delayedConnections, topic, keys);
       OutboxUnderTest.Opener relay =
-          (servers, topic) -> openRelayDrain(distantOutbox(topic), keys, false);
+          topic -> new BowlineOutboxAdapter(fixture, delayedConnections, topic, keys);
+      entries.add(NamedContestant.baseline("poller" + with, time -> measureDrain(poller, time)));
       entries.add(
-          new NamedContestant<>("Bowline" + with, POLLER_LABEL + with, measurementOf(relay)));
+          new NamedContestant<>(
+              "Bowline" + with, "poller" + with, time -> measureDrain(relay, time)));
     }
-    String many = ", %,d keys".formatted(OutboxBenchmarkMessages.KEY_COUNT);
-    OutboxUnderTest.Opener recommended =
-        (servers, topic) ->
-            openRelayDrain(
-                distantOutbox(topic).keySequences(topic), OutboxBenchmarkMessages.KEY_COUNT, false);
-    OutboxUnderTest.Opener keeping =
-        (servers, topic) ->
-            openRelayDrain(
-                distantOutbox(topic).keySequences(topic).keepSent(Duration.ofDays(7)),
-                OutboxBenchmarkMessages.KEY_COUNT,
-                false);
-    OutboxUnderTest.Opener traced =
-        (servers, topic) ->
-            openRelayDrain(distantOutbox(topic), OutboxBenchmarkMessages.KEY_COUNT, true)
-                .withTracing();
-    entries.add(
-        new NamedContestant<>(
-            "Bowline as recommended" + many, POLLER_LABEL + many, measurementOf(recommended)));
-    entries.add(
-        new NamedContestant<>(
-            "Bowline with keepSent" + many, POLLER_LABEL + many, measurementOf(keeping)));
-    entries.add(
-        new NamedContestant<>(
-            "Bowline with tracing" + many, POLLER_LABEL + many, measurementOf(traced)));
-    entries.add(
-        new NamedContestant<>(
-            POLLER_LABEL + " with default batches" + many,
-            POLLER_LABEL + many,
-            pollerMeasurement(OutboxBenchmarkMessages.KEY_COUNT, Map.of())));
     return entries;
   }
 
-  private BenchmarkScenario.Measurer pollerMeasurement(
-      int keys, Map<String, Object> batchSettings) {
-    return measurementOf(
-        (servers, topic) ->
-            new NaiveOutboxPoller(
-                servers,
-                topic,
-                keys,
-                delayedConnections.pool,
-                NaiveOutboxPoller.openProducer(
-                    delayedConnections.bootstrapServers, batchSettings)));
-  }
-
-  private JdbcOutbox distantOutbox(String topic) {
-    return JdbcOutbox.in(delayedConnections.pool, topic);
-  }
-
-  /**
-   * Opens a relay with a new connection to the broker. Each measurement has a new topic, and a
-   * connection gives large batches only to its first 32 partitions.
-   */
-  private BowlineOutboxAdapter openRelayDrain(JdbcOutbox outbox, int keys, boolean tracing)
+  private MeasurementResult measureDrain(OutboxUnderTest.Opener opener, Duration time)
       throws Exception {
-    return new BowlineOutboxAdapter(
-            fixture, outbox.name(), outbox, keys, delayedConnections.connect(tracing))
-        .closingBowline();
-  }
-
-  private BenchmarkScenario.Measurer measurementOf(OutboxUnderTest.Opener opener) {
-    return time ->
-        OutboxDrainScenario.fillAndMeasureDrain(fixture, opener, time, backlogPerMeasuredSecond);
+    int messages = (int) Math.max(100, time.toMillis() * BACKLOG_PER_SECOND / 1_000);
+    String topic = fixture.kafka.replaceTopic(OutboxFixture.LANES);
+    try (OutboxUnderTest outbox = opener.open(topic)) {
+      outbox.fill(messages);
+      fixture.database.vacuumAndCheckpoint();
+      ResourceUsageMeter meter = new ResourceUsageMeter();
+      outbox.drain(messages);
+      MeasurementResult turn = new MeasurementResult(messages, meter.read());
+      long stored = fixture.countMessagesInTopic(topic);
+      if (stored != messages) {
+        throw new IllegalStateException(
+            "Of " + messages + " messages there are " + stored + " in the topic");
+      }
+      return turn;
+    }
   }
 
   @Override

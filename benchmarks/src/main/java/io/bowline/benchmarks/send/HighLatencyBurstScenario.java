@@ -51,10 +51,7 @@ public record HighLatencyBurstScenario(BenchmarkOptions options, PrintStream out
               NamedContestant.baseline(
                   "bare",
                   PlainKafkaProducerAdapter.opener(
-                      KafkaBenchmarkBroker.bootstrapServers(far),
-                      Map.of(),
-                      WINDOW,
-                      PlainKafkaProducerAdapter.AddedOverhead.NOTHING)),
+                      KafkaBenchmarkBroker.bootstrapServers(far), Map.of(), WINDOW)),
               new NamedContestant<>("Bowline", "bare", BowlineProducerAdapter.opener(far, WINDOW)),
               new NamedContestant<>(
                   "Bowline, linger.ms=5",

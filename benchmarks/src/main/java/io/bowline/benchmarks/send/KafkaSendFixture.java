@@ -2,7 +2,6 @@
 package io.bowline.benchmarks.send;
 
 import io.bowline.benchmarks.measure.NamedContestant;
-import io.bowline.benchmarks.send.PlainKafkaProducerAdapter.AddedOverhead;
 import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
@@ -24,6 +23,10 @@ final class KafkaSendFixture implements SendBenchmarkFixture {
   private static final String TUNED_LABEL = "bare, tuned";
   private static final String METERS_ONLY_LABEL = "meters only";
   private static final int LANES = 8;
+
+  /** The settings that Bowline gives to the client. */
+  private static final Map<String, Object> BOWLINE_TUNING =
+      Map.of("linger.ms", 0, "batch.size", 128 << 10);
 
   private final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
 
@@ -53,9 +56,20 @@ final class KafkaSendFixture implements SendBenchmarkFixture {
         new NamedContestant<>(
             "bare",
             TUNED_LABEL,
-            PlainKafkaProducerAdapter.opener(
-                kafka.bootstrapServers, Map.of(), WINDOW, AddedOverhead.NOTHING));
-    var tuned = NamedContestant.baseline(TUNED_LABEL, tunedPlainClient(AddedOverhead.NOTHING));
+            PlainKafkaProducerAdapter.opener(kafka.bootstrapServers, Map.of(), WINDOW));
+    var tuned =
+        NamedContestant.baseline(
+            TUNED_LABEL,
+            PlainKafkaProducerAdapter.opener(kafka.bootstrapServers, BOWLINE_TUNING, WINDOW));
+    var handWritten =
+        new NamedContestant<ProducerUnderTest.Opener>(
+            "hand-written",
+            TUNED_LABEL,
+            outcomes ->
+                new HandWrittenKafkaProducer(
+                    PlainKafkaProducerAdapter.settings(kafka.bootstrapServers, BOWLINE_TUNING),
+                    WINDOW,
+                    outcomes));
     var bowline =
         new NamedContestant<>(
             "Bowline", TUNED_LABEL, BowlineProducerAdapter.opener(kafka.address, WINDOW));
@@ -65,7 +79,7 @@ final class KafkaSendFixture implements SendBenchmarkFixture {
             TUNED_LABEL,
             BowlineBatchProducerAdapter.opener(kafka.address, WINDOW));
     return List.of(
-        new Comparison("pipelined", false, List.of(tuned, bare, spring, bowline, sendAll)),
+        new Comparison("pipelined", false, List.of(tuned, spring, handWritten, bowline, sendAll)),
         new Comparison("one by one", true, List.of(tuned, bare, spring, bowline)),
         new Comparison(
             "with metrics",
@@ -93,24 +107,7 @@ final class KafkaSendFixture implements SendBenchmarkFixture {
                             DefaultMeterObservationHandler.builder(meters)
                                 .includeActiveObservationLongTaskTimer(true)
                                 .build(),
-                            context -> true)))),
-        new Comparison(
-            "what a layer above the client needs",
-            false,
-            List.of(
-                NamedContestant.baseline("bare", tunedPlainClient(AddedOverhead.NOTHING)),
-                new NamedContestant<>(
-                    "bare, header", "bare", tunedPlainClient(AddedOverhead.HEADER)),
-                new NamedContestant<>(
-                    "bare, future", "bare", tunedPlainClient(AddedOverhead.FUTURE)),
-                new NamedContestant<>(
-                    "bare, header and future",
-                    "bare",
-                    tunedPlainClient(AddedOverhead.HEADER_AND_FUTURE)),
-                new NamedContestant<>(
-                    "bare, short header and future",
-                    "bare",
-                    tunedPlainClient(AddedOverhead.SHORT_HEADER_AND_FUTURE)))));
+                            context -> true)))));
   }
 
   private NamedContestant<ProducerUnderTest.Opener> contestantWithMetrics(
@@ -119,12 +116,6 @@ final class KafkaSendFixture implements SendBenchmarkFixture {
         name,
         METERS_ONLY_LABEL,
         BowlineProducerAdapter.openerWithMetrics(kafka.address, WINDOW, handlers));
-  }
-
-  /** The bare client with the settings that Bowline gives it. */
-  private ProducerUnderTest.Opener tunedPlainClient(AddedOverhead extras) {
-    return PlainKafkaProducerAdapter.opener(
-        kafka.bootstrapServers, Map.of("linger.ms", 0, "batch.size", 128 << 10), WINDOW, extras);
   }
 
   @Override

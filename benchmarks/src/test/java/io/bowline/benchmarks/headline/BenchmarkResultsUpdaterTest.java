@@ -75,10 +75,27 @@ final class BenchmarkResultsUpdaterTest {
         .measureAndUpdateResults(List.of("trickle"));
 
     String readme = Files.readString(copy.resolve("README.md"));
-    assertTrue(readme.contains("its consumer 701 ms after the commit"));
+    assertTrue(readme.contains("701 ms with one instance, and 801 ms with three"));
     assertTrue(
         Files.readString(copy.resolve(FILES.get(1)))
             .contains("<!-- measured: trickle -->\nBowline 9.8.7: `benchmarks/run outbox"));
+  }
+
+  @Test
+  void theReadmeComparesWithHandWrittenCodeAndWithTheBareClient() throws Exception {
+    String printed =
+        """
+        ### nothing to do
+        | 1,024 | bare, automatic commits | 1,000 | 1.00 (1.00 to 1.00) | 1 |
+        | 1,024 | hand-written | 400 | 0.40 (0.30 to 0.50) | 1 |
+        | 1,024 | Bowline | 100 | 0.10 (0.05 to 0.15) | 1 |
+        """;
+    new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> printed)
+        .measureAndUpdateResults(List.of("consume-kafka"));
+
+    String readme = Files.readString(copy.resolve("README.md"));
+    assertTrue(readme.contains("| 100 | hand-written checks and commits | 0.25 |"));
+    assertTrue(readme.contains("automatic commits | 0.10 (0.05 to 0.15) |"));
   }
 
   @Test
