@@ -89,7 +89,7 @@ final class DurableProducerScenario implements BenchmarkScenario {
     Path folder = Files.createTempDirectory("durable");
     try (Connection connection =
             DriverManager.getConnection(
-                "jdbc:h2:async:" + folder.resolve("bare") + ";WRITE_DELAY=0");
+                "jdbc:h2:async:" + folder.resolve("bare") + ";WRITE_DELAY=0;MAX_COMPACT_TIME=0");
         Statement statement = connection.createStatement()) {
       statement.execute("create table message (id bigint primary key, body varbinary)");
       connection.setAutoCommit(false);
