@@ -46,8 +46,10 @@ public final class Benchmarks {
 
   void run() throws Exception {
     if (options.benchmarkKinds().contains(BenchmarkKind.PAUSES)) {
-      new PausesScenario(options, out).run(); // it has no rounds
-      return;
+      new PausesScenario(options, out).run();
+      if (options.benchmarkKinds().size() == 1) {
+        return; // pauses have no rounds to announce
+      }
     }
     out.printf(
         "%s, %d processors, Java %s; %d rounds of %.1f s after %d warm-ups%n",

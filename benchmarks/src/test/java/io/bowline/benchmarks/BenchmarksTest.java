@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.benchmarks.measure.BenchmarkOptions;
+import io.bowline.benchmarks.measure.NamedContestant;
 import io.bowline.benchmarks.micro.GapBenchmark;
 import io.bowline.benchmarks.micro.ProducerBenchmark;
 import io.bowline.benchmarks.micro.StampBenchmark;
@@ -14,6 +15,7 @@ import io.bowline.gap.engine.SequenceCheckResult;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The harness runs through. What it measures in so short a time decides nothing. */
@@ -73,5 +75,27 @@ final class BenchmarksTest {
     assertTrue(!options.isSelected("one by one", "Bowline"));
     assertThrows(IllegalArgumentException.class, () -> BenchmarkOptions.parse("--fast"));
     assertThrows(IllegalArgumentException.class, () -> BenchmarkOptions.parse("--sizes"));
+  }
+
+  @Test
+  void everyNamedKindIsSelected() {
+    assertEquals(
+        "[SEND, OUTBOX]", BenchmarkOptions.parse("outbox", "send").benchmarkKinds().toString());
+  }
+
+  @Test
+  void theFirstSelectedContestantReplacesABaselineThatIsLeftOut() {
+    List<NamedContestant<Integer>> all =
+        List.of(
+            NamedContestant.baseline("bare", 1),
+            new NamedContestant<>("hand-written", "bare", 2),
+            new NamedContestant<>("Bowline", "bare", 3));
+
+    assertEquals(all, BenchmarkOptions.parse().selectContestants("pipelined", all));
+    assertEquals(
+        List.of(
+            NamedContestant.baseline("hand-written", 2),
+            new NamedContestant<>("Bowline", "hand-written", 3)),
+        BenchmarkOptions.parse("--only", "hand|Bow").selectContestants("pipelined", all));
   }
 }

@@ -62,7 +62,7 @@ record PublishedBenchmark(
                       "Bowline's inbox, across keys, JDBC batches"))),
           new PublishedBenchmark(
               "send-kafka",
-              "send kafka --sizes 100,1024 --seconds 1 --rounds 9 --warm-ups 7",
+              "send kafka --sizes 100,1024 --seconds 1 --rounds 11 --warm-ups 13",
               "^pipelined:",
               List.of(
                   new ChartBarSpec(
@@ -83,7 +83,7 @@ record PublishedBenchmark(
                       "sending to RabbitMQ", "the bare client", "pipelined", BOWLINE_1_KIB_LABEL))),
           new PublishedBenchmark(
               "consume-kafka",
-              "consume kafka --sizes 1024 --seconds 1 --rounds 7 --warm-ups 7",
+              "consume kafka --sizes 1024 --seconds 1 --rounds 9 --warm-ups 12",
               "^nothing",
               List.of(
                   new ChartBarSpec(

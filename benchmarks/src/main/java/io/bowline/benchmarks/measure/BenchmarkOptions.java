@@ -3,12 +3,15 @@ package io.bowline.benchmarks.measure;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -84,7 +87,7 @@ public record BenchmarkOptions(
     Optional<Pattern> only = Optional.empty();
     boolean threads = false;
     long seed = 1;
-    Set<BenchmarkKind> sides = EnumSet.of(BenchmarkKind.SEND, BenchmarkKind.CONSUME);
+    Set<BenchmarkKind> kinds = EnumSet.noneOf(BenchmarkKind.class);
     Deque<String> rest = new ArrayDeque<>(Arrays.asList(args));
     while (!rest.isEmpty()) {
       String option = rest.pop();
@@ -92,7 +95,7 @@ public record BenchmarkOptions(
         case "--quick" -> {}
         case "--threads" -> threads = true;
         case "send", "consume", "quiet", "effects", "outbox", "file", "spring", "pauses" ->
-            sides = Set.of(BenchmarkKind.valueOf(option.toUpperCase(Locale.ROOT)));
+            kinds.add(BenchmarkKind.valueOf(option.toUpperCase(Locale.ROOT)));
         case "all" -> brokers.addAll(ALL_BROKERS);
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers.add(option);
         case "--sizes" ->
@@ -117,7 +120,7 @@ public record BenchmarkOptions(
         warmUps,
         only,
         threads,
-        sides,
+        kinds.isEmpty() ? EnumSet.of(BenchmarkKind.SEND, BenchmarkKind.CONSUME) : kinds,
         seed);
   }
 
@@ -128,10 +131,24 @@ public record BenchmarkOptions(
     return rest.pop();
   }
 
-  /** Returns the implementations that the command line selects for the named comparison. */
+  /**
+   * Returns the implementations that the command line selects for the named comparison. If it
+   * leaves out a baseline, the first selected contestant that had that baseline takes its place.
+   */
   public <T> List<NamedContestant<T>> selectContestants(
       String comparisonName, List<NamedContestant<T>> entries) {
-    return entries.stream().filter(entry -> isSelected(comparisonName, entry.name())).toList();
+    Map<String, String> substitutes = new HashMap<>();
+    List<NamedContestant<T>> selected = new ArrayList<>();
+    for (NamedContestant<T> entry : entries) {
+      if (isSelected(comparisonName, entry.name())) {
+        String baseline =
+            isSelected(comparisonName, entry.baselineName())
+                ? entry.baselineName()
+                : substitutes.computeIfAbsent(entry.baselineName(), omitted -> entry.name());
+        selected.add(new NamedContestant<>(entry.name(), baseline, entry.implementation()));
+      }
+    }
+    return selected;
   }
 
   /** Whether the command line selects this implementation for the named comparison. */
