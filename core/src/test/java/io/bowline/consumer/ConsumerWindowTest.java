@@ -7,9 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import io.bowline.LoggedLines;
 import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
@@ -26,7 +24,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
-import org.slf4j.LoggerFactory;
 
 /** Handlers that remember what took effect: for a week, the least that most of these need. */
 class ConsumerWindowTest {
@@ -112,21 +109,11 @@ class ConsumerWindowTest {
     broker.retentions().read(kept(Duration.ofDays(8)));
     ConsumerBuilder builder = new ConsumerBuilder(broker, "orders", "billing");
     builder.redeliveredFor(Duration.ofDays(6));
-    Logger logger = (Logger) LoggerFactory.getLogger("io.bowline.warnings.long-retention");
-    ListAppender<ILoggingEvent> logged = new ListAppender<>();
-    logged.start();
-    logger.addAppender(logged);
-    try {
+    try (LoggedLines logged = new LoggedLines("io.bowline.warnings.long-retention")) {
       builder.start(new One()).close();
-    } finally {
-      logger.detachAppender(logged);
+      String remedy = "bowline.inbox.remembers=9d and bowline.listener.redelivered-for=8d";
+      assertEquals(1, logged.with(remedy).size(), () -> logged.with("").toString());
     }
-    assertTrue(
-        logged
-            .list
-            .toString()
-            .contains("bowline.inbox.remembers=9d and bowline.listener.redelivered-for=8d"),
-        logged.list::toString);
     broker.retentions().enforce(kept(Duration.ofDays(8)));
     IllegalStateException refused =
         assertThrows(IllegalStateException.class, () -> builder.start(new One()));

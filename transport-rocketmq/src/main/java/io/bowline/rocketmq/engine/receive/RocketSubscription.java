@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.receive;
 
+import io.bowline.engine.Durations;
 import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
 import io.bowline.rocketmq.engine.broker.RocketMessageLosses;
@@ -134,7 +135,9 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     updateDemand(0);
     receiveLimits.memory().trackUsage(heldMessages.undelivered()::bytes);
     log.info(
-        "Reading {} with an invisible time of {}", member.topicAndGroup(), member.invisibleTime());
+        "Reading {} with an invisible time of {}",
+        member.topicAndGroup(),
+        Durations.format(member.invisibleTime()));
   }
 
   @Override
