@@ -211,7 +211,7 @@ public final class ConsumerHealthMonitor {
     }
     if (blocksOtherMembers && heldMessageCount > 0 && gateState().openCircuit() != null) {
       reasons.add(
-          "its open circuit keeps the queues of an orderly group from the other members. If only"
+          "if its group is orderly, its open circuit keeps queues from the other members. If only"
               + " this instance fails, stop it");
     }
     return reasons;

@@ -61,8 +61,8 @@ public final class TestContextOutboxIsolation implements AutoCloseable {
         realDatabaseLog.warn(
             "Outbox {} belongs to a real broker, so this test context uses {}. It still shares that"
                 + " service's other tables. If it has the same source, it also uses up its key"
-                + " numbers, which real consumers then miss. Give the test a database of its own,"
-                + " or another bowline.source",
+                + " numbers, which real consumers then miss. Give the test a database of its own."
+                + " Or give it another bowline.source, and then turn off this logger",
             name,
             own);
         return own;
