@@ -26,6 +26,8 @@ import java.util.stream.Stream;
  */
 public final class BenchmarkResultsUpdater {
   private static final String RESULTS_PATH = "benchmarks/RESULTS.md";
+  private static final List<String> OPTIONS_THAT_KEEP_ALL_ROWS =
+      List.of("--seconds", "--rounds", "--warm-ups", "--seed");
 
   /** Each broker is started once, so that it is warm for later runs. */
   private static final Map<String, Supplier<BrokerServer>> BROKERS =
@@ -86,13 +88,14 @@ public final class BenchmarkResultsUpdater {
    * Repeats the named benchmark runs; the others keep their figures.
    *
    * @param arguments names of runs, none for all, and then options for each benchmark
-   * @throws IllegalArgumentException if there is no such run
+   * @throws IllegalArgumentException if there is no such run, or an option would leave out rows
    * @throws IllegalStateException at the end, if a benchmark failed
    */
   public void measureAndUpdateResults(List<String> arguments)
       throws IOException, InterruptedException {
     List<String> names = arguments.stream().takeWhile(one -> !one.startsWith("--")).toList();
     List<String> options = arguments.subList(names.size(), arguments.size());
+    requireOptionsKeepAllRows(options);
     List<String> failed = new ArrayList<>();
     for (PublishedBenchmark run :
         names.isEmpty()
@@ -115,6 +118,19 @@ public final class BenchmarkResultsUpdater {
           "These runs failed and keep their figures; see above why. To repeat them:"
               + " benchmarks/run headline "
               + String.join(" ", failed));
+    }
+  }
+
+  private static void requireOptionsKeepAllRows(List<String> options) {
+    for (int i = 0; i < options.size(); i += 2) {
+      if (!OPTIONS_THAT_KEEP_ALL_ROWS.contains(options.get(i))) {
+        throw new IllegalArgumentException(
+            "headline replaces whole tables, so it does not take "
+                + options.get(i)
+                + ". Its options are "
+                + OPTIONS_THAT_KEEP_ALL_ROWS
+                + "; for others, run the benchmark without headline");
+      }
     }
   }
 

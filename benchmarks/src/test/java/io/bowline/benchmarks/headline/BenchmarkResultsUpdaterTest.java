@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.bowline.benchmarks.measure.BenchmarkOptions;
 import java.io.IOException;
@@ -119,6 +120,17 @@ final class BenchmarkResultsUpdaterTest {
     for (String file : FILES) {
       assertEquals(
           Files.readString(REPOSITORY.resolve(file)), Files.readString(copy.resolve(file)), file);
+    }
+  }
+
+  @Test
+  void optionsThatWouldLeaveOutRowsAreRefusedBeforeMeasuring() {
+    BenchmarkResultsUpdater headline =
+        new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> fail("It ran " + arguments));
+    for (String line : List.of("pauses --only kafka", "pauses --seed 2 kafka", "--sizes 100")) {
+      assertThrows(
+          IllegalArgumentException.class,
+          () -> headline.measureAndUpdateResults(List.of(line.split(" "))));
     }
   }
 }
