@@ -42,7 +42,7 @@ final class BenchmarksIT {
   void readersOfKafkaAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("consume", "kafka");
     assertEquals(1, BenchmarksTest.lines(printed, "bare"), printed);
-    assertEquals(1, BenchmarksTest.lines(printed, "hand-written"), printed);
+    assertEquals(2, BenchmarksTest.lines(printed, "hand-written"), printed);
     assertEquals(2, BenchmarksTest.lines(printed, "Bowline"), printed);
     assertEquals(1, BenchmarksTest.lines(printed, "ceiling"), printed);
   }
@@ -88,12 +88,12 @@ final class BenchmarksIT {
             "Bowline, 1 instance",
             "Bowline, 3 instances",
             "Bowline, 10 instances",
+            "bare H2, no relay",
             "Bowline",
             "Bowline, not forced",
             "bare H2, no relay",
             "Bowline",
-            "Bowline, not forced",
-            "bare H2, no relay"),
+            "Bowline, not forced"),
         ways(printed),
         printed);
   }

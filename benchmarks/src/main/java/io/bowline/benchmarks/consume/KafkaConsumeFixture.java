@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
+import io.bowline.benchmarks.consume.PlainKafkaConsumerAdapter.Commits;
 import io.bowline.benchmarks.measure.NamedContestant;
 import io.bowline.benchmarks.measure.ParallelConsumerAdapter;
 import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
@@ -41,11 +42,16 @@ final class KafkaConsumeFixture implements ConsumeBenchmarkFixture {
             Duration.ZERO,
             List.of(
                 NamedContestant.baseline(
-                    AUTO_COMMIT_LABEL, PlainKafkaConsumerAdapter.bare(kafka.address)),
+                    AUTO_COMMIT_LABEL,
+                    PlainKafkaConsumerAdapter.opener(kafka.address, Commits.AUTOMATIC)),
                 new NamedContestant<>(
                     "hand-written",
                     AUTO_COMMIT_LABEL,
-                    PlainKafkaConsumerAdapter.handWritten(kafka.address)),
+                    PlainKafkaConsumerAdapter.opener(kafka.address, Commits.ASYNCHRONOUS)),
+                new NamedContestant<>(
+                    "hand-written, blocking commits",
+                    AUTO_COMMIT_LABEL,
+                    PlainKafkaConsumerAdapter.opener(kafka.address, Commits.BLOCKING)),
                 new NamedContestant<>(
                     SPRING_LABEL, AUTO_COMMIT_LABEL, SpringConsumerAdapters.kafka(kafka.address)),
                 new NamedContestant<>(

@@ -14,57 +14,63 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 /** Kafka's own consumer on one thread, with the same socket buffer as Bowline's. */
 final class PlainKafkaConsumerAdapter implements ConsumerUnderTest {
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+  private static final long COMMIT_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
+
+  /** How a reader commits. Those that commit by hand also check the numbers of each key. */
+  enum Commits {
+    AUTOMATIC,
+    /** Without waiting, and as often as Bowline does. */
+    ASYNCHRONOUS,
+    /** After each poll, waiting for the answer. */
+    BLOCKING
+  }
 
   private final KafkaConsumer<String, byte[]> consumer;
   private final ConsumeBenchmarkTask task;
-  private final boolean bare;
+  private final Commits commits;
   private final CompletableFuture<Void> pollLoopEnded;
   private volatile boolean closed;
 
   private PlainKafkaConsumerAdapter(
-      KafkaConsumer<String, byte[]> consumer, ConsumeBenchmarkTask task, boolean bare) {
-    this.bare = bare;
+      KafkaConsumer<String, byte[]> consumer, ConsumeBenchmarkTask task, Commits commits) {
+    this.commits = commits;
     this.consumer = consumer;
     this.task = task;
     this.pollLoopEnded =
         CompletableFuture.runAsync(this::pollUntilClosed, work -> new Thread(work, "bare").start());
   }
 
-  /** Opens readers that check nothing, and let the client commit automatically. */
-  static Opener bare(String address) {
-    return opener(address, true);
-  }
-
-  /** Opens readers that check the numbers of each key, and commit after each poll. */
-  static Opener handWritten(String address) {
-    return opener(address, false);
-  }
-
-  private static Opener opener(String address, boolean bare) {
+  static Opener opener(String address, Commits commits) {
     return task -> {
       Map<String, Object> settings =
           new HashMap<>(KafkaBenchmarkBroker.consumerSettings(address, task.topicAndGroup.group()));
       settings.put("receive.buffer.bytes", -1);
-      settings.put("enable.auto.commit", bare);
-      return new PlainKafkaConsumerAdapter(new KafkaConsumer<>(settings), task, bare);
+      settings.put("enable.auto.commit", commits == Commits.AUTOMATIC);
+      return new PlainKafkaConsumerAdapter(new KafkaConsumer<>(settings), task, commits);
     };
   }
 
   private void pollUntilClosed() {
     consumer.subscribe(List.of(task.topicAndGroup.topic()));
     KeyNumberCheck numbers = new KeyNumberCheck();
+    long lastCommitNanos = System.nanoTime();
     while (!closed) {
       ConsumerRecords<String, byte[]> records = consumer.poll(POLL_TIMEOUT);
       for (ConsumerRecord<String, byte[]> record : records) {
-        if (!bare) {
+        if (commits != Commits.AUTOMATIC) {
           numbers.requireNoGap(record.key(), record.headers().lastHeader("bowline-stamp").value());
         }
         task.handleOneMessage();
       }
-      if (!records.isEmpty() && !bare) {
+      if (!records.isEmpty() && commits == Commits.BLOCKING) {
         consumer.commitSync();
+      } else if (commits == Commits.ASYNCHRONOUS
+          && System.nanoTime() - lastCommitNanos >= COMMIT_INTERVAL_NANOS) {
+        consumer.commitAsync();
+        lastCommitNanos = System.nanoTime();
       }
     }
+    consumer.commitSync();
     consumer.close();
   }
 

@@ -4,10 +4,6 @@ package io.bowline.benchmarks.outbox;
 import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,34 +34,22 @@ public final class DurableFileScenario {
     try (KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker()) {
       var scenario =
           new DurableFileScenario(kafka.address, kafka.replaceTopic(OutboxFixture.LANES));
-      Map<String, List<Future<String>>> rows = new LinkedHashMap<>();
-      for (DurableVersion version : DurableVersion.loadAll()) {
-        rows.put(
-            version.name(),
-            List.of(
-                threads.submit(() -> scenario.measureGrowth(version, false)),
-                threads.submit(() -> scenario.measureGrowth(version, true)),
-                threads.submit(() -> scenario.measureAfterOutage(version))));
-      }
+      Future<String> sent = threads.submit(() -> scenario.measureGrowth(false));
+      Future<String> waiting = threads.submit(() -> scenario.measureGrowth(true));
+      Future<String> afterOutage = threads.submit(scenario::measureAfterOutage);
       out.printf("%n### The file of a durable producer, 200 B%n%n");
       out.println(
           "| who | B for a sent message with a new key | B for a waiting message"
               + " | MB after an outage has drained | MB 5 minutes later |");
       out.println("|---|--:|--:|--:|--:|");
-      for (var row : rows.entrySet()) {
-        List<String> cells = new ArrayList<>(List.of(row.getKey()));
-        for (Future<String> cell : row.getValue()) {
-          cells.add(cell.get());
-        }
-        out.println("| " + String.join(" | ", cells) + " |");
-      }
+      out.printf("| Bowline | %s | %s | %s |%n", sent.get(), waiting.get(), afterOutage.get());
     } finally {
       threads.shutdownNow();
     }
   }
 
-  private String measureGrowth(DurableVersion version, boolean outage) throws Exception {
-    try (var producer = version.open(topic, true, () -> addressUnless(outage))) {
+  private String measureGrowth(boolean outage) throws Exception {
+    try (var producer = new DurableSender(topic, true, () -> addressUnless(outage))) {
       long before = 0;
       long due = System.nanoTime();
       for (int i = 0; i < WARM_UP_MESSAGES + MEASURED_MESSAGES; i++) {
@@ -81,9 +65,9 @@ public final class DurableFileScenario {
     }
   }
 
-  private String measureAfterOutage(DurableVersion version) throws Exception {
+  private String measureAfterOutage() throws Exception {
     AtomicBoolean outage = new AtomicBoolean(true);
-    try (var producer = version.open(topic, true, () -> addressUnless(outage.get()))) {
+    try (var producer = new DurableSender(topic, true, () -> addressUnless(outage.get()))) {
       for (int i = 0; i < OUTAGE_MESSAGES; i++) {
         producer.send("order-" + i);
       }

@@ -13,7 +13,6 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -26,11 +25,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Threads give single messages to a durable producer, which forwards them to Kafka. */
 final class DurableProducerScenario implements BenchmarkScenario {
   private final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
-  private final List<DurableVersion> versions;
   private final int threads;
 
-  DurableProducerScenario(List<DurableVersion> versions, int threads) {
-    this.versions = versions;
+  DurableProducerScenario(int threads) {
     this.threads = threads;
   }
 
@@ -41,26 +38,16 @@ final class DurableProducerScenario implements BenchmarkScenario {
 
   @Override
   public List<NamedContestant<BenchmarkScenario.Measurer>> contestants() {
-    String baseline = versions.get(0).name();
-    List<NamedContestant<BenchmarkScenario.Measurer>> all = new ArrayList<>();
-    for (DurableVersion version : versions) {
-      all.add(
-          new NamedContestant<>(
-              version.name(), baseline, time -> measureProducer(version, true, time)));
-    }
-    all.add(
-        new NamedContestant<>(
-            "Bowline, not forced",
-            baseline,
-            time -> measureProducer(DurableVersion.CURRENT, false, time)));
-    all.add(new NamedContestant<>("bare H2, no relay", baseline, this::measureBareH2));
-    return all;
+    String bare = "bare H2, no relay";
+    return List.of(
+        NamedContestant.baseline(bare, this::measureBareH2),
+        new NamedContestant<>("Bowline", bare, time -> measureProducer(true, time)),
+        new NamedContestant<>("Bowline, not forced", bare, time -> measureProducer(false, time)));
   }
 
-  private MeasurementResult measureProducer(DurableVersion version, boolean forced, Duration time)
-      throws Exception {
+  private MeasurementResult measureProducer(boolean forced, Duration time) throws Exception {
     String topic = kafka.replaceTopic(OutboxFixture.LANES);
-    try (var producer = version.open(topic, forced, () -> Optional.of(kafka.address))) {
+    try (var producer = new DurableSender(topic, forced, () -> Optional.of(kafka.address))) {
       AtomicInteger sent = new AtomicInteger();
       long end = System.nanoTime() + time.toNanos();
       ResourceUsageMeter meter = new ResourceUsageMeter();

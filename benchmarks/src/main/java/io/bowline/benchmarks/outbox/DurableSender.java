@@ -5,18 +5,16 @@ import io.bowline.jdbc.DurableProducer;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/**
- * A durable producer behind interfaces of the JDK, so that one of another release can be used from
- * its own class loader.
- */
-public final class DurableSender implements Consumer<String>, LongSupplier, Closeable {
+/** A durable producer with a temporary file, which closing deletes. */
+final class DurableSender implements Closeable {
+  private final Path folder = Files.createTempDirectory("durable");
   private final DurableProducer producer;
   private final String topic;
 
@@ -25,18 +23,13 @@ public final class DurableSender implements Consumer<String>, LongSupplier, Clos
    *
    * @param address of the broker; empty while an outage is simulated
    */
-  public DurableSender(
-      Path path, String topic, boolean forced, Supplier<Optional<String>> address) {
+  DurableSender(String topic, boolean forced, Supplier<Optional<String>> address)
+      throws IOException {
     this.topic = topic;
     this.producer =
-        DurableProducer.at(path, topic)
+        DurableProducer.at(folder.resolve("outbox"), topic)
             .forced(forced)
-            .open(
-                () -> {
-                  // Transports and Kafka's serializers are looked up there.
-                  Thread.currentThread().setContextClassLoader(getClass().getClassLoader());
-                  return Patience.connect(address.get().orElseThrow());
-                });
+            .open(() -> Patience.connect(address.get().orElseThrow()));
     Patience.until(
         "it has its lanes",
         () ->
@@ -51,20 +44,26 @@ public final class DurableSender implements Consumer<String>, LongSupplier, Clos
     return body;
   }
 
-  /** Sends a message with this key. */
-  @Override
-  public void accept(String key) {
+  void send(String key) {
     producer.send(Message.to(topic).key(key).body(newBody()));
   }
 
-  /** Counts the waiting messages. */
-  @Override
-  public long getAsLong() {
-    return producer.pending().rows();
+  void awaitDrained() {
+    Patience.until("all are forwarded", () -> producer.pending().rows() == 0);
+  }
+
+  long fileBytes() throws IOException {
+    return Files.size(file());
+  }
+
+  private Path file() {
+    return folder.resolve("outbox.mv.db");
   }
 
   @Override
-  public void close() {
+  public void close() throws IOException {
     producer.close();
+    Files.delete(file());
+    Files.delete(folder);
   }
 }

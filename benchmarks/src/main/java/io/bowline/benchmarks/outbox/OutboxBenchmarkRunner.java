@@ -4,7 +4,6 @@ package io.bowline.benchmarks.outbox;
 import io.bowline.benchmarks.harness.ScenarioRunner;
 import io.bowline.benchmarks.measure.BenchmarkOptions;
 import java.io.PrintStream;
-import java.util.List;
 
 /** Measures the outbox on PostgreSQL and Kafka, and prints its tables as Markdown. */
 public final class OutboxBenchmarkRunner {
@@ -17,8 +16,7 @@ public final class OutboxBenchmarkRunner {
     ScenarioRunner messages = new ScenarioRunner(options, out, "messages/s");
     messages.runScenario(RemoteOutboxDrainScenario::new);
     new LowTrafficOutboxScenario(options, out).run();
-    List<DurableVersion> versions = DurableVersion.loadAll();
-    messages.runScenario(() -> new DurableProducerScenario(versions, 1));
-    messages.runScenario(() -> new DurableProducerScenario(versions, 16));
+    messages.runScenario(() -> new DurableProducerScenario(1));
+    messages.runScenario(() -> new DurableProducerScenario(16));
   }
 }
