@@ -17,9 +17,13 @@ import java.io.PrintStream;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Set;
 
 /** Runs the benchmarks that the command line selects, and prints their tables as Markdown. */
 public final class Benchmarks {
+  private static final Set<BenchmarkKind> KINDS_WITHOUT_ROUNDS =
+      Set.of(BenchmarkKind.PAUSES, BenchmarkKind.FILE);
+
   private final BenchmarkOptions options;
   private final PrintStream out;
 
@@ -47,18 +51,10 @@ public final class Benchmarks {
   void run() throws Exception {
     if (options.benchmarkKinds().contains(BenchmarkKind.PAUSES)) {
       new PausesScenario(options, out).run();
-      if (options.benchmarkKinds().size() == 1) {
-        return; // pauses have no rounds to announce
-      }
     }
-    out.printf(
-        "%s, %d processors, Java %s; %d rounds of %.1f s after %d warm-ups%n",
-        LocalDate.now(ZoneOffset.UTC),
-        Runtime.getRuntime().availableProcessors(),
-        Runtime.version(),
-        options.rounds(),
-        options.measurementDuration().toMillis() / 1e3,
-        options.warmUps());
+    if (!KINDS_WITHOUT_ROUNDS.containsAll(options.benchmarkKinds())) {
+      printRunSettings();
+    }
     for (String broker : options.brokers()) {
       if (options.benchmarkKinds().contains(BenchmarkKind.SEND)) {
         new ProducerBenchmarkRunner(options, out).run(broker);
@@ -85,5 +81,16 @@ public final class Benchmarks {
     if (options.benchmarkKinds().contains(BenchmarkKind.SPRING)) {
       ShopScenario.run(options, out);
     }
+  }
+
+  private void printRunSettings() {
+    out.printf(
+        "%s, %d processors, Java %s; %d rounds of %.1f s after %d warm-ups%n",
+        LocalDate.now(ZoneOffset.UTC),
+        Runtime.getRuntime().availableProcessors(),
+        Runtime.version(),
+        options.rounds(),
+        options.measurementDuration().toMillis() / 1e3,
+        options.warmUps());
   }
 }

@@ -93,7 +93,7 @@ public record ConsumerBenchmarkRunner(BenchmarkOptions options, PrintStream out)
       NamedContestant<ConsumerUnderTest.Opener> entry,
       Map<String, List<MeasurementResult>> turns) {
     List<MeasurementResult> own = Objects.requireNonNull(turns.get(entry.name()));
-    List<MeasurementResult> yardstick = turns.getOrDefault(entry.baselineName(), own);
+    List<MeasurementResult> yardstick = Objects.requireNonNull(turns.get(entry.baselineName()));
     return "| %,d | %s | %,.0f | %s | %.2f | %,.0f |%n"
         .formatted(
             bodyBytes,

@@ -73,7 +73,7 @@ public final class ScenarioRunner {
       NamedContestant<BenchmarkScenario.Measurer> entry,
       Map<String, List<MeasurementResult>> turns) {
     List<MeasurementResult> own = Objects.requireNonNull(turns.get(entry.name()));
-    List<MeasurementResult> yardstick = turns.getOrDefault(entry.baselineName(), own);
+    List<MeasurementResult> yardstick = Objects.requireNonNull(turns.get(entry.baselineName()));
     return "| %s | %,.0f | %s | %.1f | %,.0f |%n"
         .formatted(
             entry.name(),

@@ -42,7 +42,7 @@ record PublishedBenchmark(
               List.of()),
           new PublishedBenchmark(
               "outbox",
-              "outbox none --seconds 2 --rounds 7 --warm-ups 5",
+              "outbox none --seconds 2 --rounds 7 --warm-ups 10",
               "^Draining",
               List.of(
                   new ChartBarSpec(
@@ -52,7 +52,7 @@ record PublishedBenchmark(
                       "Bowline, 10,000 keys"))),
           new PublishedBenchmark(
               "inbox",
-              "effects kafka --seconds 1 --rounds 7 --warm-ups 7",
+              "effects kafka --seconds 1 --rounds 9 --warm-ups 40",
               "JDBC batches",
               List.of(
                   new ChartBarSpec(
@@ -71,7 +71,7 @@ record PublishedBenchmark(
                       "sending to Kafka, 100 B", BARE_KAFKA_LABEL, "pipelined", "100 | Bowline"))),
           new PublishedBenchmark(
               "send-metrics",
-              "send kafka --sizes 100 --seconds 1 --rounds 7 --warm-ups 7",
+              "send kafka --sizes 100 --seconds 1 --rounds 7 --warm-ups 12",
               "^with metrics",
               List.of()),
           new PublishedBenchmark(
@@ -93,7 +93,7 @@ record PublishedBenchmark(
                       BOWLINE_1_KIB_LABEL))),
           new PublishedBenchmark(
               "handlers",
-              "consume kafka --sizes 1024 --seconds 2 --rounds 3 --warm-ups 2",
+              "consume kafka --sizes 1024 --seconds 2 --rounds 3 --warm-ups 6",
               "^5 ms.*, 64",
               List.of(
                   new ChartBarSpec(

@@ -32,7 +32,7 @@ record ProducerResultTable(Comparison comparison) {
     StringBuilder lines = new StringBuilder();
     for (NamedContestant<ProducerUnderTest.Opener> entry : comparison.contestants()) {
       List<Result> own = Objects.requireNonNull(results.get(entry.name()));
-      List<Result> yardstick = results.getOrDefault(entry.baselineName(), own);
+      List<Result> yardstick = Objects.requireNonNull(results.get(entry.baselineName()));
       lines.append(
           comparison.awaitsEachConfirm()
               ? formatOneByOneRow(bodyBytes, entry, own, yardstick)
