@@ -385,6 +385,20 @@ final class DurableFileTest {
   }
 
   @Test
+  void commitsThatAreNotForcedDoNotPileUp() throws Exception {
+    AtomicInteger forces = new AtomicInteger();
+    try (DurableProducer producer =
+        DurableProducer.at(database, "shop").forced(false).open(this::connect)) {
+      setRetention(producer, Duration.ofHours(1)); // no commit ages, and compaction forces nothing
+      file.insteadOfForce = forces::incrementAndGet;
+      for (int i = 0; i < 600; i++) {
+        sendWithNewKey(producer);
+      }
+      assertTrue(forces.get() >= 2 && forces.get() <= 30, forces + " fsyncs");
+    }
+  }
+
+  @Test
   void aRefusedMessageFailsItsWholeCallAndNoOther() throws Exception {
     try (DurableProducer producer = openInOutage()) {
       List<Future<List<String>>> results =

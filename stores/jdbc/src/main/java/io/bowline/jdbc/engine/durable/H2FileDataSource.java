@@ -353,7 +353,7 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
             && idleConnection == null
             && !connection.isClosed()
             && connection.getAutoCommit()) {
-          adjustRetention();
+          adjustRetention(connection);
           idleConnection = connection;
         } else {
           connection.close();
@@ -364,7 +364,7 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
     }
   }
 
-  /** Leaves it to the operating system when and in which order writes reach the disk. */
+  /** Lets writes reach the disk in any order, and forces them only once many have accumulated. */
   void stopForcing() {
     if (forcesWrites) {
       forcesWrites = false;
@@ -377,10 +377,13 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
     shortensRetention = true;
   }
 
-  private void adjustRetention() {
+  private void adjustRetention(Connection connection) {
     try {
       if (store != null && !forcesWrites) {
         store.protectCommitsOnDisk();
+        if (store.isForceDue()) {
+          checkpoint(connection, true);
+        }
       } else if (store != null && shortensRetention) {
         store.shortenRetention();
       }

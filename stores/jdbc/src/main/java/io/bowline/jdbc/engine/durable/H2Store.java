@@ -23,6 +23,12 @@ final class H2Store {
    */
   private static final int COMMITS_KEPT_FOR_RECOVERY = 32;
 
+  /**
+   * After how many unforced commits the file is forced. H2 must keep a version for each of them,
+   * and visits all kept versions at each commit.
+   */
+  private static final int MAX_UNFORCED_COMMITS = 256;
+
   private static final int MAX_COMMIT_TIMES = 64;
 
   /** How long H2 assumes that a write needs to reach the disk, and keeps a commit at least. */
@@ -61,6 +67,10 @@ final class H2Store {
     this.getCurrentVersion = found.getClass().getMethod("getCurrentVersion");
     this.getRetentionTime = found.getClass().getMethod("getRetentionTime");
     this.setRetentionTime = found.getClass().getMethod("setRetentionTime", int.class);
+  }
+
+  boolean isForceDue() throws SQLException {
+    return (Long) invoke(getCurrentVersion) - lastCommitOnDisk >= MAX_UNFORCED_COMMITS;
   }
 
   void recordForce() throws SQLException {
