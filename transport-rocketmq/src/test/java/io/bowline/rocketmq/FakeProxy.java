@@ -10,6 +10,8 @@ import apache.rocketmq.v2.AckMessageResponse;
 import apache.rocketmq.v2.AckMessageResultEntry;
 import apache.rocketmq.v2.AddressScheme;
 import apache.rocketmq.v2.Broker;
+import apache.rocketmq.v2.ChangeInvisibleDurationRequest;
+import apache.rocketmq.v2.ChangeInvisibleDurationResponse;
 import apache.rocketmq.v2.Code;
 import apache.rocketmq.v2.Digest;
 import apache.rocketmq.v2.DigestType;
@@ -82,6 +84,11 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
   private final AtomicReference<List<String>> undelivered = new AtomicReference<>(List.of());
   private final List<AckMessageRequest> acknowledgements = new CopyOnWriteArrayList<>();
   private volatile Function<String, Optional<Code>> ackAnswer = handle -> Optional.of(Code.OK);
+  private final Set<String> renewedHandles = ConcurrentHashMap.newKeySet();
+  private final Set<String> returnedHandles = ConcurrentHashMap.newKeySet();
+  private volatile String unansweredRenewalHandle = "";
+  private volatile int maxAttempts = 3;
+  private volatile int deliveryAttempt = 1;
 
   private final AtomicInteger missedGroups = new AtomicInteger();
   private final AtomicInteger routeRequests = new AtomicInteger();
@@ -248,6 +255,29 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
     undelivered.set(handles);
   }
 
+  /** Members that join from now on learn this limit of their group. */
+  void limitsDeliveries(int limit) {
+    maxAttempts = limit;
+  }
+
+  /** From now on messages have been delivered this often, their next delivery included. */
+  void countsDeliveries(int count) {
+    deliveryAttempt = count;
+  }
+
+  /** From now on renewals of this handle get no answer. */
+  void holdsRenewalsOf(String handle) {
+    unansweredRenewalHandle = handle;
+  }
+
+  boolean wasAskedToRenew(String handle) {
+    return renewedHandles.contains(handle);
+  }
+
+  boolean wasAskedToReturn(String handle) {
+    return returnedHandles.contains(handle);
+  }
+
   /** Offers the message at this offset, and polls until the member has accepted it. */
   public void deliversTo(Subscription member, int offset) {
     deliversOnce(List.of("%d 1 30000 999 0 broker-a 0 %d 4711".formatted(offset, offset)));
@@ -308,7 +338,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
     reply(to, route.build());
   }
 
-  /** A proxy sends its settings, among them three attempts. */
+  /** A proxy sends its settings, among them the limit of attempts. */
   @Override
   public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> to) {
     return new StreamObserver<>() {
@@ -326,7 +356,10 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
                 .setMultiplier(2)
                 .build();
         RetryPolicy retries =
-            RetryPolicy.newBuilder().setMaxAttempts(3).setExponentialBackoff(backoff).build();
+            RetryPolicy.newBuilder()
+                .setMaxAttempts(maxAttempts)
+                .setExponentialBackoff(backoff)
+                .build();
         Publishing publishing =
             Publishing.newBuilder().setMaxBodySize(4_194_304).setValidateMessageType(true).build();
         Settings.Builder settings = command.getSettings().toBuilder().setBackoffPolicy(retries);
@@ -371,7 +404,7 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
               .setMessageGroup("L0")
               .setBodyEncoding(Encoding.IDENTITY)
               .setBodyDigest(Digest.newBuilder().setType(DigestType.CRC32).setChecksum("0"))
-              .setDeliveryAttempt(1)
+              .setDeliveryAttempt(deliveryAttempt)
               .setReceiptHandle(handle);
       Message.Builder message =
           Message.newBuilder()
@@ -418,6 +451,18 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
         response
             .setStatus(results.size() == 1 ? results.get(0) : status(Code.MULTIPLE_RESULTS))
             .build());
+  }
+
+  @Override
+  public void changeInvisibleDuration(
+      ChangeInvisibleDurationRequest request, StreamObserver<ChangeInvisibleDurationResponse> to) {
+    String handle = request.getReceiptHandle();
+    boolean renewal = request.getInvisibleDuration().getSeconds() > 0;
+    (renewal ? renewedHandles : returnedHandles).add(handle);
+    if (!renewal || !handle.equals(unansweredRenewalHandle)) {
+      var response = ChangeInvisibleDurationResponse.newBuilder().setReceiptHandle(handle);
+      reply(to, response.setStatus(status(Code.OK)).build());
+    }
   }
 
   @Override

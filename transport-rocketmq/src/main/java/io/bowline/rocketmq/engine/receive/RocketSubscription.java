@@ -54,8 +54,11 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   private static final Duration OPEN_RECEIVE_GRACE = Duration.ofMillis(500);
 
-  /** A batch is returned early only if this many deliveries are left before its group's limit. */
-  private static final int MIN_DELIVERIES_LEFT = 10;
+  /**
+   * A batch is returned early only if this many deliveries are left before its group's limit. One
+   * close can use several, and a message must outlast all restarts during an outage.
+   */
+  private static final int MIN_DELIVERIES_LEFT = 1_000;
 
   private static final Duration CLOSING_CHECK_INTERVAL = Duration.ofMillis(20);
 
