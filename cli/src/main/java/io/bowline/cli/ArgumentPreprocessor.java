@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import io.bowline.cli.ArgumentFileReader.Comment;
+import io.bowline.cli.ArgumentFileReader.Token;
+import io.bowline.cli.ArgumentFileReader.Word;
 import io.bowline.cli.topics.SendCommand;
 import java.io.File;
-import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine;
@@ -43,14 +45,11 @@ final class ArgumentPreprocessor {
   static List<String> expandAtFiles(CommandLine program, String... typed) {
     ArgumentPreprocessor arguments = new ArgumentPreprocessor(program.getCommandSpec());
     for (String word : typed) {
-      boolean file = word.startsWith("@") && !arguments.isNextWordFreeText();
-
-      if (file && isUtf16(word.substring(1))) {
-        throw new ParameterException(
-            arguments.currentCommand.commandLine(),
-            "The file %s is saved as UTF-16: save it as UTF-8".formatted(word.substring(1)));
+      if (arguments.isNextWordFreeText()) {
+        arguments.addWord(word);
+      } else {
+        arguments.addOrExpand(word, new HashSet<>());
       }
-      (file ? readAtFile(word) : List.of(word)).forEach(arguments::addWord);
     }
     return rewriteSubcommandHelp(program, arguments.expandedWords);
   }
@@ -67,24 +66,48 @@ final class ArgumentPreprocessor {
         : words;
   }
 
-  /** Looks for a byte order mark or a zero byte. A pipe is left alone: it can be read only once. */
-  private static boolean isUtf16(String path) {
-    if (!new File(path).isFile()) {
-      return false;
+  /**
+   * Adds the word, or the words of the file that it names. A leading {@code @@} stands for one
+   * {@code @}. No file is read twice, since files may name each other.
+   */
+  private void addOrExpand(String word, Set<File> filesRead) {
+    if (word.startsWith("@@")) {
+      addWord(word.substring(1));
+      return;
     }
-    try (InputStream in = new FileInputStream(path)) {
-      int first = in.read();
-      return first >= 0xfe || first == 0 || in.read() == 0;
-    } catch (IOException unreadable) {
-      return false; // the parser then takes the word literally
+    File file = word.startsWith("@") && word.length() > 1 ? new File(word.substring(1)) : null;
+    if (file == null || !file.canRead()) {
+      addWord(word);
+    } else if (filesRead.add(file.getAbsoluteFile())) {
+      addWordsOf(file, filesRead);
     }
   }
 
-  private static List<String> readAtFile(String word) {
-    return new CommandLine(CommandSpec.create())
-        .setUnmatchedArgumentsAllowed(true).parseArgs(word).expandedArgs().stream()
-            .map(read -> read.replaceFirst("^\ufeff", "")) // the byte order mark of the file
-            .toList();
+  private void addWordsOf(File file, Set<File> filesRead) {
+    for (Token token : readTokens(file)) {
+      if (token instanceof Word word) {
+        addOrExpand(word.text(), filesRead);
+      } else if (token instanceof Comment comment && expectsOptionValue) {
+        throw unreadable(
+            file,
+            "line %s has a comment where the value of %s is due. Put a value that begins with # in quotes, or move the comment"
+                .formatted(comment.line(), expandedWords.get(expandedWords.size() - 1)));
+      }
+    }
+  }
+
+  private List<Token> readTokens(File file) {
+    try {
+      return ArgumentFileReader.read(file);
+    } catch (IOException failure) {
+      throw unreadable(file, String.valueOf(failure.getMessage()));
+    }
+  }
+
+  private ParameterException unreadable(File file, String cause) {
+    return new ParameterException(
+        currentCommand.commandLine(),
+        "The arguments in the file %s cannot be read: %s".formatted(file, cause));
   }
 
   private boolean isNextWordFreeText() {
