@@ -222,10 +222,10 @@
   <build>
     <plugins>
       <plugin>
-        <!-- These depend on how Spring and Hibernate end a transaction. -->
+        <!-- These depend on how Spring and Hibernate end a transaction, or on how Spring caches test contexts. -->
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <test>AppendTransactionsIT,JdbcInsideJpaIT,SharedTransactionsIT</test>
+          <test>AppendTransactionsIT,CachedTestContextsIT,JdbcInsideJpaIT,SharedTransactionsIT</test>
         </configuration>
       </plugin>
     </plugins>
@@ -273,7 +273,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <test>Ported*IT,AppendTransactionsIT,JdbcInsideJpaIT,SharedTransactionsIT</test>
+              <test>Ported*IT,AppendTransactionsIT,CachedTestContextsIT,JdbcInsideJpaIT,SharedTransactionsIT</test>
             </configuration>
           </plugin>
         </plugins>

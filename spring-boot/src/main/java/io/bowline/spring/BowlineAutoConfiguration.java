@@ -167,6 +167,10 @@ public final class BowlineAutoConfiguration {
 
   /** How to reach the broker, if there is an address. Closing it removes copies of key stores. */
   record BrokerAccessHolder(Optional<BrokerAccessSettings> brokerAccess) implements AutoCloseable {
+    boolean isInMemory() {
+      return brokerAccess.filter(access -> access.brokerKind().equals("memory")).isPresent();
+    }
+
     @Override
     public void close() {
       brokerAccess.ifPresent(access -> access.cleanUpAfterClose().run());

@@ -11,8 +11,10 @@ import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.tables.MissingTableFinder;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
+import io.bowline.spring.BowlineAutoConfiguration.BrokerAccessHolder;
 import io.bowline.spring.engine.access.TestContextOutboxIsolation;
 import io.bowline.spring.engine.access.TestContextStoreIsolation;
+import io.bowline.spring.engine.access.TestContextStoreReservation;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.databases.RoutedDatabase;
 import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
@@ -181,6 +183,14 @@ public final class BowlineJdbcAutoConfiguration {
             single, several.get(), beans.getBean(BowlineDatabases.class).inboxRouting);
   }
 
+  @Bean
+  TestContextStoreReservation bowlineTestStores(
+      DataSource database, Optional<BrokerAccessHolder> access) {
+    return new TestContextStoreReservation(
+        access.filter(BrokerAccessHolder::isInMemory).isPresent(),
+        () -> SpringTransactionConnections.readJdbcUrl(database));
+  }
+
   /**
    * The retry store, in transactions of its own. Lazy, so that a service that does not use it can
    * have a routing data source.
@@ -200,7 +210,7 @@ public final class BowlineJdbcAutoConfiguration {
         "The retry store",
         "its own thread chooses no target. Declare a bean JdbcRetryStore.in(pool) on a database"
             + " that belongs to no tenant, since it holds the messages of all");
-    return TestContextStoreIsolation.replaceIfOfRealBroker(
+    return TestContextStoreIsolation.replaceIfOfOtherBroker(
         JdbcRetryStore.in(CallerTransactionGuard.unwrapSpringProxy(database)), context);
   }
 

@@ -8,6 +8,8 @@ import io.bowline.message.MessageInterceptor;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
+import io.bowline.spring.engine.access.TestContextStoreIsolation;
+import io.bowline.spring.engine.access.TestContextStoreReservation;
 import io.bowline.spring.engine.codec.EventClassRegistry;
 import io.bowline.spring.engine.codec.Jackson2Codec;
 import io.bowline.spring.engine.codec.Jackson3Codecs;
@@ -128,7 +130,9 @@ public final class BowlineListenerAutoConfiguration {
             beans.getBeanProvider(HandlerInterceptor.class),
             environment,
             new ListenerTopicOverlapCheck(),
-            new ListenerStartContext()),
+            new ListenerStartContext(
+                new TestContextStoreIsolation(
+                    beans.getBeanProvider(TestContextStoreReservation.class)))),
         events);
   }
 

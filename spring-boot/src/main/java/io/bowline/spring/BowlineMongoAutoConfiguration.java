@@ -4,7 +4,9 @@ package io.bowline.spring;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.mongodb.MongoSchema;
+import io.bowline.spring.BowlineAutoConfiguration.BrokerAccessHolder;
 import io.bowline.spring.engine.access.TestContextOutboxIsolation;
+import io.bowline.spring.engine.access.TestContextStoreReservation;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.listener.ListenerTransactionAttributeReader;
 import io.bowline.spring.engine.mongodb.MongoListenerStoreProvider;
@@ -16,6 +18,7 @@ import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.Optional;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
@@ -73,6 +76,13 @@ final class BowlineMongoAutoConfiguration {
       MongoSchema.create(database.client(), database.databaseName());
     }
     return database;
+  }
+
+  @Bean
+  TestContextStoreReservation bowlineTestStores(
+      SpringMongoDatabase database, Optional<BrokerAccessHolder> access) {
+    return new TestContextStoreReservation(
+        access.filter(BrokerAccessHolder::isInMemory).isPresent(), database::databaseName);
   }
 
   @Bean

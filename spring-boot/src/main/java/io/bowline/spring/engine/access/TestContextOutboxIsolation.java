@@ -21,14 +21,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the outboxes of cached test contexts apart from each other, and from that of a real service
  * in the same database. Each of them has an in-memory broker of its own, to which its relay would
- * send the messages of the others. One for each context.
+ * send the messages of the others. A later context on a real broker is kept apart too, since its
+ * record of that broker would hold the relay of the cached one. One for each context.
  */
 public final class TestContextOutboxIsolation implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(TestContextOutboxIsolation.class);
   private static final Logger realDatabaseLog =
       LoggerFactory.getLogger("io.bowline.warnings.test-on-real-database");
 
-  /** The database and the outbox of each test context that is open. */
+  /** The database and the outbox of each open test context in memory. */
   private static final Set<List<String>> OUTBOXES_IN_USE = ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable List<String> reservedDatabaseAndOutbox;
@@ -45,19 +46,21 @@ public final class TestContextOutboxIsolation implements AutoCloseable {
       Callable<String> databaseId,
       Function<String, Stream<OutboxStore>> outboxesNamed) {
     String name = Objects.requireNonNull(settings.outbox().name());
-    if (!String.valueOf(settings.address()).strip().startsWith("memory:")
+    boolean isInMemory = String.valueOf(settings.address()).strip().startsWith("memory:");
+    if ((!isInMemory && OUTBOXES_IN_USE.isEmpty())
         || !TestContextBrokerIsolation.isLoadingCachedTestContext()) {
       return name;
     }
     String own = TestOutboxNames.of(name, UUID.randomUUID());
     List<String> outbox;
     try {
-      if (outboxesNamed
-          .apply(name)
-          .anyMatch(
-              one ->
-                  PlacementStore.recordsRealBroker(
-                      one, TopicBrokerPlacement.GroupOrOutbox.outbox(name)))) {
+      if (isInMemory
+          && outboxesNamed
+              .apply(name)
+              .anyMatch(
+                  one ->
+                      PlacementStore.recordsRealBroker(
+                          one, TopicBrokerPlacement.GroupOrOutbox.outbox(name)))) {
         realDatabaseLog.warn(
             "Outbox {} belongs to a real broker, so this test context uses {}. It still shares that"
                 + " service's other tables. If it has the same source, it also uses up its key"
@@ -73,7 +76,10 @@ public final class TestContextOutboxIsolation implements AutoCloseable {
       return name;
     }
 
-    if (OUTBOXES_IN_USE.add(outbox)) {
+    if (!isInMemory && !OUTBOXES_IN_USE.contains(outbox)) {
+      return name;
+    }
+    if (isInMemory && OUTBOXES_IN_USE.add(outbox)) {
       reservedDatabaseAndOutbox = outbox;
       return name;
     }

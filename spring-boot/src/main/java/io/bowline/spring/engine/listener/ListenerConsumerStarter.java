@@ -68,6 +68,11 @@ public record ListenerConsumerStarter(
     listeners.stream()
         .filter(one -> one.settings().retryStore().isUsed())
         .forEach(this::requireUsableRetryStore);
+    if (listeners.stream()
+        .map(Listener::settings)
+        .anyMatch(one -> one.retryStore().isUsed() || one.storesGaps())) {
+      startContext.testStores.reserveStores();
+    }
     listeners.stream()
         .filter(one -> !one.settings().tags().passesAll() || one.filter().isPresent())
         .flatMap(one -> one.methods().stream())
@@ -388,6 +393,9 @@ public record ListenerConsumerStarter(
         all ->
             all.applyTo(
                 builder, listener.settings().storesGaps(), listener.settings().storesAttempts()));
+    if (listener.settings().storesGaps() && gapAndAttemptStores.getObject().usesServiceDatabase()) {
+      startContext.testStores.replaceGapStoreIfReserved(builder);
+    }
     if (listener.settings().retryStore().isUsed()) {
       listener.settings().retryStore().applyTo(builder, retryStores.getObject());
     }

@@ -11,12 +11,16 @@ import org.jspecify.annotations.Nullable;
  * What the consumers of listeners share with their application, whenever they start. Thread-safe.
  */
 public final class ListenerStartContext {
-  final TestContextStoreIsolation testStores = new TestContextStoreIsolation();
+  final TestContextStoreIsolation testStores;
 
   /** The groups of all listeners, running or not. */
   final Set<String> declaredGroups = ConcurrentHashMap.newKeySet();
 
   private @Nullable InheritedThreadContext threadContext;
+
+  public ListenerStartContext(TestContextStoreIsolation testStores) {
+    this.testStores = testStores;
+  }
 
   /**
    * Returns the context of the thread that called this first, which starts the application. A
