@@ -64,6 +64,9 @@ public record ListenerConsumerStarter(
     List<Listener> withInbox = listeners.stream().filter(one -> one.settings().hasInbox()).toList();
     if (!withInbox.isEmpty()) {
       requireInboxFactory(withInbox.get(0)).validateAndRegister(withInbox);
+      withInbox.stream()
+          .flatMap(one -> one.methods().stream())
+          .forEach(RetryAnnotationCheck::warnIfFailedCallsCommit);
     }
     listeners.stream()
         .filter(one -> one.settings().retryStore().isUsed())

@@ -7,11 +7,15 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.sql.Connection;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -136,6 +140,17 @@ public final class ListenerMethod {
   /** The bean's own class, not that of a proxy. */
   Class<?> beanClass() {
     return beanClass;
+  }
+
+  /** The advisors of the bean's proxy, from the outermost on; empty if it has no proxy. */
+  List<Advisor> advisors() {
+    List<Advisor> all = new ArrayList<>();
+    Object layer = bean;
+    while (layer instanceof Advised proxy) {
+      all.addAll(List.of(proxy.getAdvisors()));
+      layer = AopProxyUtils.getSingletonTarget(proxy);
+    }
+    return all;
   }
 
   boolean takesConnection() {
