@@ -24,6 +24,7 @@ import io.bowline.spring.engine.event.EventClassScanner;
 import io.bowline.spring.engine.event.OutboxAppendingEventListener;
 import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.EarlyListenerScan;
+import io.bowline.spring.engine.lifecycle.LateAppendCheck;
 import io.bowline.spring.engine.lifecycle.MissingRelayMonitor;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
@@ -163,6 +164,7 @@ public final class BowlineListenerAutoConfiguration {
   static BeanPostProcessor bowlineOwnOutboxes(
       ObjectProvider<EventClassRegistry> events,
       ObjectProvider<MissingRelayMonitor> tables,
+      ObjectProvider<LateAppendCheck> lateAppends,
       BeanFactory beans) {
     return new BeanPostProcessor() {
       @Override
@@ -171,7 +173,9 @@ public final class BowlineListenerAutoConfiguration {
           outbox.useEventClasses(events.getObject());
           outbox
               .applicationSuppliedOutbox()
-              .ifPresent(given -> watchTablesIfSingleton(given, name));
+              .ifPresentOrElse(
+                  given -> watchTablesIfSingleton(given, name),
+                  () -> lateAppends.ifAvailable(outbox::reportCommitsTo));
         } else if (bean instanceof JdbcOutbox outbox) {
           watchTablesIfSingleton(outbox, name);
         }

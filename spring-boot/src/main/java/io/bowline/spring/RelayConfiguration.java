@@ -5,6 +5,7 @@ import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
 import io.bowline.spring.engine.access.TestContextOutboxIsolation;
 import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
+import io.bowline.spring.engine.lifecycle.LateAppendCheck;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
@@ -26,6 +27,12 @@ final class RelayConfiguration {
   @Bean
   TestContextOutboxIsolation bowlineTestOutboxes() {
     return new TestContextOutboxIsolation();
+  }
+
+  @Bean
+  LateAppendCheck bowlineLateAppends(
+      OutboxProperties relay, ObjectProvider<ApplicationBrokerRegistry> brokers) {
+    return new LateAppendCheck(() -> relay.isRelayEnabled() && brokers.getObject().hasBroker());
   }
 
   @Bean

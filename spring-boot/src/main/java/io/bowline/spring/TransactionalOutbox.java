@@ -6,6 +6,7 @@ import io.bowline.message.Message;
 import io.bowline.spring.engine.codec.EventClassRegistry;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.event.OutboxAppendingEventListener;
+import io.bowline.spring.engine.lifecycle.LateAppendCheck;
 import io.bowline.spring.engine.transaction.append.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.append.OutboxWriter;
 import io.bowline.spring.engine.transaction.append.TrackedTransaction;
@@ -48,6 +49,7 @@ public class TransactionalOutbox {
 
   private final OutboxWriter writer;
   private volatile ValueMessageConverter messageConverter;
+  private volatile @Nullable Runnable commitObserver;
 
   /** The outbox that the application has passed to a constructor. */
   private @Nullable JdbcOutbox applicationSuppliedOutbox;
@@ -88,6 +90,10 @@ public class TransactionalOutbox {
    */
   void useEventClasses(EventClassRegistry events) {
     messageConverter = messageConverter.withEventClasses(events);
+  }
+
+  void reportCommitsTo(LateAppendCheck check) {
+    commitObserver = () -> check.warnIfRelayHasStopped(writer.name());
   }
 
   Optional<JdbcOutbox> applicationSuppliedOutbox() {
@@ -215,7 +221,18 @@ public class TransactionalOutbox {
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
   public List<String> append(List<Message> messages) {
-    return requireWritableTransaction().append(messages);
+    List<String> ids = requireWritableTransaction().append(messages);
+    if (!ids.isEmpty()) {
+      observeCommit();
+    }
+    return ids;
+  }
+
+  private void observeCommit() {
+    Runnable observer = commitObserver;
+    if (observer != null) {
+      TrackedTransaction.current().setCommitObserver(observer);
+    }
   }
 
   /**
@@ -280,6 +297,7 @@ public class TransactionalOutbox {
     }
     logIfTransactionHasEnded(event);
     requireWritableTransaction().appendPublishedEvent(toEventMessage(event, true));
+    observeCommit();
   }
 
   /**

@@ -13,12 +13,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the relay of the outbox: from the start of the application until the web server has answered
- * its last request, and no longer than the connection pool. Thread-safe.
+ * Runs the relay of the outbox: from the start of the application until its last request and its
+ * last job have ended, and no longer than the connection pool. Thread-safe.
  */
 public final class RelayLifecycle extends PhasedLifecycle {
-  /** The relay stops after Boot's web server, whose phase is 2,048 below the default. */
-  public static final int LIFECYCLE_PHASE = DEFAULT_PHASE - 4096;
+  /**
+   * The relay stops after Boot's web server, and after Spring's executors and schedulers, whose
+   * phase is half the default.
+   */
+  public static final int LIFECYCLE_PHASE = DEFAULT_PHASE / 2 - 1024;
 
   public static final String NO_BROKER_MESSAGE =
       "this service sends none of its messages, since it has no broker. "

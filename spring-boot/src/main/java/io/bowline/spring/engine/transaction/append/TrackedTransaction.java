@@ -65,6 +65,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private @Nullable JpaConnectionTakeoverGuard guard;
   private @Nullable TransactionStatus statusOfInbox;
   private @Nullable Runnable inboxCheck;
+  private @Nullable Runnable commitObserver;
   private @Nullable DirectSendTracker directSends;
   private @Nullable DoubleSendDetector events;
   private @Nullable String sharingTopic;
@@ -424,11 +425,19 @@ public final class TrackedTransaction implements TransactionSynchronization {
     }
   }
 
+  /** Sets what runs after the commit, and replaces an earlier observer. */
+  public void setCommitObserver(Runnable observer) {
+    commitObserver = observer;
+  }
+
   @Override
   public void afterCommit() {
     markEnded(true);
     for (JdbcOutbox outbox : state.writes.keySet()) {
       outbox.wake();
+    }
+    if (commitObserver != null) {
+      commitObserver.run();
     }
     TransactionSynchronizationUtils.invokeAfterCommit(postponedCallbacks);
   }

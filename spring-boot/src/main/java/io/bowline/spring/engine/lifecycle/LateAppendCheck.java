@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns, once for each shutdown, of an append that commits too late for this instance's relay.
+ * Spring may wait for a job after all phases, or not at all. Thread-safe.
+ */
+public final class LateAppendCheck extends PhasedLifecycle {
+  private static final Logger log = LoggerFactory.getLogger("io.bowline.warnings.late-append");
+
+  private final BooleanSupplier runsRelay;
+  private final AtomicBoolean isWarningDue = new AtomicBoolean();
+
+  /**
+   * A check that begins just before the relay stops.
+   *
+   * @param runsRelay whether this instance is meant to send its messages itself
+   */
+  public LateAppendCheck(BooleanSupplier runsRelay) {
+    super(RelayLifecycle.LIFECYCLE_PHASE + 1);
+    this.runsRelay = runsRelay;
+  }
+
+  @Override
+  void onStart() {
+    isWarningDue.set(false);
+  }
+
+  @Override
+  void onStop() {
+    isWarningDue.set(runsRelay.getAsBoolean());
+  }
+
+  /** To be called after the commit of a transaction that has appended. */
+  public void warnIfRelayHasStopped(String outbox) {
+    if (isWarningDue.compareAndSet(true, false)) {
+      log.warn(
+          "Thread {} has committed messages to outbox {} after its relay began to close. Unless"
+              + " another instance runs a relay, they can stay there until the next start. Let jobs"
+              + " end before the relay: remove spring.task.*.shutdown.await-termination, and give"
+              + " them enough time in spring.lifecycle.timeout-per-shutdown-phase. Logged once",
+          Thread.currentThread().getName(),
+          outbox);
+    }
+  }
+}
