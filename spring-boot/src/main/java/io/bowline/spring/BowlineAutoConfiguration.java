@@ -50,6 +50,9 @@ import org.springframework.util.ClassUtils;
 @AutoConfiguration
 public final class BowlineAutoConfiguration {
 
+  /** The bean exists if {@code bowline.outbox.name} was set when Spring chose the beans. */
+  static final String OUTBOX_CHECK_BEAN_NAME = "bowlineRequiredOutbox";
+
   static final String NO_OUTBOX_MESSAGE =
       "bowline.outbox.name is set, but there is no outbox: it needs spring-jdbc and one"
           + " DataSource, or a primary one. Add spring-boot-starter-jdbc and"
@@ -120,7 +123,7 @@ public final class BowlineAutoConfiguration {
     };
   }
 
-  @Bean
+  @Bean(OUTBOX_CHECK_BEAN_NAME)
   @ConditionalOnProperty("bowline.outbox.name")
   @ConditionalOnMissingBean(BowlineDatabases.class)
   SmartInitializingSingleton bowlineRequiredOutbox(ApplicationContext context) {

@@ -27,6 +27,7 @@ public final class BowlineHealthAutoConfiguration {
       BrokerConnection connection,
       ListenerRegistry listeners,
       ObjectProvider<RelayLifecycle> relay,
+      Optional<AdditionalRelay> additionalRelay,
       Optional<RoutedDatabaseRegistry> databases,
       MissingRelayMonitor unservedTables,
       ObjectProvider<ReliableConsumer> others) {
@@ -34,6 +35,7 @@ public final class BowlineHealthAutoConfiguration {
         connection,
         listeners,
         relay.getIfAvailable(),
+        additionalRelay,
         databases,
         unservedTables,
         others.orderedStream().toList());

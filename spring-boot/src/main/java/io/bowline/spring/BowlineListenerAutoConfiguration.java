@@ -218,16 +218,15 @@ public final class BowlineListenerAutoConfiguration {
    */
   @Bean
   @ConditionalOnMissingBean
-  static OutboxAppendingEventListener bowlinePublishedEvents(BeanFactory beans) {
+  static OutboxAppendingEventListener bowlinePublishedEvents(
+      ListableBeanFactory beans, Environment environment) {
     return new OutboxAppendingEventListener(
         event -> {
           TransactionalOutbox outbox =
               beans.getBeanProvider(TransactionalOutbox.class).getIfUnique();
           if (outbox == null) {
             throw OutboxAppendingEventListener.notPublishedError(
-                event,
-                "this service has no single TransactionalOutbox. Set bowline.outbox.name, or mark"
-                    + " one such bean as primary");
+                event, MissingOutboxCause.describe(beans, environment));
           }
           outbox.appendPublished(event);
         });

@@ -27,6 +27,7 @@ record MessagingComponents(
     BrokerConnection connection,
     ListenerRegistry listeners,
     @Nullable RelayLifecycle singleDatabaseRelay,
+    Optional<AdditionalRelay> additionalRelay,
     Optional<RoutedDatabaseRegistry> severalDatabases,
     MissingRelayMonitor unservedTables,
     List<ReliableConsumer> applicationConsumers) {
@@ -56,6 +57,9 @@ record MessagingComponents(
     if (singleDatabaseRelay != null) {
       relays.put("outbox", singleDatabaseRelay);
     }
+    additionalRelay
+        .flatMap(AdditionalRelay::relay)
+        .ifPresent(relay -> relays.put("outbox of TransactionalOutbox", relay));
     for (RoutedDatabase database : databases()) {
       database.outbox().ifPresent(one -> relays.put("outbox of " + database.name(), one.relay()));
     }

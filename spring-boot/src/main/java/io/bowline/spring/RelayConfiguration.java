@@ -14,6 +14,7 @@ import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -58,10 +59,37 @@ final class RelayConfiguration {
       BowlineProperties settings,
       Environment environment,
       ObjectProvider<RequiredTablesCheck> tables) {
+    return createRelay(outbox, relays, settings.source(environment), tables);
+  }
+
+  /** Asks for its store under the same name as {@link #bowlineRelay}, to get the same bean. */
+  @Bean
+  @ConditionalOnMissingBean(BowlineDatabases.class)
+  AdditionalRelay bowlineAdditionalRelay(
+      OutboxStore outbox,
+      RelayFactory relays,
+      BowlineProperties settings,
+      Environment environment,
+      ObjectProvider<RequiredTablesCheck> tables,
+      ConfigurableListableBeanFactory beans) {
+    return new AdditionalRelay(
+        outbox,
+        beans,
+        () ->
+            relays.properties().isRelayEnabled()
+                && tables.stream().noneMatch(RequiredTablesCheck::isDatabaseUnsupported),
+        store -> createRelay(store, relays, settings.source(environment), tables));
+  }
+
+  private static RelayLifecycle createRelay(
+      OutboxStore outbox,
+      RelayFactory relays,
+      String source,
+      ObjectProvider<RequiredTablesCheck> tables) {
     return relays.createRelay(
         outbox,
         outbox.name(),
-        settings.source(environment),
+        source,
         () ->
             tables.ifAvailable(
                 required ->

@@ -101,13 +101,14 @@ final class UnknownDatabaseTest {
   @ParameterizedTest
   @CsvSource({"own, false", "own, true", "outbox, false"})
   void anOwnStoreGetsTheRelay(String beanName, boolean primary) {
-    InMemoryOutboxStore own = new InMemoryOutboxStore("shop");
+    InMemoryOutboxStore own = new InMemoryOutboxStore("own");
     service
         .withPropertyValues(OUTBOX)
         .withBean(beanName, OutboxStore.class, () -> own, bean -> bean.setPrimary(primary))
         .run(
             context -> {
               assertThat(context).hasNotFailed();
+              assertThat(context.getBean(AdditionalRelay.class).relay()).isEmpty();
               own.append(List.of(Message.to("orders").id("1")));
               Patience.until("it is sent", () -> !broker.stored("orders").isEmpty());
             });

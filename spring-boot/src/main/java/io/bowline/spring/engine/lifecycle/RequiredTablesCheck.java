@@ -66,6 +66,7 @@ public final class RequiredTablesCheck
   private boolean singletonsInstantiated;
   private boolean databaseDidNotAnswer;
   private boolean applicationStarted;
+  private volatile boolean databaseUnsupported;
 
   /** Whether the application has asked to be ready, and is not for lack of tables. */
   private boolean refusingTraffic;
@@ -143,12 +144,18 @@ public final class RequiredTablesCheck
       return () -> found;
     } catch (UnsafeDatabase | UnsupportedDatabase refused) {
       if (refused instanceof UnsupportedDatabase && !isEssential) {
+        databaseUnsupported = true;
         throw refused;
       }
       return () -> {
         throw new IllegalStateException("Bowline cannot start. " + refused.getMessage(), refused);
       };
     }
+  }
+
+  /** Whether a check has found a database in which none of Bowline's stores can work. */
+  public boolean isDatabaseUnsupported() {
+    return databaseUnsupported;
   }
 
   private synchronized AutoCloseable throwIfAnyStillMissing() {

@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.bowline.Bowline;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.BowlineEvent;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryOutboxStore;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** A service has the starter's outbox, and further beans of type {@link OutboxStore}. */
+final class SecondOutboxStoreTest {
+  @AutoClose private final ConnectionLog log = new ConnectionLog();
+  private final Shop shop = new Shop(false);
+
+  @BowlineEvent(topic = Shop.TOPIC, type = "placed")
+  record Placed(int number) {}
+
+  static class AsPrimary {
+    @Bean
+    @Primary
+    InMemoryOutboxStore legacy() {
+      return new InMemoryOutboxStore("legacy");
+    }
+  }
+
+  static class NamedOutbox {
+    @Bean
+    InMemoryOutboxStore outbox() {
+      return new InMemoryOutboxStore("legacy");
+    }
+  }
+
+  static class BesideOwnJdbcOutbox extends AsPrimary {
+    @Bean
+    JdbcOutbox own(DataSource database) {
+      return JdbcOutbox.in(database, "own");
+    }
+  }
+
+  static class WithOwnRelay extends AsPrimary {
+    @Bean
+    OutboxRelay relay(JdbcOutbox ofStarter, Bowline broker) {
+      return OutboxRelay.of(ofStarter, broker.producer("own")).start();
+    }
+  }
+
+  static class AsAdvised {
+    @Bean(defaultCandidate = false)
+    InMemoryOutboxStore legacy() {
+      return new InMemoryOutboxStore("legacy");
+    }
+
+    @Bean
+    OutboxRelay relay(ApplicationContext context, Bowline broker) {
+      return OutboxRelay.of(context.getBean("legacy", OutboxStore.class), broker.producer("own"))
+          .start();
+    }
+  }
+
+  static class Wrapper {
+    @Bean
+    @Primary
+    OutboxStore wrapper(JdbcOutbox ofStarter) {
+      return (OutboxStore) new ProxyFactory(ofStarter).getProxy();
+    }
+  }
+
+  static class WithSameName {
+    @Bean
+    @Primary
+    InMemoryOutboxStore legacy() {
+      return new InMemoryOutboxStore("trades");
+    }
+  }
+
+  static class BesideAUserOfTheStore extends AsPrimary {
+    @Bean
+    String mayStartARelay(JdbcOutbox ofStarter) {
+      return ofStarter.name();
+    }
+  }
+
+  static class Replacing {
+    @Bean
+    OutboxStore legacy() {
+      return new InMemoryOutboxStore("legacy");
+    }
+  }
+
+  static class TwoTransactionalOutboxes {
+    @Bean
+    TransactionalOutbox north(JdbcOutbox store, DataSource database) {
+      return new TransactionalOutbox(store, database);
+    }
+
+    @Bean
+    TransactionalOutbox south(JdbcOutbox store, DataSource database) {
+      return new TransactionalOutbox(store, database);
+    }
+  }
+
+  private static void publishEvent(ApplicationContext context) {
+    context
+        .getBean(TransactionTemplate.class)
+        .executeWithoutResult(status -> context.publishEvent(new Placed(1)));
+  }
+
+  private void awaitRowsOfBothStores(ApplicationContext context) {
+    publishEvent(context);
+    context
+        .getBeansOfType(InMemoryOutboxStore.class)
+        .values()
+        .forEach(legacy -> legacy.append(List.of(Message.to(Shop.TOPIC).id("old"))));
+    Patience.until("both are sent", () -> shop.broker.stored(Shop.TOPIC).size() == 2);
+  }
+
+  private static Set<String> relaysOf(ApplicationContext context) {
+    return context.getBean(MessagingComponents.class).relaysByName().keySet();
+  }
+
+  private List<String> warnings() {
+    return log.warnings().stream().filter(line -> line.contains("reads another bean")).toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {AsPrimary.class, NamedOutbox.class, BesideOwnJdbcOutbox.class})
+  void eachOfTwoUnrelatedStoresGetsARelay(Class<?> beans) {
+    shop.with(beans)
+        .run(
+            context -> {
+              awaitRowsOfBothStores(context);
+              assertEquals(Set.of("outbox", "outbox of TransactionalOutbox"), relaysOf(context));
+              context.stop();
+              assertThat(context.getBean(MessagingComponents.class).relaysByName().values())
+                  .allMatch(relay -> relay.relayHealth().isEmpty());
+              context.start();
+              publishEvent(context);
+            });
+    assertEquals(3, shop.broker.stored(Shop.TOPIC).size());
+    assertEquals(List.of(), warnings());
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {WithOwnRelay.class, AsAdvised.class})
+  void aStoreWithARelayOfTheApplicationGetsNoOther(Class<?> beans) {
+    shop.with(beans)
+        .run(
+            context -> {
+              awaitRowsOfBothStores(context);
+              assertEquals(Set.of("outbox"), relaysOf(context));
+            });
+    assertEquals(List.of(), warnings());
+  }
+
+  @Test
+  void noRelayBypassesAWrapper() {
+    shop.with(Wrapper.class).run(context -> assertEquals(Set.of("outbox"), relaysOf(context)));
+    assertEquals(List.of(), warnings());
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {WithSameName.class, BesideAUserOfTheStore.class})
+  void aStoreThatMayHaveARelayIsOnlyLogged(Class<?> beans) {
+    shop.with(beans).run(context -> assertEquals(Set.of("outbox"), relaysOf(context)));
+    assertThat(warnings())
+        .singleElement()
+        .asString()
+        .contains("outbox trades (bean bowlineOutbox)");
+  }
+
+  @Test
+  void anInstanceWithoutARelayLogsNothing() {
+    shop.with(WithSameName.class)
+        .property("bowline.outbox.relay.enabled", "false")
+        .run(context -> {});
+    assertEquals(List.of(), warnings());
+  }
+
+  private static void assertEventIsRefused(ApplicationContext context, String cause) {
+    assertThat(assertThrows(IllegalStateException.class, () -> publishEvent(context)))
+        .hasMessageContaining(cause);
+  }
+
+  @Test
+  void aRefusedEventNamesTheStoreThatReplacesTheOutbox() {
+    shop.with(Replacing.class)
+        .run(context -> assertEventIsRefused(context, "[legacy] of type OutboxStore replace"));
+  }
+
+  @Test
+  void aRefusedEventNamesTheOutboxesOfWhichNoneIsPrimary() {
+    shop.with(TwoTransactionalOutboxes.class)
+        .run(context -> assertEventIsRefused(context, "[north, south] as primary"));
+  }
+
+  @Test
+  void aRefusedEventSaysWhetherTheNameIsMissingOrCameTooLate() {
+    shop.property("bowline.outbox.name", "false")
+        .run(
+            context -> {
+              assertEventIsRefused(context, "Set bowline.outbox.name");
+              context
+                  .getEnvironment()
+                  .getPropertySources()
+                  .addFirst(new MapPropertySource("late", Map.of("bowline.outbox.name", "trades")));
+              assertEventIsRefused(context, "With Spring AOT");
+            });
+  }
+}
