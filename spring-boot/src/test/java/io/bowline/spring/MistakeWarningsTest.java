@@ -70,6 +70,18 @@ final class MistakeWarningsTest {
     }
   }
 
+  static class Statements {
+    @Transactional(isolation = Isolation.REPEATABLE_READ, readOnly = true)
+    public void sumUp() {}
+  }
+
+  record Auditor(Statements statements) {
+    @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true)
+    void audit(String order) {
+      statements.sumUp();
+    }
+  }
+
   static class StrictLedger extends Ledger {
     StrictLedger(Accounts accounts) {
       super(accounts);
@@ -202,7 +214,18 @@ final class MistakeWarningsTest {
     assertThat(warningsWith("The isolation of"))
         .singleElement()
         .asString()
-        .contains("Accounts.credit");
+        .contains("Accounts.credit", "can lose updates");
+  }
+
+  @Test
+  void aReadOnlyMethodIsNotSaidToLoseUpdates() {
+    Shop shop = shop(false).with(Statements.class).with(Auditor.class);
+    shop.run(context -> handle(shop, context, "anna"));
+    assertThat(warningsWith("The isolation of"))
+        .singleElement()
+        .asString()
+        .contains("Statements.sumUp", "its reads can see")
+        .doesNotContain("lose updates");
   }
 
   @Test

@@ -76,9 +76,12 @@ final class JoinedIsolationObserver implements TransactionAttributeSource {
         && joinsInbox(declared, targetClass == null ? method.getDeclaringClass() : targetClass)) {
       log.warn(
           "The isolation of {} has no effect when it joins the transaction of an inbox, which runs"
-              + " at a lower level, so it can lose updates. Put @Transactional with the same"
+              + " at a lower level, so {}. Put @Transactional with the same"
               + " isolation on the listener that calls it. Logged once",
-          ClassUtils.getQualifiedMethodName(method, targetClass));
+          ClassUtils.getQualifiedMethodName(method, targetClass),
+          declared.isReadOnly()
+              ? "its reads can see what other transactions commit in between"
+              : "it can lose updates");
     }
     return declared;
   }
