@@ -8,12 +8,14 @@ import io.bowline.Bowline;
 import io.bowline.spring.ServiceHealthAggregator.HealthLevel;
 import io.bowline.spring.ServiceHealthAggregator.HealthReport;
 import io.bowline.spring.engine.listener.IgnoredPropertyWarnings;
+import io.bowline.testkit.Patience;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -142,5 +144,26 @@ final class IgnoredPropertiesTest {
     assertThat(log.warnings(IgnoredPropertyWarnings.class))
         .contains("bowline.container")
         .doesNotContain("containers", "kafka");
+  }
+
+  @Test
+  void theVariablesOfTheTestkitAreNotCalledUnusedWithoutIt() {
+    Map<String, Object> variables =
+        Map.of("BOWLINE_POSTGRES_ADDRESS", "jdbc:postgresql:test", "BOWLINE_ADRESS", "memory://a");
+    new ApplicationContextRunner()
+        .withConfiguration(AutoConfigurations.of(BowlineAutoConfiguration.class))
+        .withClassLoader(new FilteredClassLoader(Patience.class))
+        .withPropertyValues("bowline.kafka.address=kafka://localhost")
+        .withInitializer(
+            context ->
+                context
+                    .getEnvironment()
+                    .getPropertySources()
+                    .addFirst(
+                        new SystemEnvironmentPropertySource("test-systemEnvironment", variables)))
+        .run(context -> assertThat(context).hasNotFailed());
+    assertThat(log.warnings(IgnoredPropertyWarnings.class))
+        .contains("bowline.adress", "bowline.kafka.address")
+        .doesNotContain("postgres");
   }
 }

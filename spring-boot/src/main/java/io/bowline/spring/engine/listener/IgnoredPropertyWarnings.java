@@ -14,7 +14,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.BoundConfigurationProperties;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -40,7 +42,8 @@ public final class IgnoredPropertyWarnings {
           + "|mongod|postgresql|mariadb|mysql|rabbitmq4|\\w+\\.image|server\\.\\w+\\.classpath)";
 
   /**
-   * The testkit's servers. Without the testkit, such a name is a misspelt {@code bowline.address}.
+   * The testkit's servers. Their variables are often set for a whole machine or build. In a file,
+   * and without the testkit, such a name is a misspelt {@code bowline.address}.
    */
   private static final String TEST_SERVER_REGEX =
       "bowline\\.(kafka|rabbitmq|rocketmq|postgres|mariadb|redis|zookeeper|mongodb)\\.address";
@@ -62,9 +65,11 @@ public final class IgnoredPropertyWarnings {
     Set<String> unknown = all.unusedNames();
     boolean hasTestkit =
         ClassUtils.isPresent("io.bowline.testkit.Patience", context.getClassLoader());
+    unknown.removeIf(name -> name.matches(TOOL_SETTINGS_REGEX));
     unknown.removeIf(
         name ->
-            name.matches(TOOL_SETTINGS_REGEX) || (hasTestkit && name.matches(TEST_SERVER_REGEX)));
+            name.matches(TEST_SERVER_REGEX)
+                && (hasTestkit || isEnvironmentVariable(name, context.getEnvironment())));
     if (!unknown.isEmpty()) {
       log.warn(
           "Bowline does not use the properties {}. Check their spelling in"
@@ -74,6 +79,13 @@ public final class IgnoredPropertyWarnings {
     context
         .getBeanProvider(BoundConfigurationProperties.class)
         .ifUnique(bound -> MissingUnitWarnings.checkProperties(bound, context.getEnvironment()));
+  }
+
+  private static boolean isEnvironmentVariable(String name, Environment environment) {
+    return environment instanceof ConfigurableEnvironment sources
+        && sources.getPropertySources().stream()
+            .filter(SystemEnvironmentPropertySource.class::isInstance)
+            .anyMatch(variables -> variables.containsProperty(name));
   }
 
   /** Warns of topics or an audit without a broker. */
