@@ -825,8 +825,8 @@ public final class ConsumerBuilder {
    */
   @Internal
   public void describeService(
-      Predicate<String> hasGroup, @Nullable RetryStore availableRetryStore) {
-    this.service = new EarlierReleaseCheck.Service(hasGroup, availableRetryStore);
+      Predicate<String> hasGroup, @Nullable RetryStore availableRetryStore, boolean usesStores) {
+    this.service = new EarlierReleaseCheck.Service(hasGroup, availableRetryStore, usesStores);
   }
 
   /**

@@ -133,7 +133,9 @@ public final class BowlineListenerAutoConfiguration {
             new ListenerTopicOverlapCheck(),
             new ListenerStartContext(
                 new TestContextStoreIsolation(
-                    beans.getBeanProvider(TestContextStoreReservation.class)))),
+                    beans.getBeanProvider(TestContextStoreReservation.class)),
+                hasOutbox(beans)
+                    || beans.getBeanNamesForType(SentLog.class, true, false).length > 0)),
         events);
   }
 
@@ -243,9 +245,7 @@ public final class BowlineListenerAutoConfiguration {
     // With an outbox, direct sends use a source name of their own. A version guard would
     // otherwise mistake their key numbers, which are counted in memory, for those of the
     // outbox.
-    boolean outbox =
-        beans.getBeanNamesForType(DatabaseOutbox.Factory.class, true, false).length > 0
-            || beans.getBeanNamesForType(OutboxStore.class, true, false).length > 0;
+    boolean outbox = hasOutbox(beans);
     ProducerProperties producer =
         translation.bindWithDefaults("bowline.producer", ProducerProperties.class, bound);
     return new SharedProducer(
@@ -254,6 +254,11 @@ public final class BowlineListenerAutoConfiguration {
         beans.getBeanProvider(MessageInterceptor.class),
         () -> settings.source(environment) + (outbox ? ".direct" : ""),
         () -> beans.getDependentBeans(SENDER_BEAN_NAME).length > 0);
+  }
+
+  private static boolean hasOutbox(ListableBeanFactory beans) {
+    return beans.getBeanNamesForType(DatabaseOutbox.Factory.class, true, false).length > 0
+        || beans.getBeanNamesForType(OutboxStore.class, true, false).length > 0;
   }
 
   @Bean(SENDER_BEAN_NAME)

@@ -53,8 +53,10 @@ public final class EarlierReleaseCheck {
    *
    * @param hasGroup whether it declares a group, running or not
    * @param retryStore the store that a consumer gets if it asks for one
+   * @param usesStores whether it keeps anything of Bowline in a database
    */
-  public record Service(Predicate<String> hasGroup, @Nullable RetryStore retryStore) {}
+  public record Service(
+      Predicate<String> hasGroup, @Nullable RetryStore retryStore, boolean usesStores) {}
 
   /** Registers a consumer that is about to start. Must be followed by {@link #close}. */
   public EarlierReleaseCheck(ConsumerSettings settings, Object handler, @Nullable Service service) {
@@ -113,11 +115,16 @@ public final class EarlierReleaseCheck {
                         && one.settings.topic().equals(settings.topic()));
   }
 
-  /** Looks for stored messages of a consumer that has no retry store. */
+  /**
+   * Looks for stored messages of a consumer that has no retry store. A service without any store is
+   * checked only later, so that its start takes no connection.
+   */
   void checkUnreadRetries(HandlerThreadPool threads) {
     if (settings.retryStore() == null && !databases.isEmpty()) {
       Runnable check = () -> readInBackground(retryLog, this::warnOfUnreadRetries);
-      check.run();
+      if (service == null || service.usesStores) {
+        check.run();
+      }
       threads.runAfter(END_OF_DEPLOYMENT, check);
     }
   }

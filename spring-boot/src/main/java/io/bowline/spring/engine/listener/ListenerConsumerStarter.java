@@ -51,6 +51,9 @@ public record ListenerConsumerStarter(
     listeners.forEach(this::registerTopicsRejectingOverlap);
     listeners.forEach(
         one -> startContext.declaredGroups.add(one.settings().annotationValues().group()));
+    if (listeners.stream().map(Listener::settings).anyMatch(ListenerConsumerStarter::usesStore)) {
+      startContext.usesStores = true;
+    }
     if (!listeners.isEmpty()) {
       new ListenerTopicRegistrar(
               brokers.topics(),
@@ -89,6 +92,13 @@ public record ListenerConsumerStarter(
                 one.topics().names().stream()
                     .anyMatch(topic -> brokers.mayStartGroupAtOldest(topic, one.group())))
         .forEach(IgnoredPropertyWarnings::warnOfIgnoredStartPosition);
+  }
+
+  private static boolean usesStore(ListenerSettings listener) {
+    return listener.hasInbox()
+        || listener.storesGaps()
+        || listener.storesAttempts()
+        || listener.retryStore().isUsed();
   }
 
   private void registerTopicsRejectingOverlap(Listener listener) {
@@ -407,7 +417,8 @@ public record ListenerConsumerStarter(
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
     startContext.testStores.applyTo(builder);
     RetryStore availableStore = findRetryStore();
-    builder.describeService(startContext.declaredGroups::contains, availableStore);
+    builder.describeService(
+        startContext.declaredGroups::contains, availableStore, startContext.usesStores);
     if (availableStore == null
         || listener.methods().stream().anyMatch(one -> one.beanDependsOn(JdbcVersionGuard.class))) {
       builder.suppressRetryStoreAdvice();

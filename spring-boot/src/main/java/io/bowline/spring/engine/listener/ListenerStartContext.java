@@ -16,9 +16,13 @@ public final class ListenerStartContext {
   /** The groups of all listeners, running or not. */
   final Set<String> declaredGroups = ConcurrentHashMap.newKeySet();
 
+  /** Whether the service has an outbox, a sent log, or a listener with a store. */
+  volatile boolean usesStores;
+
   private @Nullable InheritedThreadContext threadContext;
 
-  public ListenerStartContext(TestContextStoreIsolation testStores) {
+  public ListenerStartContext(TestContextStoreIsolation testStores, boolean hasOutboxOrSentLog) {
+    this.usesStores = hasOutboxOrSentLog;
     this.testStores = testStores;
   }
 
