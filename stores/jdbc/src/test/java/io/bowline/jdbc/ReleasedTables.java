@@ -23,8 +23,14 @@ final class ReleasedTables {
   /** The format of commit 8379868. */
   static final int FIRST = 1;
 
-  /** The format of the newest released commit. */
+  /** The newest released format that has changed the tables. */
   static final int NEWEST = 8;
+
+  /** The newest released format that has changed the file of a durable producer. */
+  static final int NEWEST_FILE = 9;
+
+  /** The first format in which the file of a durable producer records its broker. */
+  static final int WITH_PLACEMENT_IN_FILE = 9;
 
   /** The first format that records a message under two ids if its topic has two spellings. */
   static final int WITH_FORMER_IDS = 8;
@@ -54,6 +60,10 @@ final class ReleasedTables {
 
   static IntStream versions() {
     return IntStream.rangeClosed(FIRST, NEWEST);
+  }
+
+  static IntStream fileVersions() {
+    return IntStream.rangeClosed(FIRST, NEWEST_FILE);
   }
 
   /** The file of a durable producer, without its ending. */

@@ -51,6 +51,7 @@ import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Cluster;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
@@ -191,8 +192,10 @@ final class ReleasedTablesWriter {
 
   @Test
   void writeFile() throws Exception {
-    Path file = Path.of("target", "released", ReleasedTables.durableFile(ReleasedTables.NEWEST));
+    Path file =
+        Path.of("target", "released", ReleasedTables.durableFile(ReleasedTables.NEWEST_FILE));
     Files.deleteIfExists(Path.of(file + ".mv.db"));
+    recordRealBroker(file);
     try (DurableProducer producer =
         DurableProducer.at(file, "shop").open(ReleasedTablesWriter::noBroker)) {
       for (int i = 0; i < 4; i++) {
@@ -204,7 +207,20 @@ final class ReleasedTablesWriter {
     }
   }
 
-  private static Bowline noBroker() {
+  /** A file records its broker with the first message that it sends there. */
+  private static void recordRealBroker(Path file) {
+    String address = Servers.kafka().address();
+    try (Bowline bowline = Bowline.connect(address)) {
+      bowline.admin().ensure(TopicSpec.of(TOPIC).lanes(1));
+    }
+    try (DurableProducer producer =
+        DurableProducer.at(file, "shop").open(() -> Bowline.connect(address))) {
+      producer.send(message("user-0", "sent-before"));
+      Patience.until("it is sent", () -> producer.pending().rows() == 0);
+    }
+  }
+
+  static Bowline noBroker() {
     throw new IllegalStateException("The broker is away while the file is written");
   }
 
