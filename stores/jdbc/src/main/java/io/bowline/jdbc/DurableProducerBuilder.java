@@ -45,7 +45,8 @@ public final class DurableProducerBuilder {
    * Whether {@code send} waits until the message is on disk. The default is true. If it waits, a
    * power failure loses no acknowledged message, as far as the disk is reliable. Otherwise the
    * operating system has it: the process may crash without a loss, but a power failure or crash of
-   * the machine may lose the last seconds, or damage the file.
+   * the machine may lose the last seconds, or damage the file. A busy producer then still forces
+   * its file every 256 commits, and sends wait meanwhile.
    */
   public DurableProducerBuilder forced(boolean waitsForDiskSync) {
     this.syncsToDisk = waitsForDiskSync;

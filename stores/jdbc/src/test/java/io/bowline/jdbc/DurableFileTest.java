@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import static io.bowline.jdbc.ObservedFile.setRetention;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +13,7 @@ import io.bowline.consumer.Health;
 import io.bowline.jdbc.engine.durable.DurableWriter;
 import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxHealth;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Outgoing;
@@ -32,6 +34,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
 import java.util.UUID;
@@ -49,6 +52,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How a durable producer writes its file: shared commits, compaction, crashes and a full disk. */
 final class DurableFileTest {
@@ -79,7 +84,12 @@ final class DurableFileTest {
   }
 
   private DurableProducer openInOutage() {
+    return openInOutage(true);
+  }
+
+  private DurableProducer openInOutage(boolean forced) {
     return DurableProducer.at(database, "shop")
+        .forced(forced)
         .open(
             () -> {
               throw new IllegalStateException("The broker is away");
@@ -138,6 +148,45 @@ final class DurableFileTest {
       setRetention(producer, Duration.ZERO);
       Patience.until("the file has shrunk", () -> file.size() < 2 * MIB, file::size);
     }
+    checkThatExactlyTheAcceptedArrive();
+  }
+
+  @ParameterizedTest(name = "forced {0}")
+  @ValueSource(booleans = {true, false})
+  void aBacklogClosesWithFewFsyncsAndShrinksAfterTheNextOpen(boolean forced) throws Exception {
+    AtomicInteger forces = new AtomicInteger();
+    file.insteadOfForce = forces::incrementAndGet;
+    try (DurableProducer producer = openInOutage(forced)) {
+      growFile(producer, 8 * MIB);
+      forces.set(0);
+    }
+    assertTrue(forces.get() <= 20, forces + " fsyncs for " + accepted.size() + " messages");
+    try (DurableProducer producer = openInOutage()) {
+      setRetention(producer, Duration.ZERO);
+      Patience.until(
+          "the file has shrunk",
+          () -> {
+            sendWithNewKey(producer);
+            return file.size() < 4 * MIB;
+          },
+          file::size);
+    }
+    checkThatExactlyTheAcceptedArrive();
+  }
+
+  @Test
+  void runsThatAreTooShortForACompactionReuseTheSpaceOfEarlierOnes() throws Exception {
+    List<Long> sizes = new ArrayList<>();
+    for (int run = 0; run < 5; run++) {
+      try (DurableProducer producer = openInOutage()) {
+        setRetention(producer, Duration.ofHours(1));
+        for (int i = 0; i < 50; i++) {
+          sendWithNewKey(producer);
+        }
+      }
+      sizes.add(file.size());
+    }
+    assertTrue(sizes.get(4) - sizes.get(1) < sizes.get(0), sizes::toString);
     checkThatExactlyTheAcceptedArrive();
   }
 
@@ -399,6 +448,93 @@ final class DurableFileTest {
   }
 
   @Test
+  void failingFsyncsAreLoggedOnceAndDegradeHealthUntilOneSucceeds() throws Exception {
+    String failure = file.path + " cannot be forced to disk";
+    try (Warnings warnings = new Warnings(H2FileDataSource.class);
+        DurableProducer producer =
+            DurableProducer.at(database, "shop").forced(false).open(this::connect)) {
+      setRetention(producer, Duration.ofHours(1));
+      Patience.until("the relay is up", () -> hasStatus(producer, OutboxHealth.Status.UP));
+      file.insteadOfForce =
+          () -> {
+            throw new IOException("Input/output error");
+          };
+      for (int i = 0; i < 300; i++) {
+        sendWithNewKey(producer);
+      }
+      assertEquals(1, warnings.count(failure));
+      assertTrue(warnings.contain("Input/output error"));
+      OutboxHealth health = producer.relay().orElseThrow().health();
+      assertEquals(OutboxHealth.Status.DEGRADED, health.status());
+      assertTrue(health.toString().contains(failure), health::toString);
+
+      setRetention(producer, Duration.ZERO); // all commits are now too old to make an fsync due
+      file.insteadOfForce = null;
+      Patience.until("the relay is up again", () -> hasStatus(producer, OutboxHealth.Status.UP));
+    }
+  }
+
+  @Test
+  void aFailedFsyncAtTheCloseIsLogged() {
+    try (Warnings warnings = new Warnings(H2FileDataSource.class)) {
+      try (DurableProducer producer = openInOutage(false)) {
+        sendWithNewKey(producer);
+        file.insteadOfForce =
+            () -> {
+              throw new IOException("Input/output error");
+            };
+      }
+      assertEquals(1, warnings.count(file.path + " cannot be forced to disk"));
+    }
+  }
+
+  private static boolean hasStatus(DurableProducer producer, OutboxHealth.Status status) {
+    return producer.relay().filter(relay -> relay.health().status() == status).isPresent();
+  }
+
+  /** From now on, records each write and each fsync. A write at position 0 is the header. */
+  private List<String> recordWritesAndForces() {
+    List<String> calls = new CopyOnWriteArrayList<>();
+    file.beforeWrite = (position, bytes) -> calls.add(position == 0 ? "header" : "write");
+    file.insteadOfForce = () -> calls.add("force");
+    return calls;
+  }
+
+  @Test
+  void writesAreInOrderAgainFromTheCloseOfAProducerThatIsNotForced() {
+    List<String> calls;
+    try (DurableProducer producer = openInOutage(false)) {
+      sendWithNewKey(producer);
+      calls = recordWritesAndForces();
+    }
+    try (DurableProducer producer = openInOutage()) {
+      sendWithNewKey(producer);
+    }
+    String order = String.join(" ", calls);
+    assertTrue(order.contains("write"), order);
+    assertFalse(order.matches(".*(write|header) (write|header).*"), order);
+  }
+
+  @Test
+  void recoveryForcesTheFileBeforeItPointsTheHeaderAtACommit() throws Exception {
+    byte[] crashed;
+    try (DurableProducer producer = openInOutage()) {
+      setRetention(producer, Duration.ofHours(1)); // each commit is appended
+      int lostFrom = (int) file.size();
+      producer.send(Stream.generate(() -> message("lost")).limit(50).toList());
+      int lostTo = (int) file.size();
+      sendWithNewKey(producer);
+      crashed = Files.readAllBytes(file.path);
+      Arrays.fill(crashed, lostFrom, lostTo, (byte) 0);
+    }
+    Files.write(file.path, crashed);
+    List<String> calls = recordWritesAndForces();
+    openInOutage().close();
+    String order = String.join(" ", calls);
+    assertTrue(order.matches("force (write )+header force.*"), order);
+  }
+
+  @Test
   void aRefusedMessageFailsItsWholeCallAndNoOther() throws Exception {
     try (DurableProducer producer = openInOutage()) {
       List<Future<List<String>>> results =
@@ -506,6 +642,7 @@ final class DurableFileTest {
       }
       assertEquals(1, warnings.count(database + ".mv.db is not compacted"));
     }
+    assertTrue(file.size() < 2 * MIB, "closing has left " + file.size() + " bytes");
     checkThatExactlyTheAcceptedArrive();
   }
 }

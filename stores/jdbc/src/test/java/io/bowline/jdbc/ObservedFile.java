@@ -31,13 +31,17 @@ final class ObservedFile implements AutoCloseable {
   final Path path;
   volatile WriteListener beforeWrite = (position, bytes) -> {};
   volatile LongConsumer beforeTruncate = size -> {};
-  volatile @Nullable Runnable insteadOfForce;
+  volatile @Nullable SimulatedForce insteadOfForce;
 
   /** Saves two thread switches for each read, in a test that interrupts no thread. */
   volatile boolean isSynchronous;
 
   interface WriteListener {
     void accept(long position, ByteBuffer bytes) throws IOException;
+  }
+
+  interface SimulatedForce {
+    void run() throws IOException;
   }
 
   /** Observes a file that is not open yet, whose name is unique and has no ending. */
@@ -110,7 +114,7 @@ final class ObservedFile implements AutoCloseable {
 
     @Override
     public void force(boolean metaData) throws IOException {
-      Runnable simulated = insteadOfForce;
+      SimulatedForce simulated = insteadOfForce;
       if (simulated == null) {
         real.force(metaData);
       } else {

@@ -4,8 +4,10 @@ package io.bowline.jdbc.engine.durable;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.durable.FileDamageDetector.Findings;
+import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -18,6 +20,7 @@ import java.sql.Driver;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -41,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * a writing thread is interrupted.
  *
  * <p>Each write is forced to disk, in order, by {@link OrderedFilePath}. {@link #stopForcing} ends
- * that until the file is being closed, when H2 moves old messages.
+ * that until the file is being closed, when H2 reuses space without waiting.
  *
  * <p>Only one thread at a time has a connection: if H2 is killed while several transactions write,
  * it may keep half of one.
@@ -62,6 +65,12 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
       ";PAGE_SIZE=1024;COMPRESS=TRUE;MAX_LENGTH_INPLACE_LOB=4096;QUERY_CACHE_SIZE=64"
           + ";LOB_TIMEOUT=1000";
 
+  /**
+   * H2 would compact the file while it closes it, with several fsyncs for each commit that it
+   * moves. {@link FileCompactor} shrinks the file after the next opening.
+   */
+  private static final String NO_COMPACTION_AT_CLOSE = ";MAX_COMPACT_TIME=0";
+
   /** H2's error code for a file that another process has open. */
   static final int FILE_IN_USE_CODE = 90_020;
 
@@ -76,12 +85,14 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
   private final String url;
   private final Object stateLock = new Object();
   private final ReentrantLock exclusiveConnectionLock = new ReentrantLock(true);
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private Connection keepOpenConnection;
   private boolean closed;
   private boolean lacksStoreAccess;
   private volatile @Nullable H2Store store;
   private volatile List<String> damage = List.of();
   private volatile boolean forcesWrites;
+  private volatile boolean hasLastForceFailed;
   private volatile boolean shortensRetention;
   private volatile Runnable resumeForcing = () -> {};
 
@@ -181,10 +192,21 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
     return OPEN_FILES.contains(path.toAbsolutePath().normalize());
   }
 
-  /** The damage that was found when the file was opened. */
+  /** The damage that was found when the file was opened, and a failure of the last fsync. */
   @Override
   public List<String> risks() {
-    return damage;
+    List<String> risks = new ArrayList<>(damage);
+    if (hasLastForceFailed) {
+      risks.add(describeFailedForce());
+    }
+    return risks;
+  }
+
+  private String describeFailedForce() {
+    return "The file "
+        + path
+        + ".mv.db cannot be forced to disk, so its latest messages may be lost. Check the disk and"
+        + " its free space";
   }
 
   /** Opens or closes the file on a separate thread, because H2 fails in an interrupted one. */
@@ -242,10 +264,21 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
     return connection;
   }
 
+  /** A file that {@link FileCompactor} cannot shrink is left to H2's compaction at the close. */
   private Connection open() throws SQLException {
+    if (!lacksStoreAccess) {
+      Connection connection = openWith(TUNING_OPTIONS + NO_COMPACTION_AT_CLOSE);
+      if (store != null) {
+        return connection;
+      }
+      connection.close();
+    }
+    return openWith(TUNING_OPTIONS);
+  }
+
+  private Connection openWith(String options) throws SQLException {
     Connection connection =
-        connectTo(
-            url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;WRITE_DELAY=0" + TUNING_OPTIONS);
+        connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;WRITE_DELAY=0" + options);
     try (Statement statement = connection.createStatement()) {
       findAndConfigureStore(connection);
       statement.execute("set db_close_delay 0"); // a tool may have stored another in the file
@@ -381,13 +414,14 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
     try {
       if (store != null && !forcesWrites) {
         store.protectCommitsOnDisk();
-        if (store.isForceDue()) {
+        if (hasLastForceFailed || store.isForceDue()) {
           checkpoint(connection, true);
         }
       } else if (store != null && shortensRetention) {
         store.shortenRetention();
       }
-    } catch (SQLException failure) { // H2 has closed the file, which the next send reports
+    } catch (SQLException failure) {
+      // A failed fsync is reported already. Otherwise H2 has closed the file, and a send says so.
       log.debug("The retention of {}.mv.db could not be set", path, failure);
     }
   }
@@ -423,10 +457,26 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
    * @param syncsToDisk whether to write to the disk itself, and not only to the operating system
    */
   void checkpoint(Connection connection, boolean syncsToDisk) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      statement.execute(syncsToDisk ? "checkpoint sync" : "checkpoint");
+    if (syncsToDisk) {
+      forceToDisk(connection);
+    } else {
+      Dialect.execute(connection, "checkpoint");
     }
-    if (syncsToDisk && store != null) {
+  }
+
+  private void forceToDisk(Connection connection) throws SQLException {
+    try {
+      Dialect.execute(connection, "checkpoint sync");
+    } catch (SQLException failure) {
+      hasLastForceFailed = true;
+      throttledLog.warn(
+          "{}. H2 says: {}. Logged at most once a minute",
+          describeFailedForce(),
+          describeFailure(failure));
+      throw failure;
+    }
+    hasLastForceFailed = false;
+    if (store != null) {
       store.recordForce();
     }
   }
@@ -478,8 +528,9 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
         runUninterruptibly(
             () -> {
               try {
+                forceRemainingWrites();
                 if (store != null) {
-                  store.releaseRecentCommits();
+                  store.endRetention();
                 }
                 if (idleConnection != null) {
                   idleConnection.close();
@@ -493,6 +544,17 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
         throw new JdbcStoreException(
             "Closing the file " + path + ".mv.db failed: " + failure.getMessage(), failure, false);
       }
+    }
+  }
+
+  /** H2 would not report a failure of the fsyncs with which it closes the file. */
+  private void forceRemainingWrites() {
+    try {
+      if (!forcesWrites) {
+        forceToDisk(keepOpenConnection);
+      }
+    } catch (SQLException reported) {
+      log.debug("The file {}.mv.db is closed after a failed fsync", path, reported);
     }
   }
 

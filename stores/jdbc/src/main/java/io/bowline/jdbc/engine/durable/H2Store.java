@@ -113,9 +113,12 @@ final class H2Store {
     invoke(setVersionsToKeep, COMMITS_KEPT_FOR_RECOVERY);
   }
 
-  /** Lets H2 free all obsolete commits, so that it can shrink the file when it closes it. */
-  void releaseRecentCommits() throws SQLException {
-    invoke(setVersionsToKeep, 0);
+  /**
+   * Lets the commit with which H2 closes the file free all obsolete ones that recovery does not
+   * need. Otherwise the file of a program that always ends early would grow with each run.
+   */
+  void endRetention() throws SQLException {
+    invoke(setRetentionTime, 0);
   }
 
   /**
