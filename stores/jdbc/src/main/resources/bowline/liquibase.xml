@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Creates Bowline's tables. Include this file: Liquibase would send an included SQL file as one
-     statement, which MariaDB and MySQL refuse. -->
+     statement, which MariaDB and MySQL refuse. A rollback keeps the tables, since they may hold
+     messages. -->
 <databaseChangeLog xmlns="http://www.liquibase.org/xml/ns/dbchangelog"
     xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
     xsi:schemaLocation="http://www.liquibase.org/xml/ns/dbchangelog http://www.liquibase.org/xml/ns/dbchangelog/dbchangelog-4.0.xsd"
@@ -10,12 +11,14 @@
     <sqlFile path="bowline/retry-postgresql.sql" splitStatements="false"/>
     <sqlFile path="bowline/scheduled-postgresql.sql" splitStatements="false"/>
     <sqlFile path="bowline/resend-postgresql.sql" splitStatements="false"/>
+    <rollback/>
   </changeSet>
   <changeSet id="tables-mysql" author="bowline" dbms="mariadb,mysql" runOnChange="true">
     <sqlFile path="bowline/schema-mysql.sql" stripComments="true"/>
     <sqlFile path="bowline/retry-mysql.sql" stripComments="true"/>
     <sqlFile path="bowline/scheduled-mysql.sql" stripComments="true"/>
     <sqlFile path="bowline/resend-mysql.sql" stripComments="true"/>
+    <rollback/>
     <modifySql>
       <replace replace=") character set utf8mb4" with=") engine=InnoDB character set utf8mb4"/>
     </modifySql>
@@ -25,5 +28,6 @@
     <sqlFile path="bowline/retry-h2.sql" splitStatements="false"/>
     <sqlFile path="bowline/scheduled-h2.sql" splitStatements="false"/>
     <sqlFile path="bowline/resend-h2.sql" splitStatements="false"/>
+    <rollback/>
   </changeSet>
 </databaseChangeLog>

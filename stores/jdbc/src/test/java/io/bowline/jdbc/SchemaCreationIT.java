@@ -81,7 +81,7 @@ final class SchemaCreationIT {
     }
   }
 
-  private static void writeToEachTable(DataSource database, Connection open, Dialect dialect)
+  static void writeToEachTable(DataSource database, Connection open, Dialect dialect)
       throws SQLException {
     open.setAutoCommit(false);
     JdbcOutbox.in(database, "shop").append(open, Message.to("orders").key("import"));
