@@ -1,4 +1,4 @@
--- Bowline's table for scheduled sends in MariaDB and MySQL: docs/waiting.md. Each statement may be run again.
+-- Bowline's table for scheduled sends in MariaDB and MySQL. Each statement may be run again.
 -- message_key is the beginning of the SHA-256 of outbox and message id. id is the order of insertion.
 -- due_at and scheduled_at are in milliseconds since 1970, and are compared with the database's clock.
 create table if not exists bowline_outbox_scheduled (

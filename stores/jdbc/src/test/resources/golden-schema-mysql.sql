@@ -2,7 +2,7 @@
 -- A key of 16 bytes is the beginning of the SHA-256 of what names the row, whatever its length;
 -- the columns beside it are for people.
 
--- Who may save what a group has completed of a lane: docs/stores.md.
+-- Who may save what a group has completed of a lane.
 create table if not exists bowline_gap_lane (
   lane_key binary(16) not null,
   topic varchar(255) not null,
@@ -23,7 +23,7 @@ create table if not exists bowline_gap_chain (
   primary key (lane_key, chain_key)
 ) character set utf8mb4;
 
--- Worker ids of Snowflake ids: docs/ids.md. Times are milliseconds since 1970: free_at by the
+-- Worker ids of Snowflake ids. Times are milliseconds since 1970: free_at by the
 -- database's clock, used_up_to by that of whoever had it. Worker -1 is there to be locked.
 create table if not exists bowline_worker_lease (
   name varchar(64) character set ascii collate ascii_bin not null,
@@ -48,7 +48,7 @@ create table if not exists bowline_id_high (
   primary key (high)
 ) character set utf8mb4;
 
--- The last number that was drawn of each key: docs/key-sequences.md. A row that is removed begins
+-- The last number that was drawn of each key. A row that is removed begins
 -- anew with 1.
 create table if not exists bowline_key_sequence (
   sequence_key binary(16) not null,
@@ -72,7 +72,7 @@ create table if not exists bowline_attempt (
   index bowline_attempt_touched (touched_at)
 ) character set utf8mb4;
 
--- Which messages took effect in this database: docs/effects-once.md. done_at is in milliseconds
+-- Which messages took effect in this database. done_at is in milliseconds
 -- since 1970.
 create table if not exists bowline_inbox (
   message_key binary(16) not null,
@@ -85,7 +85,7 @@ create table if not exists bowline_inbox (
   index bowline_inbox_old (group_key, done_at)
 ) character set utf8mb4;
 
--- Which messages took effect, and who is at work on one: docs/effects-once.md. Milliseconds since
+-- Which messages took effect, and who is at work on one. Milliseconds since
 -- 1970 by the database's clock: until_at is when a lease ends, or when the message was done.
 create table if not exists bowline_dedupe (
   message_key binary(16) not null,
@@ -121,7 +121,7 @@ create table if not exists bowline_fence (
   index bowline_fence_touched (touched_at)
 ) character set utf8mb4;
 
--- The chains of which it is written down how much was sent: docs/stores.md. A source is kept whole,
+-- The chains of which it is written down how much was sent. A source is kept whole,
 -- in UTF-8.
 create table if not exists bowline_sent_chain (
   chain_key binary(16) not null,
@@ -143,7 +143,7 @@ create table if not exists bowline_sent_mark (
   index bowline_sent_mark_marked (marked)
 ) character set utf8mb4;
 
--- The last number of each key that took effect: docs/effects-once.md. skipped has numbers that were
+-- The last number of each key that took effect. skipped has numbers that were
 -- passed over; waits_since is in milliseconds since 1970 by the database's clock, 0 if the next
 -- number is not waited for.
 create table if not exists bowline_version (
@@ -164,7 +164,7 @@ create table if not exists bowline_version (
   index bowline_version_waits (group_key, waits_since)
 ) character set utf8mb4;
 
--- Messages that wait for a relay: docs/outbox.md. Those of parked keys lie in lane -1 - lane.
+-- Messages that wait for a relay. Those of parked keys lie in lane -1 - lane.
 -- key_number is below 0 for what was sent before under that number, and is sent again.
 -- message is what is sent, appended_at is in milliseconds since 1970 by the database's clock.
 create table if not exists bowline_outbox (
@@ -214,7 +214,7 @@ create table if not exists bowline_outbox_parked (
   primary key (outbox, line_key)
 ) character set utf8mb4;
 
--- Messages of outboxes that keep what was sent, for a while: docs/outbox.md. sent_at is in
+-- Messages of outboxes that keep what was sent, for a while. sent_at is in
 -- milliseconds since 1970 by the database's clock.
 create table if not exists bowline_outbox_sent (
   id bigint not null auto_increment,

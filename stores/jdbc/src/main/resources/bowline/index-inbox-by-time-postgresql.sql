@@ -1,5 +1,5 @@
 -- Optional: replaces the inbox's primary key by a unique index that begins with the time in the
--- message's id, so that a full inbox writes far less WAL. See docs/operation/growth.md.
+-- message's id, so that a full inbox writes far less WAL.
 -- Run it with psql, outside a transaction, once all consumers have Bowline 1.3 or later.
 -- It may be run again. index-inbox-by-key-postgresql.sql reverses it.
 create unique index concurrently if not exists bowline_inbox_by_time

@@ -1,4 +1,4 @@
--- Bowline's tables for the retry store in PostgreSQL: docs/stores.md. Each statement may be run again.
+-- Bowline's tables for the retry store in PostgreSQL. Each statement may be run again.
 -- A key of 16 bytes is the beginning of a SHA-256. Columns named whole_... hold a text in UTF-8,
 -- whatever its length; the other names are for people. Times are in milliseconds since 1970 by the
 -- database's clock.

@@ -2,7 +2,7 @@
 -- A key of 16 bytes is the beginning of the SHA-256 of what names the row, whatever its length;
 -- the columns beside it are for people.
 
--- Who may save what a group has completed of a lane: docs/stores.md.
+-- Who may save what a group has completed of a lane.
 create table if not exists bowline_gap_lane (
   lane_key binary(16) not null,
   topic varchar(255) not null,
@@ -23,7 +23,7 @@ create table if not exists bowline_gap_chain (
   primary key (lane_key, chain_key)
 );
 
--- Worker ids of Snowflake ids: docs/ids.md. Times are milliseconds since 1970: free_at by the
+-- Worker ids of Snowflake ids. Times are milliseconds since 1970: free_at by the
 -- database's clock, used_up_to by that of whoever had it. Worker -1 is there to be locked.
 create table if not exists bowline_worker_lease (
   name varchar(64) not null,
@@ -48,7 +48,7 @@ create table if not exists bowline_id_high (
   primary key (high)
 );
 
--- The last number that was drawn of each key: docs/key-sequences.md. A row that is removed begins
+-- The last number that was drawn of each key. A row that is removed begins
 -- anew with 1.
 create table if not exists bowline_key_sequence (
   sequence_key binary(16) not null,
@@ -73,7 +73,7 @@ create table if not exists bowline_attempt (
 
 create index if not exists bowline_attempt_touched on bowline_attempt (touched_at);
 
--- Which messages took effect in this database: docs/effects-once.md. done_at is in milliseconds
+-- Which messages took effect in this database. done_at is in milliseconds
 -- since 1970.
 create table if not exists bowline_inbox (
   message_key binary(16) not null,
@@ -87,7 +87,7 @@ create table if not exists bowline_inbox (
 
 create index if not exists bowline_inbox_old on bowline_inbox (group_key, done_at);
 
--- Which messages took effect, and who is at work on one: docs/effects-once.md. Milliseconds since
+-- Which messages took effect, and who is at work on one. Milliseconds since
 -- 1970 by the database's clock: until_at is when a lease ends, or when the message was done.
 create table if not exists bowline_dedupe (
   message_key binary(16) not null,
@@ -126,7 +126,7 @@ create table if not exists bowline_fence (
 
 create index if not exists bowline_fence_touched on bowline_fence (touched_at);
 
--- The chains of which it is written down how much was sent: docs/stores.md. A source is kept whole,
+-- The chains of which it is written down how much was sent. A source is kept whole,
 -- in UTF-8.
 create table if not exists bowline_sent_chain (
   chain_key binary(16) not null,
@@ -150,7 +150,7 @@ create table if not exists bowline_sent_mark (
 
 create index if not exists bowline_sent_mark_marked on bowline_sent_mark (marked);
 
--- The last number of each key that took effect: docs/effects-once.md. skipped has numbers that were
+-- The last number of each key that took effect. skipped has numbers that were
 -- passed over; waits_since is in milliseconds since 1970 by the database's clock, 0 if the next
 -- number is not waited for.
 create table if not exists bowline_version (
@@ -172,7 +172,7 @@ create table if not exists bowline_version (
 
 create index if not exists bowline_version_waits on bowline_version (group_key, waits_since);
 
--- Messages that wait for a relay: docs/outbox.md. Those of parked keys lie in lane -1 - lane.
+-- Messages that wait for a relay. Those of parked keys lie in lane -1 - lane.
 -- key_number is below 0 for what was sent before under that number, and is sent again.
 -- message is what is sent, appended_at is in milliseconds since 1970 by the database's clock.
 create table if not exists bowline_outbox (
@@ -223,7 +223,7 @@ create table if not exists bowline_outbox_parked (
   primary key (outbox, line_key)
 );
 
--- Messages of outboxes that keep what was sent, for a while: docs/outbox.md. sent_at is in
+-- Messages of outboxes that keep what was sent, for a while. sent_at is in
 -- milliseconds since 1970 by the database's clock.
 create table if not exists bowline_outbox_sent (
   id bigint not null generated always as identity,

@@ -10,9 +10,13 @@ import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;
 import io.bowline.jdbc.engine.sql.SchemaScript;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +84,19 @@ final class JdbcSchemaTest {
     assertEquals(
         "jdbc:mariadb://host/db", JdbcUrlRedactor.redactUrl("jdbc:mariadb://me:secret@host/db"));
     assertEquals("jdbc:h2:mem:x", JdbcUrlRedactor.redactUrl("jdbc:h2:mem:x;PASSWORD=secret"));
+  }
+
+  /** Migration tools record a script's checksum, which would change whenever a page moves. */
+  @Test
+  void noScriptNamesAPageOfTheManual() throws IOException {
+    try (Stream<Path> scripts = Files.list(Path.of("src", "main", "resources", "bowline"))) {
+      assertEquals(
+          List.of(),
+          scripts
+              .map(script -> "bowline/" + script.getFileName())
+              .filter(script -> JdbcSchema.readResource(script).contains(".md"))
+              .toList());
+    }
   }
 
   @Test
