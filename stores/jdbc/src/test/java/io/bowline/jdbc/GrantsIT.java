@@ -5,13 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.engine.UnreadableTable;
 import io.bowline.message.Message;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -114,6 +118,25 @@ final class GrantsIT {
     String said =
         String.valueOf(assertThrows(IllegalStateException.class, outbox::pending).getMessage());
     assertTrue(said.contains("grant the rights") && !said.contains(".sql"), said);
+  }
+
+  /** A relay makes these calls at intervals, to find messages that no relay sends. */
+  @Test
+  void lookingAtOtherOutboxesNeedsNoRightToThePlacements() throws Exception {
+    String name = "grants-" + UUID.randomUUID();
+    JdbcOutbox other = JdbcOutbox.in(admin, name);
+    other.beat("relay", Duration.ofMinutes(10));
+    other.inTransaction(connection -> other.append(connection, Message.to("beans")));
+    List<String> withoutPlacements =
+        grants().getOrDefault("JdbcOutbox", List.of()).stream()
+            .filter(grant -> !grant.contains("bowline_gap_chain"))
+            .toList();
+    PlacementStore store =
+        JdbcOutbox.in(account(withoutPlacements), "grants").placements().orElseThrow();
+
+    assertThrows(UnreadableTable.class, store::readAll);
+    assertEquals(1L, store.countRelaysByOutbox().get(name));
+    Patience.until("the message has an age", () -> !store.readLongestWait(name).isZero());
   }
 
   @Test

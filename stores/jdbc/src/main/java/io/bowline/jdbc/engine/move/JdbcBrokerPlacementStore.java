@@ -76,6 +76,9 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
   private final boolean servesAnyRealBroker;
   private final JdbcTransactionRunner transactions;
 
+  /** For the tables of outboxes and retries, whose accounts may have no right to the placements. */
+  private final JdbcTransactionRunner otherTables;
+
   public JdbcBrokerPlacementStore(DataSource database) {
     this(database, false);
   }
@@ -84,6 +87,7 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
     this.servesAnyRealBroker = servesAnyRealBroker;
     this.database = database;
     this.transactions = new JdbcTransactionRunner(database, TABLE);
+    this.otherTables = new JdbcTransactionRunner(database);
   }
 
   @Override
@@ -151,7 +155,7 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
 
   @Override
   public Duration readLongestWait(String outbox) {
-    return transactions.run(
+    return otherTables.run(
         "Reading the oldest message of outbox " + outbox,
         t -> {
           Duration waited = new OutboxRows(t, outbox).countPending(1).oldest();
@@ -165,9 +169,8 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
   @Override
   public long countStoredRetries(String topic, String group) {
     // A service may have none of the tables, and a failing query would enter the database's log.
-    JdbcTransactionRunner anyTables = new JdbcTransactionRunner(database);
-    return anyTables.run("Looking for a retry store", RetryQueueRows.TABLE::isReadable)
-        ? new JdbcRetryKeyAdmin(anyTables, topic, group).summary().messages()
+    return otherTables.run("Looking for a retry store", RetryQueueRows.TABLE::isReadable)
+        ? new JdbcRetryKeyAdmin(otherTables, topic, group).summary().messages()
         : 0;
   }
 
@@ -190,7 +193,7 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
   private <T> List<T> queryIfTableExists(
       String description, JdbcTransactionRunner.TransactionWork<List<T>> query) {
     try {
-      return transactions.run(description, query);
+      return otherTables.run(description, query);
     } catch (JdbcStoreException failure) {
       if (SqlFailureKind.findSqlException(failure)
           .filter(SqlFailureKind::isMissingTable)
@@ -203,7 +206,7 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
 
   @Override
   public Optional<String> findMessageLargerThan(String outbox, String topic, long bytes) {
-    return transactions.run(
+    return otherTables.run(
         "Checking the sizes in outbox " + outbox,
         t ->
             t
