@@ -19,6 +19,7 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /** What an outbox in H2 takes in, and how it lies there. */
 final class JdbcOutboxTest {
@@ -50,6 +51,33 @@ final class JdbcOutboxTest {
       assertTrue(reported.contains("setAutoCommit(false)"), reported);
     }
     assertEquals(0, outbox.pending().rows());
+  }
+
+  @Test
+  void beforeTheFirstRelayTheOldestUnparkedMessageOfAnyLaneIsFoundWithoutSorting()
+      throws Exception {
+    JdbcTemplate sql = new JdbcTemplate(database);
+    int[] lanes = {-1, 17, 31, 0, 17};
+    for (int i = 0; i < lanes.length; i++) {
+      append(outbox, message("k", "1").id("m" + i));
+      sql.update(
+          "update bowline_outbox set lane = ?, appended_at = appended_at - ? where message_id = ?",
+          lanes[i],
+          Duration.ofDays(lanes.length - i).toMillis(),
+          "m" + i);
+    }
+    sql.execute("set query_statistics true");
+
+    assertEquals(4, outbox.pending().oldest().toDays());
+    List<String> ordered =
+        sql.queryForList(
+            "select sql_statement from information_schema.query_statistics"
+                + " where sql_statement like '%appended_at from bowline_outbox where%order by%'"
+                + " and sql_statement not like '%query_statistics%'",
+            String.class);
+    assertEquals(1, ordered.size());
+    String plan = String.valueOf(sql.queryForList("explain " + ordered.get(0)));
+    assertTrue(plan.contains("BOWLINE_OUTBOX_NEXT") && plan.contains("index sorted"), plan);
   }
 
   @Test

@@ -61,6 +61,17 @@ final class OutboxCostIT {
   }
 
   @Test
+  void theAgeOfAnOutboxThatNeverHadARelayIsFoundWithoutReadingABacklog() throws Exception {
+    append(outbox, "older", MANY);
+    JdbcOutbox unserved = JdbcOutbox.in(session.source(), "unserved");
+    append(unserved, "waiting", MANY);
+    Map<String, Runnable> count = Map.of("pending", () -> unserved.pending(1));
+    assertEquals(Map.of(), session.readingMoreThan(MAX_ROWS_READ, count));
+    session.analyze();
+    assertEquals(Map.of(), session.readingMoreThan(MAX_ROWS_READ, count));
+  }
+
+  @Test
   void aHealthyMessageCostsNoMoreBesideManyParkedKeys() throws Exception {
     parkMany();
     assertNoCallReadsMuch();

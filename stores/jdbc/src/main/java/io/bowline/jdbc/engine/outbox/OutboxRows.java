@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.LongStream;
 
 /** Counts and moves the waiting messages of an outbox, in one transaction. */
 public final class OutboxRows {
@@ -36,9 +38,11 @@ public final class OutboxRows {
       "select min(x.first_at) from (select (%s) as first_at from bowline_outbox_lane l"
           + " where l.outbox = ?) x";
 
-  /** Selects the oldest append time while no relay has created the lanes yet. */
-  private static final String SELECT_OLDEST_BEFORE_LANES_EXIST =
-      "select appended_at from bowline_outbox where outbox = ? and lane >= 0 order by id";
+  private static final String SELECT_ROWS_FROM_LANE =
+      "select lane, appended_at from bowline_outbox where outbox %s and lane >= ?"
+          + ORDER_BY_LANE_INDEX;
+
+  private record FirstRow(int lane, long appendedAtMillis) {}
 
   private final Transaction transaction;
   private final String outboxName;
@@ -84,9 +88,7 @@ public final class OutboxRows {
             : transaction.queryLong(
                 withFirstRowOfLaneSubquery(dialect, SELECT_OLDEST_APPEND_TIME), outboxName);
     if (rows > 0 && oldest == 0 && !new OutboxLeaseRows(transaction, outboxName).hasLanes()) {
-      oldest =
-          transaction.queryLong(
-              dialect.withLimit(SELECT_OLDEST_BEFORE_LANES_EXIST, "1"), outboxName);
+      oldest = findOldestAppendTimeBeforeLanesExist();
     }
     Duration age =
         Duration.ofMillis(oldest == 0 ? 0 : Math.max(0, transaction.queryNowMillis() - oldest));
@@ -95,6 +97,26 @@ public final class OutboxRows {
       ParkedKeySql.ROWS_BY_KEY_INDEX.warnOnceIfMissing(transaction);
     }
     return new Pending(rows, age, parked);
+  }
+
+  /** Reads the first row of each lane that has any, and returns 0 if none has. */
+  private long findOldestAppendTimeBeforeLanesExist() throws SQLException {
+    LongStream.Builder appendTimes = LongStream.builder();
+    Optional<FirstRow> first = findFirstRowFromLane(0);
+    while (first.isPresent()) {
+      appendTimes.add(first.get().appendedAtMillis);
+      first = findFirstRowFromLane(first.get().lane + 1);
+    }
+    return appendTimes.build().min().orElse(0);
+  }
+
+  private Optional<FirstRow> findFirstRowFromLane(int lane) throws SQLException {
+    return transaction.queryFirst(
+        withOutboxConditionAndLimit(transaction.dialect(), SELECT_ROWS_FROM_LANE),
+        row -> new FirstRow(row.getInt(1), row.getLong(2)),
+        outboxName,
+        lane,
+        1);
   }
 
   /** How many messages wait, counted up to a limit. */
