@@ -3,6 +3,7 @@ package io.bowline.mongodb.engine.inbox;
 
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.RowKeyDigest;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -41,7 +42,9 @@ final class ConflictDurationTracker {
     }
   }
 
+  /** A replayed dead letter keeps its id, but its time begins again. */
   private static ByteBuffer messageDigest(Received message) {
-    return ByteBuffer.wrap(RowKeyDigest.of(message.topic(), message.id()));
+    String replays = message.headers().getOrDefault(DeadLetterHeaders.REPLAYS, "0");
+    return ByteBuffer.wrap(RowKeyDigest.of(message.topic(), message.id(), replays));
   }
 }
