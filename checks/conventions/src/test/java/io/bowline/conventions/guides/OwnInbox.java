@@ -44,7 +44,9 @@ final class OwnInbox {
   }
 
   static boolean recordIfNew(Connection connection, String digest) throws SQLException {
-    try (var query = connection.prepareStatement("select 1 from processed where digest = ?")) {
+    // Without the cast, SQL Server gets an nvarchar, and may scan the table.
+    String sql = "select 1 from processed where digest = cast(? as char(64))";
+    try (var query = connection.prepareStatement(sql)) {
       query.setString(1, digest);
       if (query.executeQuery().next()) {
         return false;
