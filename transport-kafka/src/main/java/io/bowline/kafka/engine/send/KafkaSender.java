@@ -103,10 +103,10 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
   private @Nullable KafkaProducerSession retiringClient;
   private @Nullable Throwable lastRetirementCause;
   private long earliestReopenNanos;
+  private boolean checksDeadlines;
 
   /**
-   * Creates a sender and starts its periodic check of deadlines. The producer is opened at its
-   * first use.
+   * Creates a sender. Its producer and its periodic check of deadlines start at its first use.
    *
    * @param onUnreachableTopic receives a topic whose partitions the producer does not know
    * @param compressingSender takes copies that are too large, and is closed with this; null to
@@ -130,12 +130,6 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
     fullBufferTracker = new FullBufferTracker(config.events(), nanoClock);
     connection = new KafkaConnectionTracker(config.events());
     earliestReopenNanos = System.nanoTime();
-    long every =
-        Math.max(
-            1,
-            Math.min(
-                MAX_DEADLINE_CHECK_INTERVAL.toMillis(), config.confirmTimeout().toMillis() / 10));
-    var unused = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::checkDeadlines);
   }
 
   public CompletableFuture<Receipt> send(Outgoing message) {
@@ -264,8 +258,21 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
         LOG.info("Opened a new Kafka producer for {} in place of the last one", config.address());
       }
       activeClient = opened;
+      startDeadlineChecksOnce();
     }
     return activeClient;
+  }
+
+  private void startDeadlineChecksOnce() {
+    if (!checksDeadlines) {
+      checksDeadlines = true;
+      long every =
+          Math.max(
+              1,
+              Math.min(
+                  MAX_DEADLINE_CHECK_INTERVAL.toMillis(), config.confirmTimeout().toMillis() / 10));
+      var unused = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::checkDeadlines);
+    }
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,7 @@ public final class RabbitPublisher implements PublishLane.TimeoutFailureFactory 
   private final PublishLoop loop;
   private final Thread thread;
   private final ScheduledExecutorService timer;
+  private final AtomicBoolean checksDeadlines = new AtomicBoolean();
   private volatile boolean closed;
 
   public RabbitPublisher(
@@ -72,7 +74,13 @@ public final class RabbitPublisher implements PublishLane.TimeoutFailureFactory 
 
   public void start() {
     thread.start();
-    var unused = Threads.repeat(timer, DEADLINE_CHECK_INTERVAL, this::checkDeadlines);
+  }
+
+  /** Waits for the first send, so that a service that only consumes is not woken for nothing. */
+  private void startDeadlineChecksOnce() {
+    if (!checksDeadlines.get() && !checksDeadlines.getAndSet(true)) {
+      var unused = Threads.repeat(timer, DEADLINE_CHECK_INTERVAL, this::checkDeadlines);
+    }
   }
 
   /**
@@ -85,6 +93,7 @@ public final class RabbitPublisher implements PublishLane.TimeoutFailureFactory 
     if (objection != null) {
       return CompletableFuture.failedFuture(objection);
     }
+    startDeadlineChecksOnce();
     long now = System.nanoTime();
     int size = message.body().length;
     String full = outstandingLimit.acquireOrDescribeLimit(size);

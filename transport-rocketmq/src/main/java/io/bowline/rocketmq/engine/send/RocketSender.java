@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Sends each message once and determines its outcome.
@@ -49,6 +50,7 @@ public final class RocketSender {
   private final ScheduledExecutorService deadlineTimer =
       Threads.newTimer("bowline-rocketmq-deadlines", 1, Duration.ofMinutes(1));
 
+  private final AtomicBoolean checksDeadlines = new AtomicBoolean();
   private volatile boolean closed;
 
   public RocketSender(
@@ -58,6 +60,13 @@ public final class RocketSender {
     this.producer = producer;
     normalTopics = new NormalTopicTracker(messageConverter.serviceProvider());
     pacer = new RocketSendPacer<>(settings.confirmTimeout(), System.nanoTime());
+  }
+
+  /** Waits for the first send, so that a service that only consumes is not woken for nothing. */
+  private void startDeadlineChecksOnce() {
+    if (checksDeadlines.get() || checksDeadlines.getAndSet(true)) {
+      return;
+    }
     long every =
         Math.max(
             1,
@@ -85,6 +94,7 @@ public final class RocketSender {
       callback.failed(toSendFailure(message, e));
       return;
     }
+    startDeadlineChecksOnce();
     SendTicket<RocketSend> ticket =
         pacer.add(send, message.topic(), message.lane(), message.body().length, System.nanoTime());
     sendsByKey.startOrEnqueue(message, ended -> onEarlierKeySendsEnded(ticket, ended));
