@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import io.bowline.engine.LogSafeText;
+
 /**
  * The reason of a dead letter that no handler has processed: an earlier message of its key was
  * dead-lettered, and {@link ConsumerBuilder#parkKey} keeps the order. The dead letter has the name
@@ -16,7 +18,9 @@ public final class KeyParked extends RuntimeException {
    */
   public KeyParked(String deadLetteredMessageId) {
     super(
-        "It follows message " + deadLetteredMessageId + " of its key, which was dead-lettered",
+        "It follows message "
+            + LogSafeText.formatName(deadLetteredMessageId)
+            + " of its key, which was dead-lettered",
         null,
         false,
         false);

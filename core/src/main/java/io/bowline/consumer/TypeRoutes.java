@@ -106,7 +106,11 @@ public final class TypeRoutes<H> {
     }
     throw new Unprocessable(
         "Message %s of %s has %s, and there are handlers only for %s. Add a handler, or let the sender name one of these"
-            .formatted(message.id(), message.topic(), describeType(type), handlersByType.keySet()));
+            .formatted(
+                LogSafeText.formatName(message.id()),
+                message.topic(),
+                describeType(type),
+                handlersByType.keySet()));
   }
 
   private static String describeType(@Nullable String type) {

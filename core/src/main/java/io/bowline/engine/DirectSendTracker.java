@@ -84,7 +84,7 @@ public final class DirectSendTracker {
               + " message back, and a retry sends another one. Append it to an outbox, in Spring"
               + " the TransactionalOutbox, instead of sending it by a producer or the"
               + " BowlineSender",
-          topic,
+          LogSafeText.formatName(topic),
           count);
     }
   }

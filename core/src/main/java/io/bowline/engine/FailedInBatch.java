@@ -17,7 +17,7 @@ public final class FailedInBatch extends RuntimeException {
   /** Reports that the batch failed at the message with this id and position in its lane. */
   public FailedInBatch(String failedMessageId, String failedMessagePosition, Throwable cause) {
     super(
-        "The batch failed at message " + LogSafeText.escape(failedMessageId) + ": " + cause,
+        "The batch failed at message " + LogSafeText.formatName(failedMessageId) + ": " + cause,
         cause,
         true,
         false);

@@ -16,9 +16,9 @@ public final class FailedSendLog {
       log.warn(
           "A message to topic {} was not confirmed ({} so far), and is not sent again. Unless the"
               + " caller checks the result of the send, it may be lost: do that, or use an outbox",
-          LogSafeText.escape(topic),
+          LogSafeText.formatName(topic),
           count,
-          failure);
+          LogSafeText.escapeFailure(failure));
     }
   }
 }

@@ -10,16 +10,38 @@ import org.jspecify.annotations.Nullable;
 public final class LogSafeText {
   private static final int MAX_LISTED_ITEMS = 10;
 
+  /** In code points. It is above the 255 that brokers and stores allow for most names. */
+  private static final int MAX_NAME_LENGTH = 300;
+
+  /** In code points. */
+  private static final int MAX_TEXT_LENGTH = 2_000;
+
   private LogSafeText() {}
 
+  /** A topic, key, id, type or other name, cut and {@linkplain #escape escaped}. */
+  public static String formatName(@Nullable Object name) {
+    return truncateAndEscape(String.valueOf(name), MAX_NAME_LENGTH);
+  }
+
+  /** A sentence that may have several names in it, cut and {@linkplain #escape escaped}. */
+  public static String formatText(@Nullable Object text) {
+    return truncateAndEscape(String.valueOf(text), MAX_TEXT_LENGTH);
+  }
+
   /**
-   * The first ten items in brackets, {@linkplain #escape escaped}, and the number of the others.
+   * The failure itself, or a copy if its message or that of a cause must be cut or escaped. Only
+   * for logging.
    */
+  public static Throwable escapeFailure(Throwable failure) {
+    return LogSafeFailure.of(failure);
+  }
+
+  /** The first ten items in brackets, each as a name, and the number of the others. */
   public static String formatList(List<?> items) {
     int more = items.size() - MAX_LISTED_ITEMS;
     return items.stream()
         .limit(MAX_LISTED_ITEMS)
-        .map(LogSafeText::escape)
+        .map(LogSafeText::formatName)
         .collect(Collectors.joining(", ", "[", more > 0 ? " and " + more + " more]" : "]"));
   }
 

@@ -57,6 +57,6 @@ public final class ScheduledSends {
     return new IllegalArgumentException(
         ("Message %s was not scheduled, since one with this id is scheduled in outbox %s already:"
                 + " reschedule or cancel that one, or use another id")
-            .formatted(id, outbox));
+            .formatted(LogSafeText.formatName(id), outbox));
   }
 }

@@ -163,11 +163,11 @@ public record Gap(
     return "Gap["
         + state
         + ", topic="
-        + chain.topic
+        + LogSafeText.formatName(chain.topic)
         + ", group="
         + chain.group
         + ", source="
-        + LogSafeText.escape(chain.source)
+        + LogSafeText.formatName(chain.source)
         + ", epoch="
         + Long.toHexString(chain.epoch)
         + ", lane="

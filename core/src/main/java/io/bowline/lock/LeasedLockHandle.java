@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.lock;
 
+import io.bowline.engine.LogSafeText;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -91,7 +92,7 @@ final class LeasedLockHandle implements HeldLock {
         "The lock of {} with token {} was lost, because {}. Stop the work under it, take the lock"
             + " again, and read again. A fence refuses this token only once a later holder has"
             + " passed that fence",
-        name(),
+        LogSafeText.formatName(name()),
         token(),
         why);
     waiting.forEach(this::callListener);
@@ -101,7 +102,10 @@ final class LeasedLockHandle implements HeldLock {
     try {
       listener.run();
     } catch (RuntimeException failure) {
-      log.warn("A listener for the loss of the lock of {} failed", name(), failure);
+      log.warn(
+          "A listener for the loss of the lock of {} failed",
+          LogSafeText.formatName(name()),
+          failure);
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.lock;
 
 import io.bowline.engine.Backoff;
 import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
@@ -194,7 +195,7 @@ public final class LeasedLocks implements KeyLock {
         renewalFailureLogged = true;
         log.warn(
             "The lock of {} could not be renewed; retrying until it expires in {} ms",
-            lease.name(),
+            LogSafeText.formatName(lease.name()),
             TimeUnit.NANOSECONDS.toMillis(lease.remainingNanos()),
             failure);
       }
@@ -262,7 +263,7 @@ public final class LeasedLocks implements KeyLock {
   private void warnOfFailedRelease(LockLease lease, RuntimeException failure) {
     log.warn(
         "The lock of {} could not be released; its lease ends within {}",
-        lease.name(),
+        LogSafeText.formatName(lease.name()),
         leaseDuration,
         failure);
   }

@@ -259,7 +259,7 @@ public final class Message {
     if (!name.chars().allMatch(c -> c > ' ' && c < 127)) {
       throw new IllegalArgumentException(
           "Header name '"
-              + LogSafeText.escape(name)
+              + LogSafeText.formatName(name)
               + "': only printable ASCII without spaces is carried by every"
               + " broker");
     }
@@ -379,11 +379,11 @@ public final class Message {
   @Override
   public String toString() {
     return "Message[topic="
-        + topicIdAndKey.topic
+        + LogSafeText.formatName(topicIdAndKey.topic)
         + ", key="
-        + LogSafeText.escape(topicIdAndKey.key)
+        + LogSafeText.formatName(topicIdAndKey.key)
         + ", headers="
-        + headers.keySet()
+        + LogSafeText.formatText(headers.keySet())
         + ", body="
         + body.length
         + " bytes]";

@@ -463,15 +463,15 @@ public final class Received {
   @Override
   public String toString() {
     return "Received[id="
-        + LogSafeText.escape(id())
+        + LogSafeText.formatName(id())
         + ", topic="
-        + topic()
+        + LogSafeText.formatName(topic())
         + ", lane="
         + origin().lane
         + ", position="
         + origin().position
         + ", key="
-        + LogSafeText.escape(key)
+        + LogSafeText.formatName(key)
         + ", attempt="
         + attempt
         + "]";

@@ -20,9 +20,9 @@ public final class Undecodable extends RuntimeException {
   public Undecodable(Received message, String problem) {
     super(
         "Message "
-            + LogSafeText.escape(message.id())
+            + LogSafeText.formatName(message.id())
             + " of "
-            + message.topic()
+            + LogSafeText.formatName(message.topic())
             + " lane "
             + message.origin().lane()
             + " position "

@@ -77,15 +77,15 @@ public record Outgoing(
   @Override
   public String toString() {
     return "Outgoing[id="
-        + LogSafeText.escape(messageId)
+        + LogSafeText.formatName(messageId)
         + ", topic="
-        + topic
+        + LogSafeText.formatName(topic)
         + ", lane="
         + lane
         + ", key="
-        + LogSafeText.escape(key)
+        + LogSafeText.formatName(key)
         + ", headers="
-        + headers.keySet()
+        + LogSafeText.formatText(headers.keySet())
         + ", body="
         + body.length
         + " bytes]";

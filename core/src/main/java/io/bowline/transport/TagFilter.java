@@ -60,7 +60,7 @@ public final class TagFilter {
     String objection = findPatternError(Names.required("pattern of tags", pattern));
     if (objection != null) {
       throw new IllegalArgumentException(
-          "Pattern of tags '%s': %s".formatted(LogSafeText.escape(pattern), objection));
+          "Pattern of tags '%s': %s".formatted(LogSafeText.formatName(pattern), objection));
     }
     return pattern;
   }

@@ -59,7 +59,7 @@ public record TransportConfig(
                     "In {}, what follows the second ? is a part of the value of {}. If it is a"
                         + " setting, write & instead",
                     address,
-                    LogSafeText.escape(name));
+                    LogSafeText.formatName(name));
               }
             });
     return new TransportConfig(

@@ -14,6 +14,7 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.message.Undecodable;
 import io.bowline.transport.Await;
+import io.bowline.transport.Outgoing;
 import io.bowline.transport.ScriptedSubscription;
 import java.time.Instant;
 import java.util.List;
@@ -40,6 +41,21 @@ final class LoggedTextTest {
                 chain, 1, 1, List.of(new Gap.KeyNumbers(TEXT, 1, 1)), Instant.EPOCH, Gap.State.GAP))
         .map(Object::toString)
         .forEach(text -> assertTrue(text.contains("forged") && !text.contains("\n"), text));
+  }
+
+  @Test
+  void descriptionsOfMessagesEscapeAndCutEachName() {
+    String name = TEXT + "x".repeat(10_000);
+    Received received =
+        Received.of(new Received.Origin(name, 0, "1", name), name, Map.of(), new byte[0]);
+    Stream.of(
+            received,
+            Message.to(name).key(name),
+            new Outgoing(name, name, 0, name, Map.of(name, ""), new byte[0]),
+            new Undecodable(received, "not JSON"),
+            new KeyParked(name))
+        .map(Object::toString)
+        .forEach(text -> assertTrue(text.length() < 4_000 && !text.contains("\n"), text));
   }
 
   @Test

@@ -2,6 +2,7 @@
 package io.bowline.producer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.LoggedLines;
@@ -35,6 +36,18 @@ final class FailedSendLogTest {
     sendAndAnswer(builder.open(), sent -> sent.fail(Verdict.REFUSED));
     assertEquals(1, log.with(topic + " ended REJECTED").size());
     assertEquals(List.of(), log.with("hunter2"));
+  }
+
+  @Test
+  void usersTextIsEscapedAndCutInTheFailureToo() {
+    String forged = "\nERROR forged" + "x".repeat(5_000);
+    try (ReliableProducer producer = builder.open()) {
+      var unused = producer.send(Message.to(topic + forged).key(forged).id("a" + forged));
+    }
+    String logged = log.with(topic).get(0);
+    assertTrue(logged.contains("with key \\x0aERROR forged"), logged);
+    assertFalse(logged.contains("\nERROR"), logged);
+    assertFalse(logged.contains("x".repeat(2_000)), logged);
   }
 
   @Test

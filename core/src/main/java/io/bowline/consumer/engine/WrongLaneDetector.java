@@ -70,6 +70,6 @@ final class WrongLaneDetector {
             + " of an older version. Logged at most once a minute",
         message,
         lanes,
-        LogSafeText.escape(message.stamp().orElseThrow().source()));
+        LogSafeText.formatName(message.stamp().orElseThrow().source()));
   }
 }

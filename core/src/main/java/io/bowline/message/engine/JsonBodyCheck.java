@@ -84,7 +84,7 @@ public final class JsonBodyCheck {
                     + " missing too. It is handled as it is. Check that sender and receiver name"
                     + " the fields alike, and have the same naming strategy. Logged once for each"
                     + " type",
-                LogSafeText.escape(message.id()),
+                LogSafeText.formatName(message.id()),
                 message.topic(),
                 key,
                 event.getClass().getName());

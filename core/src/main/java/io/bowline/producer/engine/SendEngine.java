@@ -219,7 +219,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
         && HandlerCallContext.readsFromBroker(broker.config().address().toString())) {
       throw new IllegalArgumentException(
           "Message %s is not sent: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
-              .formatted(LogSafeText.truncateAndEscape(id, 200), message.topic()));
+              .formatted(
+                  LogSafeText.truncateAndEscape(id, 200), LogSafeText.formatName(message.topic())));
     }
   }
 

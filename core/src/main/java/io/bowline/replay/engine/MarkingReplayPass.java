@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.Received;
 import io.bowline.replay.ReplayProgress.Step;
 import io.bowline.replay.ReplayReport.Fate;
@@ -141,7 +142,7 @@ final class MarkingReplayPass {
         tally.countUnacknowledged();
         recordFailure(
             "dead letter %s may stay, as its mark was not confirmed: %s"
-                .formatted(letters.get(i).id(), failure));
+                .formatted(LogSafeText.formatName(letters.get(i).id()), failure));
       }
     }
   }

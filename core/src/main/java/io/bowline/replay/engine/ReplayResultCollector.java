@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.replay.DiscardReport;
@@ -71,7 +72,9 @@ final class ReplayResultCollector {
   /** Notes why a topic refused a letter, if it is the first such one. */
   void recordRefusal(@Nullable Throwable failure) {
     if (firstRefusal == null && failure != null) {
-      firstRefusal = "Refused dead letters stay. The first refusal: " + failure.getMessage();
+      firstRefusal =
+          "Refused dead letters stay. The first refusal: "
+              + LogSafeText.formatText(failure.getMessage());
       log.warn("Replay of {} for {}: {}", request.topic(), request.group(), firstRefusal);
     }
   }

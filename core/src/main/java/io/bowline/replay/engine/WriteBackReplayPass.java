@@ -323,7 +323,7 @@ final class WriteBackReplayPass implements LaneListener {
           "Dead letter {} of {} for {} in lane {} follows a newer one of its key: an earlier replay"
               + " wrote it back and did not complete, or ran while the key failed. Check the state"
               + " of that key. The report counts further such letters",
-          LogSafeText.escape(letter.received().id()),
+          LogSafeText.formatName(letter.received().id()),
           request.topic(),
           request.group(),
           letter.delivery().lane());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.lease.LeaseOwnerCodec;
@@ -164,7 +165,7 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   @Override
   public boolean renew(LockLease lease, Duration leaseDuration) {
     return transactions.run(
-        "Renewing the lock of " + lease.name(),
+        "Renewing the lock of " + LogSafeText.formatName(lease.name()),
         transaction -> {
           transaction.requireDurableCommit();
           long end = transaction.queryNowMillis() + leaseDuration.toMillis();
@@ -175,7 +176,7 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   @Override
   public void giveBack(LockLease lease) {
     transactions.run(
-        "Releasing the lock of " + lease.name(),
+        "Releasing the lock of " + LogSafeText.formatName(lease.name()),
         transaction ->
             updateLeaseEndIfOwner(transaction, lease, RELEASE_LOCK, transaction.queryNowMillis()));
   }

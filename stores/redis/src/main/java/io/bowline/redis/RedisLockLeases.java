@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
@@ -126,7 +127,7 @@ public final class RedisLockLeases implements LockLeases {
   public boolean renew(LockLease lease, Duration leaseDuration) {
     List<Object> result =
         redis.runScript(
-            "Renewing the lock of " + lease.name(),
+            "Renewing the lock of " + LogSafeText.formatName(lease.name()),
             RENEW_LEASE,
             redisKeysOfLock(lease.name()),
             lease.owner(),
@@ -138,7 +139,7 @@ public final class RedisLockLeases implements LockLeases {
   @Override
   public void giveBack(LockLease lease) {
     redis.runScript(
-        "Releasing the lock of " + lease.name(),
+        "Releasing the lock of " + LogSafeText.formatName(lease.name()),
         RELEASE_LOCK,
         redisKeysOfLock(lease.name()),
         lease.owner());

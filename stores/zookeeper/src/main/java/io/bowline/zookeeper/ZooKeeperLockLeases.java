@@ -2,6 +2,7 @@
 package io.bowline.zookeeper;
 
 import io.bowline.engine.Durations;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
@@ -176,7 +177,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
     if (held == null || !held.maySessionBeAlive()) {
       return false;
     }
-    String what = "Renewing the lock of " + lease.name();
+    String what = "Renewing the lock of " + LogSafeText.formatName(lease.name());
     if (!nodes.isConnected()) {
       throw notConnectedError(what);
     }
@@ -200,7 +201,8 @@ public final class ZooKeeperLockLeases implements LockLeases {
     if (held == null || !held.maySessionBeAlive()) {
       return; // a node goes with its session, and a failed take() deletes its own
     }
-    nodes.deleteAndAwait("Releasing the lock of " + lease.name(), held.path);
+    nodes.deleteAndAwait(
+        "Releasing the lock of " + LogSafeText.formatName(lease.name()), held.path);
   }
 
   /**

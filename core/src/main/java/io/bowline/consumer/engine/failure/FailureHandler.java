@@ -216,7 +216,7 @@ public final class FailureHandler {
                       + " retried in {}. Logged at most once a minute. {}",
                   inFlight.describeForLog(),
                   format(delay),
-                  LogSafeText.escape(failure.getMessage()),
+                  LogSafeText.formatText(failure.getMessage()),
                   failure));
     }
   }

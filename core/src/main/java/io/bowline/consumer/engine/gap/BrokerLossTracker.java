@@ -204,7 +204,7 @@ final class BrokerLossTracker {
     if (!open) {
       return Dismissal.NOT_OPEN;
     }
-    log.info("Gap dismissed: {}. Reason: {}", gap, LogSafeText.escape(reason));
+    log.info("Gap dismissed: {}. Reason: {}", gap, LogSafeText.formatText(reason));
     reporter.countAndNotifyListener(closed);
     return Dismissal.DISMISSED;
   }

@@ -92,7 +92,7 @@ final class GapReporter {
         numbers.absentCount(),
         numbers.first(),
         numbers.last(),
-        LogSafeText.escape(numbers.chain()));
+        LogSafeText.formatText(numbers.chain()));
   }
 
   private void reportForgottenEpoch(GapEvent.ChainStateExpired run) {
@@ -102,7 +102,7 @@ final class GapReporter {
             + " producer, whose state may have been removed after many newer runs. Logged at most"
             + " once a minute",
         run.number(),
-        LogSafeText.escape(run.chain()));
+        LogSafeText.formatText(run.chain()));
   }
 
   private void reportDroppedGap(GapEvent.GapEvicted dropped) {
@@ -128,7 +128,7 @@ final class GapReporter {
 
   /** Reports a producer that stopped without being closed. */
   void report(Silence silence) {
-    log.warn("A producer stopped without being closed: {}", LogSafeText.escape(silence));
+    log.warn("A producer stopped without being closed: {}", LogSafeText.formatText(silence));
     GapListener to = listener;
     if (to != null) {
       callListenerAsync(() -> to.onSilence(silence), silence);

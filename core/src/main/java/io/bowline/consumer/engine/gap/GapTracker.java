@@ -497,7 +497,8 @@ public final class GapTracker {
       request.complete(request.isRequeued() ? Dismissal.DISMISSED : Dismissal.NOT_OPEN);
       return;
     }
-    log.info("Gap dismissed: {}. Reason: {}", request.gap(), LogSafeText.escape(request.reason()));
+    log.info(
+        "Gap dismissed: {}. Reason: {}", request.gap(), LogSafeText.formatText(request.reason()));
     detector.takeGapEvents(clock.millis()).forEach(reporter::report);
     if (savesBeforeAcknowledging && progressSaver != null) {
       unsavedDismissals.add(new UnsavedDismissal(request, progressSaver.claimOf(lane)));

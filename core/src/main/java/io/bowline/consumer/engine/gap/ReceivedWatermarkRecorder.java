@@ -61,7 +61,7 @@ public final class ReceivedWatermarkRecorder {
         throttledLog.warn(
             "The log of what {} sent to {} cannot be written; the next watermark repeats the"
                 + " value. Messages are not affected. Logged at most once a minute",
-            LogSafeText.escape(marks.get(0).chain().source()),
+            LogSafeText.formatName(marks.get(0).chain().source()),
             marks.get(0).chain().topic(),
             failure);
       }

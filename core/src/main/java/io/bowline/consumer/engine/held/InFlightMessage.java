@@ -230,9 +230,9 @@ public final class InFlightMessage {
   /** Describes the message for logs by its id, topic, lane, position and group. */
   public String describeForLog() {
     return "Message "
-        + LogSafeText.escape(message.id())
+        + LogSafeText.formatName(message.id())
         + " of "
-        + message.topic()
+        + LogSafeText.formatName(message.topic())
         + " lane "
         + message.origin().lane()
         + " position "

@@ -332,7 +332,7 @@ final class StoredRetryRunner {
               log.warn(
                   "Message {} of group {} cannot be read from the retry store, and its key waits."
                       + " Logged at most once a minute",
-                  LogSafeText.escape(row.content().id()),
+                  LogSafeText.formatName(row.content().id()),
                   parts.group(),
                   unreadable));
     }

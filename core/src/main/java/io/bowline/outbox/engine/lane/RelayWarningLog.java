@@ -92,8 +92,8 @@ public final class RelayWarningLog {
               + " logical replication, and its sequences need setval: see docs/operation/outbox.md."
               + " It is sent all the same; a version guard dead-letters it unless it is a"
               + " duplicate. Logged at most once a minute",
-          LogSafeText.escape(OutboxRowAccessors.messageId(row)),
-          row.message().topic(),
+          LogSafeText.formatName(OutboxRowAccessors.messageId(row)),
+          LogSafeText.formatName(row.message().topic()),
           outbox,
           row.number());
     }
@@ -108,7 +108,7 @@ public final class RelayWarningLog {
         destination,
         outbox,
         lane,
-        failure);
+        LogSafeText.escapeFailure(failure));
   }
 
   void logParked(int lane, RefusedRow refused) {
@@ -117,11 +117,11 @@ public final class RelayWarningLog {
         "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
             + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
             + " once a minute. {}",
-        LogSafeText.escape(OutboxRowAccessors.messageId(refused.row())),
-        refused.row().message().topic(),
+        LogSafeText.formatName(OutboxRowAccessors.messageId(refused.row())),
+        LogSafeText.formatName(refused.row().message().topic()),
         outbox,
         lane,
-        refused.reason());
+        LogSafeText.formatText(refused.reason()));
   }
 
   public void logLanesLostToOtherRelay(List<Integer> lanes) {

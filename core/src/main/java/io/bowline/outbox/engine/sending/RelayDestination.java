@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine.sending;
 
 import io.bowline.engine.Backoff;
+import io.bowline.engine.LogSafeText;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import java.util.concurrent.TimeUnit;
@@ -235,6 +236,8 @@ public final class RelayDestination implements KeyOrDestination {
 
   @Override
   public String toString() {
-    return lane < 0 ? "topic " + topic : "lane " + lane + " of topic " + topic;
+    return lane < 0
+        ? "topic " + LogSafeText.formatName(topic)
+        : "lane " + lane + " of topic " + LogSafeText.formatName(topic);
   }
 }

@@ -93,7 +93,7 @@ public record RelaySendStall(
         messageId == null
             ? "Messages to " + destination
             : "Message "
-                + LogSafeText.escape(messageId)
+                + LogSafeText.formatName(messageId)
                 + " to "
                 + destination
                 + " and later ones of its key";

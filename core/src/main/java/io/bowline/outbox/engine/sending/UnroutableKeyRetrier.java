@@ -76,7 +76,7 @@ public final class UnroutableKeyRetrier {
                 message.topic(),
                 tag.isEmpty()
                     ? "messages without a tag"
-                    : "the tag '" + LogSafeText.escape(tag) + "'");
+                    : "the tag '" + LogSafeText.formatName(tag) + "'");
   }
 
   /** Probes missing routes, and resumes the keys of those whose last probe was not refused. */
@@ -95,7 +95,7 @@ public final class UnroutableKeyRetrier {
     log.info(
         "Outbox {} unparks the keys with this reason, since a probe was not refused: {}",
         outboxLabel,
-        reason);
+        LogSafeText.formatText(reason));
     boolean progress = true;
     while (progress) {
       List<Parked> keys = store.parkedFor(reason, KEYS_PER_QUERY, KEYS_PER_QUERY);

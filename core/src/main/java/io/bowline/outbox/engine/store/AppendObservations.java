@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.store;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.Message;
 import io.bowline.telemetry.Messaging;
 import io.bowline.telemetry.Telemetry;
@@ -92,7 +93,10 @@ public final class AppendObservations {
     try {
       return message.headers(headers);
     } catch (RuntimeException notCarried) { // no value, or a header name that brokers do not carry
-      log.debug("The trace headers of message {} could not be added", message.id(), notCarried);
+      log.debug(
+          "The trace headers of message {} could not be added",
+          LogSafeText.formatName(message.id()),
+          notCarried);
       return message;
     }
   }

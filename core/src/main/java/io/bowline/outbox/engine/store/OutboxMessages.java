@@ -40,7 +40,10 @@ public final class OutboxMessages {
         message.topic(), id, message.headers(), message.tag().orElse(null))) {
       throw new IllegalArgumentException(
           "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
-              .formatted(LogSafeText.truncateAndEscape(id, 200), outboxName, message.topic()));
+              .formatted(
+                  LogSafeText.truncateAndEscape(id, 200),
+                  outboxName,
+                  LogSafeText.formatName(message.topic())));
     }
     return message.id().isPresent() ? message : message.id(id);
   }

@@ -120,7 +120,7 @@ final class SendDispatcher {
                 "A watermark of lane {} of {} was not confirmed; the next one says the same."
                     + " Logged at most once a minute",
                 laneId.lane(),
-                laneId.topic(),
+                LogSafeText.formatName(laneId.topic()),
                 failure);
             reportResult(false);
           });
@@ -148,9 +148,9 @@ final class SendDispatcher {
     outcomes.countRetry(send);
     log.debug(
         "Message {} is sent again after try {}",
-        LogSafeText.escape(send.id),
+        LogSafeText.formatName(send.id),
         send.attempts.count(),
-        failure);
+        LogSafeText.escapeFailure(failure));
   }
 
   /** Runs a task when a paused lane may be probed next; logs the pause once a probe has failed. */
@@ -163,8 +163,8 @@ final class SendDispatcher {
               + " tried, and the others wait until one is confirmed. Logged at most once a minute"
               + " for a topic. The last failure: {}",
           laneId.lane(),
-          laneId.topic(),
-          failure.getMessage());
+          LogSafeText.formatName(laneId.topic()),
+          LogSafeText.formatText(failure.getMessage()));
     }
     long delay = SteadyClock.nanos(retry.delayAfter(failedProbes + 1, random));
     threads.scheduleRetry(Math.min(delay, MAX_PROBE_DELAY_NANOS), probeTask);
@@ -182,8 +182,8 @@ final class SendDispatcher {
         "{} to topic {}, number {} of its key, was confirmed after later ones of the key:"
             + " consumers may see it behind them. Order.STRICT keeps them apart, unless the topic"
             + " was created again",
-        id.isEmpty() ? "A message" : "Message " + LogSafeText.escape(id),
-        topic,
+        id.isEmpty() ? "A message" : "Message " + LogSafeText.formatName(id),
+        LogSafeText.formatName(topic),
         keyNumber);
   }
 
@@ -196,7 +196,7 @@ final class SendDispatcher {
           "A message to topic {} waited {} ms behind others of its key: to keep their order on this"
               + " broker, a key sends one message per round trip. Spread the messages over more"
               + " keys{}. Logged at most once a minute for a topic",
-          topic,
+          LogSafeText.formatName(topic),
           TimeUnit.NANOSECONDS.toMillis(waitedNanos),
           transport.keepsPipelinedOrder()
               ? ", or use Order.PIPELINED, with which a message that the broker turns away is"

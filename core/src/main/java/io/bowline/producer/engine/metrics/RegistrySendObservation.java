@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.metrics;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.SendContext;
@@ -46,7 +47,9 @@ final class RegistrySendObservation implements SendObservation {
       return context.message().headers(headers);
     } catch (RuntimeException notCarried) { // a name that brokers do not carry, or no value
       log.debug(
-          "The trace headers of message {} could not be added", context.message().id(), notCarried);
+          "The trace headers of message {} could not be added",
+          LogSafeText.formatName(context.message().id()),
+          notCarried);
       return context.message();
     }
   }

@@ -207,16 +207,16 @@ public class PendingSend implements SendWindow.SizedSend {
 
   /** The exception for the caller: what was tried, what was seen and what to do. */
   public SendException createFailure(Outcome outcome, String why, @Nullable Throwable cause) {
-    String seen = cause == null ? "" : ": " + cause.getMessage();
+    String seen = cause == null ? "" : ": " + LogSafeText.formatText(cause.getMessage());
     return new SendException(
         outcome,
         id,
         attempts.count(),
         "Sending "
-            + (id.isEmpty() ? "a message without id" : "message " + LogSafeText.escape(id))
+            + (id.isEmpty() ? "a message without id" : "message " + LogSafeText.formatName(id))
             + " to topic "
-            + message.topic()
-            + (key == null ? "" : " with key " + LogSafeText.escape(key))
+            + LogSafeText.formatName(message.topic())
+            + (key == null ? "" : " with key " + LogSafeText.formatName(key))
             + " ended "
             + outcome
             + " after "

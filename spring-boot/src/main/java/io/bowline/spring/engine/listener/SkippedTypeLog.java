@@ -47,7 +47,7 @@ final class SkippedTypeLog {
     }
     String skipped =
         "Group %s skips message %s of %s, since no method takes its type %s (unknown-types=skip)"
-            .formatted(group, LogSafeText.escape(message.id()), message.topic(), shown);
+            .formatted(group, LogSafeText.formatName(message.id()), message.topic(), shown);
     if (hasClassFor(message.originalTopic(), type)) {
       log.info("{}. Logged once for each type", skipped);
     } else {

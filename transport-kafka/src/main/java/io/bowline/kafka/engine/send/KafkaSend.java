@@ -346,9 +346,9 @@ final class KafkaSend implements Callback {
 
   static String describeOperation(String messageId, String topic, int lane) {
     return "Sending message "
-        + LogSafeText.escape(messageId)
+        + LogSafeText.formatName(messageId)
         + " to topic "
-        + topic
+        + LogSafeText.formatName(topic)
         + " lane "
         + lane;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.send;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.kafka.engine.connect.ClientMetrics;
@@ -210,9 +211,13 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
           current.onTopicFound(topic);
         }
       } catch (TimeoutException e) {
-        LOG.debug("The producer does not know the partitions of {} yet", topic, e);
+        LOG.debug(
+            "The producer does not know the partitions of {} yet",
+            LogSafeText.formatName(topic),
+            e);
       } catch (RuntimeException e) {
-        LOG.debug("The producer cannot load the partitions of {}", topic, e);
+        LOG.debug(
+            "The producer cannot load the partitions of {}", LogSafeText.formatName(topic), e);
         return;
       }
       unknown &= System.nanoTime() - end < 0;

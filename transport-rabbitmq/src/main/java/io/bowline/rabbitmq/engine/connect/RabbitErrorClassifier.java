@@ -51,7 +51,7 @@ public final class RabbitErrorClassifier {
         tag == null
             ? "was returned as unroutable: it has no tag, and the exchange routes by tags"
             : "was returned as unroutable: no queue is bound for its tag '%s'"
-                .formatted(LogSafeText.escape(tag)),
+                .formatted(LogSafeText.formatName(tag)),
         "check the tag, bind a queue for it, or give the exchange an alternate exchange");
   }
 
@@ -251,9 +251,9 @@ public final class RabbitErrorClassifier {
       RabbitVerdictRule rule, Outgoing message, String whatHappened, String advice) {
     String text =
         "Message "
-            + LogSafeText.escape(message.messageId())
+            + LogSafeText.formatName(message.messageId())
             + " to "
-            + message.topic()
+            + LogSafeText.formatName(message.topic())
             + ", lane "
             + message.lane()
             + ", "

@@ -254,7 +254,7 @@ final class PublishLoop implements PublishChannelPool.ChannelListener {
       if (failure.verdict() == Verdict.REFUSED) {
         lane.failWaitingAcceptedUpTo(asked, failure);
       } else {
-        log.debug("Cannot look up topic {}", lane.name().topic(), e);
+        log.debug("Cannot look up topic {}", LogSafeText.formatName(lane.name().topic()), e);
         publishingConnection.awaitChange(RETRY_DELAY);
       }
     } finally {
@@ -284,7 +284,7 @@ final class PublishLoop implements PublishChannelPool.ChannelListener {
           message,
           "is the replay of a message that an existing queue got from another exchange",
           "add queue.%s=QUEUE to the address, as for its consumers"
-              .formatted(LogSafeText.escape(place)));
+              .formatted(LogSafeText.formatText(place)));
     }
     if (message.body().length > open.maxBodyBytes()) {
       return RabbitErrorClassifier.tooLargeFailure(message, open.maxBodyBytes());
@@ -372,7 +372,7 @@ final class PublishLoop implements PublishChannelPool.ChannelListener {
           "ended " + code,
           "RabbitMQ at {} closed a channel for publishing to {}: {}",
           settings.hostsWithPorts(),
-          topic,
+          LogSafeText.formatName(topic),
           RabbitErrorClassifier.describe(reason));
     }
   }

@@ -235,7 +235,7 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
           "Topic {} has dead letters of group {} that may be older than the queue of its replay."
               + " They are copied to that queue, which may then have some of them twice",
           owner.topic(),
-          LogSafeText.escape(owner.group()));
+          LogSafeText.formatName(owner.group()));
       ensureReplayQueues(owner, true);
     }
     return late;

@@ -108,8 +108,8 @@ final class ReplayRouter {
                   + " the group first. If it consumes an existing queue, add queue.%s=QUEUE to the"
                   + " address, as for its consumers")
               .formatted(
-                  LogSafeText.escape(group.queue(missing.iterator().next())),
-                  LogSafeText.escape(group.toString())));
+                  LogSafeText.formatName(group.queue(missing.iterator().next())),
+                  LogSafeText.formatText(group.toString())));
     }
   }
 

@@ -42,7 +42,7 @@ public final class RocketTags {
     }
     throw TransportException.ofMessage(
         "%s was not sent: RocketMQ allows no | and no control character in a tag, but it is '%s'; choose another"
-            .formatted(message, LogSafeText.escape(tag)),
+            .formatted(message, LogSafeText.formatName(tag)),
         null);
   }
 

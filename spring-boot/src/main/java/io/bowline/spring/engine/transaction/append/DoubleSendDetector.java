@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.append;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.message.engine.DeclaredEvent;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class DoubleSendDetector {
                 + " appends it too, so topic {} gets it twice, under two ids, and an inbox applies"
                 + " both. Remove one of the two calls. Logged at most once a minute",
             name,
-            topic);
+            LogSafeText.formatName(topic));
       }
     }
     if (kept.size() == MAX_KEPT_EVENTS) {

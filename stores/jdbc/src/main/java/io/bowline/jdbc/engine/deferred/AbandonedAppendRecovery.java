@@ -114,8 +114,8 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
             + " statement committed it, and its transaction has not completed. Changes that JPA"
             + " had not flushed by then may be missing. Leave the commit to the transaction"
             + " manager. Logged at most once a minute",
-        LogSafeText.escape(message.id().orElseThrow()),
-        message.topic(),
+        LogSafeText.formatName(message.id().orElseThrow()),
+        LogSafeText.formatName(message.topic()),
         outboxName);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.deferred;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -57,6 +58,9 @@ sealed interface UnnumberedRows permits RowsNumberedByUpdate, RowsNumberedByCopy
   }
 
   static String describe(SequenceKey key) {
-    return "key " + key.key() + " of topic " + key.topic();
+    return "key "
+        + LogSafeText.formatName(key.key())
+        + " of topic "
+        + LogSafeText.formatName(key.topic());
   }
 }

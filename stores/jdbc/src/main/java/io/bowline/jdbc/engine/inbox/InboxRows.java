@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.inbox;
 import static io.bowline.jdbc.engine.sql.InboxInsertBatch.toHex;
 
 import io.bowline.dedupe.DedupeKey;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.InboxInsertBatch;
@@ -175,7 +176,7 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
               + " under the id {}, which other messages may have too. Logged at most once a minute",
           entry.message,
           group,
-          row.messageId);
+          LogSafeText.formatName(row.messageId));
     }
     return same;
   }

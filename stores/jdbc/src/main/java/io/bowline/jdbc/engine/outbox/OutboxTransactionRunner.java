@@ -238,8 +238,8 @@ public final class OutboxTransactionRunner {
           "Message {} for topic {} was appended to outbox {} and rolled back, but its transaction"
               + " is committed. That is correct after a rollback to a savepoint. After a caught"
               + " deadlock it is not: let that exception propagate. Logged at most once a minute",
-          LogSafeText.escape(message.id().orElseThrow()),
-          message.topic(),
+          LogSafeText.formatName(message.id().orElseThrow()),
+          LogSafeText.formatName(message.topic()),
           outbox);
     }
     return possible;

@@ -144,11 +144,11 @@ public final class ParkedKeyRows {
         outboxName,
         "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
             + " {}. Logged at most once a minute",
-        LogSafeText.escape(message.messageId),
-        message.topic,
+        LogSafeText.formatName(message.messageId),
+        LogSafeText.formatName(message.topic),
         outboxName,
         lease.lane(),
-        reason);
+        LogSafeText.formatText(reason));
   }
 
   /**

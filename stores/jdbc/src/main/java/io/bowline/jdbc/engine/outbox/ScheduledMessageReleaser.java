@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.TopicBacklogs;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
@@ -303,7 +304,11 @@ public final class ScheduledMessageReleaser {
               kind.dialect(), cause, begun, (int) KEY_COUNTER_LOCK_TIMEOUT.toSeconds())) {
         throw failure;
       }
-      log.debug("A key of topic {} in outbox {} is still locked", key.topic(), outboxName, failure);
+      log.debug(
+          "A key of topic {} in outbox {} is still locked",
+          LogSafeText.formatName(key.topic()),
+          outboxName,
+          failure);
       return 0;
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sequence;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
@@ -227,7 +228,7 @@ public final class KeySequenceRows {
       Long counted = last.get(ByteBuffer.wrap(assignment.rowKey));
       if (counted == null) {
         throw new IllegalStateException(
-            "The row of key " + assignment.key + " was deleted meanwhile");
+            "The row of key " + LogSafeText.formatText(assignment.key) + " was deleted meanwhile");
       }
       assignment.nextNumber = counted - assignment.numbersNeeded + 1;
     }

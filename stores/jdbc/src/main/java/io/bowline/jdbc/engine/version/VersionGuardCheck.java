@@ -202,8 +202,8 @@ public final class VersionGuardCheck implements InboxTransactionRunner.MessageRe
     return "number %d of key %s of source %s, epoch %s, of topic %s"
         .formatted(
             keyNumber.sequence(),
-            LogSafeText.escape(RowKey.truncateName(key.key())),
-            LogSafeText.escape(key.source()),
+            LogSafeText.formatName(RowKey.truncateName(key.key())),
+            LogSafeText.formatName(key.source()),
             Long.toHexString(key.epoch()),
             key.topic());
   }

@@ -139,7 +139,9 @@ public final class ParkedKeyDocuments {
                 row.messageId(),
                 reason))) {
       throttledLog.warn(
-          "A key of outbox {} is parked. {}. Logged at most once a minute", outboxName, reason);
+          "A key of outbox {} is parked. {}. Logged at most once a minute",
+          outboxName,
+          LogSafeText.formatText(reason));
     }
   }
 
