@@ -21,8 +21,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-java@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
@@ -30,7 +30,7 @@ jobs:
       # Linting and the comparison with releases are part of the full check below.
       - run: mvn -B -ntp -T 2 package
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: test-reports-unit-jdk${{ matrix.java }}
           path: "**/target/*-reports/*.txt"
@@ -59,28 +59,28 @@ jobs:
           apt-get -q update
           apt-get -q install -y --no-install-recommends ca-certificates git gnupg unzip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # scripts/released builds earlier commits
       - name: Cache Maven's downloads
-        uses: actions/cache@v4
+        uses: actions/cache@v5
         with:
           # Not ~, which is /github/home in a container: Java takes root's home from /etc/passwd.
           path: /root/.m2/repository
           key: maven-${{ matrix.part }}-${{ hashFiles('**/pom.xml') }}
           restore-keys: maven-${{ matrix.part }}-
       - name: Install micromamba, with which scripts/mongodb installs MongoDB
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - if: matrix.part == 'jdk25'
-        uses: actions/setup-java@v4
+        uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
       - if: matrix.part == 'install' || matrix.part == 'release'
-        uses: gradle/actions/setup-gradle@v4
+        uses: gradle/actions/setup-gradle@v5
         with:
           gradle-version: 9.3.1
       - if: matrix.part == 'full'
@@ -88,7 +88,7 @@ jobs:
       - if: matrix.part != 'full'
         run: JAVA25_HOME="${JAVA_HOME_25_X64-}" ./verify --long ${{ matrix.part }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: test-reports-${{ matrix.part }}
           path: |
