@@ -29,6 +29,8 @@ final class AddressTypoDetector {
           new TypoPattern("[\"'`“”‘’]", "it has a quote in a host or port"),
           new TypoPattern("#", "it has a # after a host: put a comment on a line of its own"),
           FULL_WIDTH_PUNCTUATION,
+          new TypoPattern(
+              "[\r\n]", "it has a line break in a host or port: does a variable end with one?"),
           new TypoPattern("[\\s\\h]", "it has a blank in a host or port; commas separate hosts"),
           new TypoPattern(
               ";", "it has a ; where a comma separates hosts, or a ? begins the settings"));

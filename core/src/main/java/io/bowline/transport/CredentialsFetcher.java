@@ -5,6 +5,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -56,6 +57,11 @@ final class CredentialsFetcher {
       Thread.currentThread().interrupt();
       return fallBackToLastCredentials("had not answered when the thread was interrupted", null);
     }
+  }
+
+  /** The supplier's last answer, without asking it again. */
+  Optional<Credentials> lastCredentials() {
+    return Optional.ofNullable(lastCredentials);
   }
 
   private synchronized SupplierCall joinOrStartCall() {

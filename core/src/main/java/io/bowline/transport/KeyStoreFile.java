@@ -65,7 +65,11 @@ public record KeyStoreFile(String property, String file, String type, String pas
           ? parsePemStore(new String(bytes, ISO_8859_1))
           : loadBinaryStore(bytes);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-      throw readFailure(toString(), e);
+      String note =
+          StrayCharacterHints.endsWithLineBreak(password)
+              ? ", whose password ends with a line break"
+              : "";
+      throw readFailure(this + note, e);
     }
   }
 

@@ -76,7 +76,8 @@ public final class Transports {
       return SLOW_JVM_START_RETRIER.connectRetryingWhileJvmStarts(
           scheme, config.connectTimeout(), () -> provider.open(config));
     } catch (TransportException failure) {
-      throw probeAndAddWrongBrokerHint(failure, config.address());
+      throw probeAndAddWrongBrokerHint(
+          StrayCharacterHints.addTo(failure, config), config.address());
     }
   }
 

@@ -49,6 +49,14 @@ final class TypedAddressesTest {
     assertEquals(parts(CLEAN), parts(typed));
   }
 
+  @Test
+  void aLineBreakAfterAHostIsNamed() {
+    String refusal =
+        assertThrows(IllegalArgumentException.class, () -> BrokerAddress.parse("kafka://h\n:9092"))
+            .toString();
+    assertTrue(refusal.contains("line break"), refusal);
+  }
+
   private static List<Object> parts(String text) {
     BrokerAddress address = BrokerAddress.parse(text);
     return List.of(address.toString(), address.password(), address.query());

@@ -50,8 +50,18 @@ public record Password(String text, boolean givenByArgument) {
               "The password in file %s has a line break, or a blank at one end. These count as part"
                   + " of it.%n",
               file);
+    } else if (password.filter(Password::endsWithLineBreak).isPresent()) {
+      terminal
+          .err()
+          .printf(
+              "The password in %s ends with a line break, which counts as part of it.%n",
+              variableName);
     }
     return password;
+  }
+
+  private boolean endsWithLineBreak() {
+    return text.endsWith("\n") || text.endsWith("\r");
   }
 
   private boolean hasStrayBlanks() {

@@ -88,6 +88,20 @@ final class TypedSettingsTest {
   }
 
   @Test
+  void aLineBreakAfterAPasswordInAVariableIsPointedOut() {
+    for (String end : List.of("\n", "\r", "")) {
+      String said =
+          new Shell()
+              .environment("BOWLINE_PASSWORD", "s3cret" + end)
+              .execute("ensure", "memory://me@typed", "orders")
+              .err();
+
+      assertEquals(!end.isEmpty(), said.contains("BOWLINE_PASSWORD ends with a line break"), said);
+      assertFalse(said.contains("s3cret"), said);
+    }
+  }
+
+  @Test
   void aFileOfArgumentsMayBeginWithAByteOrderMark() throws IOException {
     Path file = Files.writeString(folder.resolve("file"), "\ufeffensure memory://typed orders\r\n");
 

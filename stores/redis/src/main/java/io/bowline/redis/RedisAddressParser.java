@@ -34,6 +34,13 @@ final class RedisAddressParser {
   private static final Pattern MULTI_HOST_ADDRESS =
       Pattern.compile("(rediss?://(?:[^/?#]*@)?)([^/?#@,]*,[^/?#@]*)((?:[/?#].*)?)");
 
+  /**
+   * Matches an address whose host has an underscore. Its groups are the scheme with the login, the
+   * host, and the rest.
+   */
+  private static final Pattern UNDERSCORE_IN_HOST =
+      Pattern.compile("(rediss?://(?:[^/?#]*@)?)([a-zA-Z0-9.-]*_[\\w.-]*)((?::\\d+)?(?:[/?#].*)?)");
+
   private RedisAddressParser() {}
 
   /**
@@ -43,6 +50,11 @@ final class RedisAddressParser {
    */
   static List<RedisURI> parse(String rawAddress) {
     String address = SettingTextCleaner.cleanAddress(rawAddress);
+    if (address.contains("\n") || address.contains("\r")) {
+      throw new IllegalArgumentException(
+          "The address of Redis cannot be read: it has a line break. Does a variable with its"
+              + " password or host end with one?");
+    }
     if (SettingTextCleaner.hasPasswordInPlaceOfHost(address)
         || SECOND_END_OF_LOGIN.matcher(address).find()) {
       throw malformedAddressError();
@@ -65,7 +77,18 @@ final class RedisAddressParser {
     return nodes;
   }
 
+  /** To {@link java.net.URI}, a name with an underscore is no host, and has no port. */
   private static RedisURI parseUri(String address) {
+    Matcher parts = UNDERSCORE_IN_HOST.matcher(address);
+    if (!parts.matches()) {
+      return parseStandardUri(address);
+    }
+    RedisURI uri = parseStandardUri(parts.group(1) + "host" + parts.group(3));
+    uri.setHost(parts.group(2));
+    return uri;
+  }
+
+  private static RedisURI parseStandardUri(String address) {
     RedisURI uri;
     try {
       uri = RedisURI.create(address);

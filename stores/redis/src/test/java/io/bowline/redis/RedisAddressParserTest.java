@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.lettuce.core.RedisCredentials;
 import io.lettuce.core.RedisURI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,8 @@ final class RedisAddressParserTest {
       strings = {
         "redis://me:s3cret",
         "redis://me:s3c,ret",
+        "redis://my_user:s3cret",
+        "redis://s3c_r:1/et@localhost",
         "redis://s3c,r/et@localhost",
         "redis://me:s3cret@localhost:1,",
         "redis://me:s3c#ret@localhost",
@@ -57,6 +60,33 @@ final class RedisAddressParserTest {
     assertThrows(
         IllegalArgumentException.class,
         () -> RedisAddressParser.parse("redis://me:p@s3cret" + end + "@h"));
+  }
+
+  @Test
+  @SuppressWarnings("deprecation") // Lettuce 6 has no other way to read the login
+  void aHostMayHaveAnUnderscore() {
+    String address = "rediss://my_user:p%40ss_@";
+    List<RedisURI> nodes = RedisAddressParser.parse(address + "shop_redis_1:6380,shop_redis_2");
+    assertEquals(
+        List.of("shop_redis_1", "shop_redis_2"), nodes.stream().map(RedisURI::getHost).toList());
+    assertEquals(List.of(6380, 6379), nodes.stream().map(RedisURI::getPort).toList());
+
+    RedisURI single = RedisAddressParser.parse(address + "shop_redis:6380/2").get(0);
+    RedisCredentials login =
+        single.getCredentialsProvider().resolveCredentials().blockOptional().orElseThrow();
+    assertEquals("my_user", login.getUsername());
+    assertEquals("p@ss_", new String(login.getPassword()));
+    assertEquals(2, single.getDatabase());
+    assertTrue(single.isSsl());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"redis://me:s3cret\n@localhost", "redis://localhost\r:6379"})
+  void aLineBreakInsideAnAddressIsNamed(String address) {
+    String refusal =
+        assertThrows(IllegalArgumentException.class, () -> RedisAddressParser.parse(address))
+            .toString();
+    assertTrue(refusal.contains("line break") && !refusal.contains("s3c"), refusal);
   }
 
   @Test

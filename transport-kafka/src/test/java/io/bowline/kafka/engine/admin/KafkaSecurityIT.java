@@ -249,6 +249,20 @@ final class KafkaSecurityIT {
   }
 
   @Test
+  void aLineBreakAfterAPasswordIsNamed() {
+    for (TransportConfig config :
+        List.of(
+            kafka.at(LocalKafkaListener.SASL_TLS, SecuredKafka.scram(USER, "wr0ng\n")),
+            kafka.at(
+                LocalKafkaListener.PLAIN_USER + ":wr0ng\n@",
+                LocalKafkaListener.SASL_CLEAR,
+                Map.of("sasl.mechanism", "PLAIN")))) {
+      String why = refused(config);
+      assertTrue(why.contains("There is a line break at the end of"), why);
+    }
+  }
+
+  @Test
   void anExpiredCertificate() {
     String why = refused(kafka.at(LocalKafkaListener.EXPIRED, SecuredKafka.trusting()));
     assertTrue(why.contains("CertificateExpired"), why);

@@ -18,12 +18,15 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Fetches JSON documents from the management API. Thread-safe. */
 final class ManagementClient {
   private static final int OK = 200;
+  private static final Pattern UNDERSCORE_IN_HOST =
+      Pattern.compile("(?i)https?://(?:[^/]*@)?[a-z0-9.-]*_[\\w.-]*(?::\\d+)?(?:/.*)?");
 
   private final String apiBaseUrl;
   private final HttpClient http;
@@ -54,7 +57,11 @@ final class ManagementClient {
     } catch (IllegalArgumentException invalid) {
       // The cause is left out, since it quotes the address and any secret in it.
       throw new IllegalArgumentException(
-          "Property management must be an address such as http://127.0.0.1:15672");
+          UNDERSCORE_IN_HOST.matcher(address).matches()
+              ? "Property management has an underscore in its host's name, which Java's HTTP client"
+                  + " does not accept. Give the host a name or an alias without one, or use its"
+                  + " IP address"
+              : "Property management must be an address such as http://127.0.0.1:15672");
     }
     Credentials user = settings.login();
     byte[] login = (user.user() + ":" + user.password()).getBytes(UTF_8);

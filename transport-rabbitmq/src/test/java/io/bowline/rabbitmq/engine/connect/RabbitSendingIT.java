@@ -296,6 +296,14 @@ final class RabbitSendingIT {
   }
 
   @Test
+  void aLineBreakAfterAPasswordIsNamed() {
+    String address = "rabbitmq://guest:guest\n@" + env.config().address().hosts(5672).get(0);
+    String refusal =
+        assertThrows(TransportException.class, () -> Patience.connect(address)).toString();
+    assertTrue(refusal.contains("line break at the end of the password"), refusal);
+  }
+
+  @Test
   void aDeadHostIsPassedOver() {
     String host = env.config().address().hosts(5672).get(0);
     TransportConfig config = Patience.config("rabbitmq://127.0.0.1:1," + host);

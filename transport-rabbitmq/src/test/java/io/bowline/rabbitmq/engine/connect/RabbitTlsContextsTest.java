@@ -65,6 +65,13 @@ final class RabbitTlsContextsTest {
   }
 
   @Test
+  void aLineBreakAfterAPasswordIsNamed() {
+    String text =
+        refusal(store(CERTIFICATES.trustStore(), "PKCS12", CERTIFICATES.password() + "\n"));
+    assertTrue(text.contains("password ends with a line break"), text);
+  }
+
+  @Test
   void anInvalidStoreIsRefusedByName() throws IOException {
     refusal(store(folder.resolve("missing.p12"), "PKCS12", ""));
     Path text = Files.writeString(folder.resolve("text.pem"), "nothing");

@@ -133,6 +133,13 @@ public final class RocketClient {
       if (cause instanceof LinkageError unfit) {
         throw RocketClientJarCheck.incompatibleJarFailure(unfit);
       }
+      if (cause instanceof IllegalArgumentException && settings.endpoints().contains("_")) {
+        throw new TransportException(
+            Verdict.REFUSED,
+            "RocketMQ at %s cannot be used: gRPC accepts no underscore in a host's name. Give the host a name or an alias without one, or use its IP address"
+                .formatted(settings.endpoints()),
+            cause);
+      }
       if (RocketErrorClassifier.isLoginRefused(cause)) {
         throw new TransportException(
             Verdict.REFUSED,
