@@ -62,7 +62,8 @@ final class Build {
       String module = "examples/spring-boot";
       String sources = TRANSPORTS + " testing/transport-memory codecs stores/jdbc spring-boot ";
       Path jars = build(module + "/target/demo.classpath", module, (sources + module).split(" "));
-      return exportOptions("spring", "-cp", classPath(jars), "io.bowline.examples.spring.BeanShop");
+      String main = "io.bowline.examples.spring.BeanShop";
+      return exportOptions("spring", "-Dspring.profiles.active=demo", "-cp", classPath(jars), main);
     }
     String sources = TRANSPORTS + " " + TEST_KIT + " codecs stores examples";
     Path jars = build("examples/target/demo.classpath", "examples," + SERVERS, sources.split(" "));

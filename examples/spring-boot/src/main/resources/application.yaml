@@ -1,15 +1,17 @@
-# The recommended settings of docs/guides/choosing.md.
+# The recommended production configuration, which docs/guides/choosing.md explains.
 spring:
   application:
     name: shop
   datasource:
+    url: ${DATABASE_ADDRESS}
     hikari:
       maximum-pool-size: 20
       connection-timeout: 3000
       validation-timeout: 1000
-  jpa:
-    open-in-view: false
+  jpa.open-in-view: false
 bowline:
+  address: ${BROKER_ADDRESS}
+  audit: warn
   topics:
     - name: orders
       lanes: 16
@@ -19,25 +21,17 @@ bowline:
     name: shop
   listeners:
     billing:
-      inbox: true
       gap-store: true
-      dead-letters: orders.dead
       retry: { attempts: 8, backoff: 1s, max-backoff: 30s }
 management:
+  server.port: 9081 # no Service or Ingress may expose this port
+  endpoints.web.exposure.include: health,prometheus,bowline,bowlinelisteners
   endpoint:
     health:
+      show-details: always
       probes.enabled: true
-      group.liveness.include: livenessState,bowline
----
-spring:
-  config.activate.on-profile: production
-  datasource.url: ${DATABASE_ADDRESS}
-bowline:
-  address: ${BROKER_ADDRESS}
-  audit: warn
----
-# The demo, with H2 and a broker in memory.
-spring.config.activate.on-profile: default
-bowline.address: memory://shop
-server.address: 127.0.0.1
-logging.level.io.bowline.examples: debug
+      group:
+        liveness: { include: "livenessState,bowline", show-details: never }
+        readiness: { include: readinessState, show-details: never }
+--- # Turn this on only together with a login, as in Logins.java.
+management.endpoint.bowlinelisteners.access: unrestricted

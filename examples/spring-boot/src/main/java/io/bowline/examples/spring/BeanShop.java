@@ -8,8 +8,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Profile;
 
 /**
- * Takes orders by HTTP, and bills each of them once. Without a profile it runs on an embedded
- * broker and database until it is stopped. The profile {@code production} uses real ones.
+ * Takes orders by HTTP, and bills each of them once. Start it with the profile of its broker:
+ * {@code kafka}, {@code rabbitmq} or {@code rocketmq}. The profile {@code demo} needs no servers.
  */
 @SpringBootApplication(proxyBeanMethods = false)
 public final class BeanShop {
@@ -21,7 +21,7 @@ public final class BeanShop {
   }
 
   @Bean
-  @Profile("default")
+  @Profile("demo")
   static CommandLineRunner firstOrders(Orders orders) {
     return arguments -> {
       for (int order = 1; order <= 5; order++) {

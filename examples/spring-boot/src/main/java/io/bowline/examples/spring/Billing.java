@@ -21,7 +21,7 @@ class Billing {
   }
 
   /** Runs in the transaction of the inbox, which is repeated if the product's version changes. */
-  @BowlineListener(group = "billing")
+  @BowlineListener(group = "billing", deadLetters = "orders.dead", inbox = true)
   void bill(OrderPlaced order) {
     Product product =
         products
@@ -33,7 +33,7 @@ class Billing {
   }
 
   /** Shares the consumer of the orders, so it is called in order with them. */
-  @BowlineListener(group = "billing")
+  @BowlineListener(group = "billing", deadLetters = "orders.dead", inbox = true)
   void onAddressChanged(AddressChanged change) {
     log.debug("Later invoices of {} go to a new address", change.customer());
   }

@@ -13,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.test.context.ActiveProfiles;
 
 /** The timers of observations in a service with Actuator and without a tracer. */
 @SpringBootTest(
@@ -21,6 +22,7 @@ import org.springframework.boot.test.context.SpringBootTest;
       "management.observations.key-values.region=north",
       "management.observations.enable.bowline.relay=false"
     })
+@ActiveProfiles("demo")
 final class ActuatorTimersTest {
   @Autowired private MeterRegistry meters;
   @Autowired private ObservationRegistry observations;

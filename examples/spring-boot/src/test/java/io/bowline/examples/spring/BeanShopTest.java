@@ -9,10 +9,12 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Import;
+import org.springframework.test.context.ActiveProfiles;
 
 /** The whole application, with a broker within the JVM. */
 @SpringBootTest(properties = "bowline.address=memory://test")
 @Import(BowlineTester.class)
+@ActiveProfiles("demo")
 final class BeanShopTest {
   @Autowired private BowlineTester bowline;
   @Autowired private Invoices invoices;

@@ -11,10 +11,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +29,6 @@ final class Prometheus implements AutoCloseable {
   private static final Pattern DURATION = Pattern.compile("\\b(\\d+)([mhd])\\b");
   private static final Pattern AGE_THRESHOLD = Pattern.compile("(_seconds.*\\) > )([1-9]\\d+)\\b");
   private static final Pattern ALERT_NAME = Pattern.compile("\"alertname\":\"(\\w+)\"");
-  private static final HttpClient HTTP = HttpClient.newHttpClient();
 
   private static final String CONFIGURATION =
       """
@@ -44,7 +40,7 @@ final class Prometheus implements AutoCloseable {
           file_sd_configs: [{ files: [targets.yml], refresh_interval: 1s }]
       """;
 
-  private final String address = "127.0.0.1:" + FreePorts.take(1).get(0);
+  private final int port = FreePorts.take(1).get(0);
   private final List<String> targets = new ArrayList<>();
   private final Path folder;
   private final Process process;
@@ -62,7 +58,7 @@ final class Prometheus implements AutoCloseable {
                 "prometheus",
                 "--config.file=" + folder.resolve("prometheus.yml"),
                 "--storage.tsdb.path=" + data,
-                "--web.listen-address=" + address)
+                "--web.listen-address=127.0.0.1:" + port)
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("prometheus.log").toFile())
             .start();
@@ -85,7 +81,7 @@ final class Prometheus implements AutoCloseable {
 
   /** Adds a replica to the targets, and waits for its first metrics. */
   void scrape(Replica replica) throws IOException {
-    String target = "127.0.0.1:" + replica.port();
+    String target = "127.0.0.1:" + replica.managementPort();
     targets.add("'" + target + "'");
     writeTargets();
     Patience.until("Prometheus is ready", () -> !process.isAlive() || isReady());
@@ -128,18 +124,7 @@ final class Prometheus implements AutoCloseable {
   }
 
   private HttpResponse<String> get(String path) {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://" + address + path))
-            .timeout(Patience.limit())
-            .build();
-    try {
-      return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException(interrupted);
-    }
+    return new Request(port, path).send();
   }
 
   @Override

@@ -83,14 +83,14 @@ final class ReadmeServiceIT {
         .group(1);
   }
 
-  /** Without the reference service, its migrations and its web server. */
+  /** Without the reference service, its migrations, its web server and its logins. */
   private String classPath() {
     Path own = Path.of("target").toAbsolutePath();
     return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
         .filter(
             entry ->
                 !Path.of(entry).toAbsolutePath().startsWith(own)
-                    && !entry.matches(".*(flyway|tomcat|webmvc|servlet)[^/]*"))
+                    && !entry.matches(".*(flyway|tomcat|webmvc|servlet|security)[^/]*"))
         .collect(Collectors.joining(File.pathSeparator, folder + File.pathSeparator, ""));
   }
 

@@ -9,24 +9,23 @@ import io.bowline.testkit.servers.FreePorts;
 import io.bowline.testkit.servers.JavaCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.springframework.context.annotation.Bean;
+import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
+import org.springframework.security.crypto.password.PasswordEncoder;
 
 /** One instance of the service in a JVM of its own, as Kubernetes runs it. */
 final class Replica implements AutoCloseable {
   static final int NO_ANSWER = 0;
+  static final String OPERATOR_PASSWORD = "on-call";
 
-  private static final HttpClient HTTP =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private static final String USER_PASSWORD = "customer";
 
-  private final int port = FreePorts.take(1).get(0);
+  private final List<Integer> ports = FreePorts.take(2);
   private final Path log;
   private final Process process;
   private int linesTaken;
@@ -46,16 +45,29 @@ final class Replica implements AutoCloseable {
     }
   }
 
+  /** With Spring's default cost of a hash, the logins would take most of the processor time. */
+  static final class CheapHashes {
+    private CheapHashes() {}
+
+    @Bean
+    static PasswordEncoder passwordEncoder() {
+      return new BCryptPasswordEncoder(4);
+    }
+  }
+
   Replica(Path log, String database, String broker, String... moreArguments) throws IOException {
     this.log = log;
     List<String> arguments =
         new ArrayList<>(
             List.of(
-                "--spring.profiles.active=production",
                 "--server.address=127.0.0.1",
-                "--server.port=" + port,
-                "--spring.datasource.hikari.connection-timeout=10000", // for a busy machine
-                "--management.endpoint.health.show-details=always"));
+                "--server.port=" + port(),
+                "--management.server.address=127.0.0.1",
+                "--management.server.port=" + managementPort(),
+                "--spring.main.sources=" + CheapHashes.class.getName(),
+                "--spring.security.user.password="
+                    + CheapHashes.passwordEncoder().encode(USER_PASSWORD),
+                "--spring.datasource.hikari.connection-timeout=10000")); // for a busy machine
     Collections.addAll(arguments, moreArguments);
     JavaCommand command =
         JavaCommand.of(Main.class, arguments.toArray(String[]::new)).maxHeap("256m");
@@ -63,33 +75,36 @@ final class Replica implements AutoCloseable {
         new ProcessBuilder(command.toList(log.resolveSibling(log.getFileName() + ".arguments")));
     builder.environment().put("DATABASE_ADDRESS", database);
     builder.environment().put("BROKER_ADDRESS", broker);
+    builder.environment().put("OPERATOR_PASSWORD", OPERATOR_PASSWORD);
     process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
   }
 
-  int port() {
-    return port;
+  private int port() {
+    return ports.get(0);
   }
 
-  /** Returns the status of the answer. */
+  int managementPort() {
+    return ports.get(1);
+  }
+
+  long pid() {
+    return process.pid();
+  }
+
+  Path log() {
+    return log;
+  }
+
+  /** Calls the shop as its user, and returns the status of the answer. */
   int request(String method, String path) {
-    try {
-      return send(method, path).statusCode();
-    } catch (IOException away) {
-      return NO_ANSWER;
-    }
+    return status(new Request(port(), path).method(method).login("user", USER_PASSWORD));
   }
 
-  private HttpResponse<String> send(String method, String path) throws IOException {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-            .method(method, HttpRequest.BodyPublishers.noBody())
-            .timeout(Patience.limit())
-            .build();
+  private static int status(Request request) {
     try {
-      return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException(interrupted);
+      return request.send().statusCode();
+    } catch (UncheckedIOException away) {
+      return NO_ANSWER;
     }
   }
 
@@ -98,7 +113,7 @@ final class Replica implements AutoCloseable {
   }
 
   boolean passes(String probe) {
-    return request("GET", "/actuator/health/" + probe) == 200;
+    return status(new Request(managementPort(), "/actuator/health/" + probe)) == 200;
   }
 
   /** Waits until it is ready, and its consumer and its relay are healthy. */
@@ -116,11 +131,7 @@ final class Replica implements AutoCloseable {
   }
 
   private String health() {
-    try {
-      return send("GET", "/actuator/health/bowline").body();
-    } catch (IOException away) {
-      throw new UncheckedIOException(away);
-    }
+    return new Request(managementPort(), "/actuator/health/bowline").send().body();
   }
 
   /** Sends SIGTERM, and waits for the end. */

@@ -1,0 +1,4 @@
+--- # Kafka
+bowline:
+  properties:
+    session.timeout.ms: 10000

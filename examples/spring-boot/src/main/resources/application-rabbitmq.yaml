@@ -1,0 +1,4 @@
+--- # RabbitMQ
+bowline:
+  properties:
+    heartbeat: 4
