@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples.spring;
 
+import static io.bowline.examples.spring.Operator.READ_HEALTH;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.examples.spring.Operator.Runbook;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
@@ -21,9 +22,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -39,14 +41,20 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * Causes five incidents in the service, and checks which of the shipped alerts a real Prometheus
- * raises. The logs and the shortened rules stay in {@code target/alert-drill}.
+ * Causes incidents in the recommended service. A real Prometheus must raise the right alerts, and
+ * the steps of the runbooks must show the true cause and repair it. The logs and the shortened
+ * rules stay in {@code target/alert-drill}.
  */
 @Tag("long")
 final class AlertDrillIT {
   private static final Logger log = LoggerFactory.getLogger(AlertDrillIT.class);
   private static final String FIRING = "ALERTS{alertstate='firing'}";
   private static final String PAGES = "ALERTS{alertstate='firing', severity='page'}";
+  private static final String LIST_OUTBOX = "bowline outbox list \"$STORE\" shop";
+  private static final String SET_PAUSED =
+      "curl -s -u operator localhost:9081/actuator/bowlinelisteners/billing"
+          + " -H 'Content-Type: application/json' -d '{\"paused\":%s}'";
+  private static final Pattern CAUSE_ID = Pattern.compile("\\b[0-9a-f]{12}\\b");
 
   private final List<Replica> replicas = new ArrayList<>();
 
@@ -56,17 +64,20 @@ final class AlertDrillIT {
   }
 
   @Test
-  void eachIncidentRaisesItsOwnAlertsUntilItIsRepaired(@TempDir Path data) throws Exception {
+  void eachIncidentRaisesItsOwnAlertsAndItsRunbookRepairsIt(@TempDir Path data) throws Exception {
     Path logs = Files.createDirectories(Path.of("target", "alert-drill"));
     try (BrokerServer database = LocalPostgres.startNew();
         BrokerServer broker = LocalKafka.startNew();
+        TaxService taxes = new TaxService();
         Prometheus prometheus = new Prometheus(logs, data)) {
-      Drill drill = new Drill(logs, database, broker, prometheus);
+      Drill drill = new Drill(logs, database, broker, taxes, prometheus);
       drill.runWithoutRelay();
-      drill.parkKey();
-      drill.causeDeadLetter();
+      drill.refuseMessage();
+      drill.sendPoison();
       drill.loseDatabase();
       drill.loseBroker();
+      drill.loseDependency();
+      drill.hangHandler();
     }
   }
 
@@ -74,18 +85,32 @@ final class AlertDrillIT {
     private final Path logs;
     private final BrokerServer database;
     private final BrokerServer broker;
+    private final TaxService taxes;
     private final Prometheus prometheus;
-    private long incidentBegun = System.nanoTime();
-    private int ordered;
+    private final Operator operator;
 
-    Drill(Path logs, BrokerServer database, BrokerServer broker, Prometheus prometheus) {
+    /** Each order that was accepted, as its customer and its number. */
+    private final List<String> ledger = new ArrayList<>();
+
+    private long incidentBegun = System.nanoTime();
+    private int replicasStarted;
+
+    Drill(
+        Path logs,
+        BrokerServer database,
+        BrokerServer broker,
+        TaxService taxes,
+        Prometheus prometheus)
+        throws IOException {
       this.logs = logs;
       this.database = database;
       this.broker = broker;
+      this.taxes = taxes;
       this.prometheus = prometheus;
+      operator = new Operator(broker.address(), database.address(), replicas);
     }
 
-    /** The first replica has no relay. It takes all orders, also in the later incidents. */
+    /** The first replica has no relay. */
     void runWithoutRelay() throws IOException {
       startReplica("--bowline.outbox.relay.enabled=false");
       prometheus.await("bowline_outbox_oldest_seconds == 0");
@@ -93,6 +118,8 @@ final class AlertDrillIT {
       order("espresso");
       awaitAlerts("BowlineOutboxWithoutRelay");
       assertPaged("BowlineOutboxWithoutRelay");
+      Runbook runbook = operator.open("BowlineOutboxWithoutRelay");
+      assertShows(runbook.run(LIST_OUTBOX, 0), "no relay is running");
       startReplica();
       awaitRepair("BowlineOutboxWithoutRelay");
       // The new relay may report the old message for longer than the shortened rule allows.
@@ -101,29 +128,31 @@ final class AlertDrillIT {
       assertEquals(Set.of("BowlineOutboxWithoutRelay"), paged);
     }
 
-    void parkKey() throws Exception {
+    void refuseMessage() throws Exception {
       beginIncident();
       limitMessageSize(100);
       order("espresso");
       awaitAlerts("BowlineOutboxParked");
       prometheus.await("bowline_producer_sends_seconds_count{outcome='rejected'} > 0");
+      Runbook runbook = operator.findCause("BowlineOutboxParked");
+      assertShows(runbook.run(LIST_OUTBOX, 1), "anna", "large");
+      runbook.require("--add-config max.message.bytes=");
       limitMessageSize(1_000_000);
-      JdbcOutbox outbox = JdbcOutbox.in(new DriverManagerDataSource(database.address()), "shop");
-      assertTrue(outbox.unpark(outbox.parked(1).get(0).token()));
+      runbook.run("bowline outbox retry \"$STORE\" shop --all", 0);
       awaitRepair("BowlineOutboxParked");
       assertPaged();
     }
 
-    void causeDeadLetter() {
+    void sendPoison() {
       beginIncident();
       order("tea");
       awaitAlerts("BowlineDeadLetters");
       prometheus.await("bowline_consumer_deadlettered_waiting_messages == 1");
+      Runbook runbook = operator.findCause("BowlineDeadLetters");
+      String cause = findCauseOfLetters(runbook, "There is no product tea");
       new JdbcTemplate(new DriverManagerDataSource(database.address()))
           .update("insert into product values ('tea', 0, 0)");
-      try (Bowline bowline = Patience.connect(broker.address())) {
-        assertTrue(bowline.replay("orders.dead", "billing").all().run(Patience.limit()).complete());
-      }
+      replayLetters(runbook, cause);
       awaitRepair("BowlineDeadLetters");
       assertPaged();
     }
@@ -141,13 +170,15 @@ final class AlertDrillIT {
                     .header(Message.TYPE, "order.placed")
                     .text("{\"customer\":\"ben\",\"number\":1,\"product\":\"filter\"}"))
             .join();
-        ordered++;
+        ledger.add("ben 1");
       }
       prometheus.await(
           "ALERTS{alertstate='firing', alertname='BowlineDatabaseUnreachable', outbox='shop'}");
       prometheus.await(
           "ALERTS{alertstate='firing', alertname='BowlineDatabaseUnreachable', group='billing'}");
       assertFalse(prometheus.alerts(FIRING).contains("BowlineLanesMove"));
+      Runbook runbook = operator.findCause("BowlineDatabaseUnreachable");
+      assertShows(runbook.run(LIST_OUTBOX, 3), "refused");
       database.start();
       awaitRepair("BowlineDatabaseUnreachable");
       assertPaged("BowlineDatabaseUnreachable");
@@ -161,15 +192,80 @@ final class AlertDrillIT {
       order("espresso");
       awaitAlerts("BowlineConnectionLost", "BowlineOutboxOld");
       prometheus.await("ALERTS{alertname='BowlineConnectionLost', connection='publishing'}");
+      Runbook runbook = operator.findCause("BowlineConnectionLost");
+      runbook.run("bowline audit \"$BROKER\" orders", 3);
       broker.start();
       awaitRepair("BowlineConnectionLost", "BowlineOutboxOld");
       assertPaged("BowlineConnectionLost", "BowlineOutboxOld");
     }
 
+    /** The outage outlasts the retries of one order, while another is still being retried. */
+    void loseDependency() throws IOException {
+      beginIncident();
+      taxes.stop();
+      order("espresso");
+      awaitAlerts("BowlineHandlersFail");
+      order("cleo", "espresso");
+      awaitAlerts("BowlineDeadLetters");
+      Runbook runbook = operator.findCause("BowlineHandlersFail");
+      assertShows(runbook.searchLogs("failed and is tried again in"), "Connection refused");
+      assertShows(runbook.runOnEachReplica(SET_PAUSED.formatted(true)), "\"paused\":true");
+      order("dan", "espresso");
+      prometheus.await("bowline_consumer_lag_messages >= 2");
+      taxes.start();
+      runbook.runOnEachReplica(SET_PAUSED.formatted(false));
+      runbook.require("#bowlinedeadletters");
+      Runbook letters = operator.open("BowlineDeadLetters");
+      replayLetters(letters, findCauseOfLetters(letters, "Connection refused"));
+      awaitRepair("BowlineHandlersFail", "BowlineDeadLetters");
+      assertPaged();
+    }
+
+    /** The call stays without an answer after the repair, so only a restart ends it. */
+    void hangHandler() throws IOException {
+      beginIncident();
+      taxes.setAnswering(false);
+      order("espresso");
+      prometheus.await("bowline_consumer_health{status='stuck'} > 0");
+      awaitAlerts("BowlineConsumerStuck");
+      Runbook runbook = operator.findCause("BowlineConsumerStuck");
+      Replica stuck =
+          replicas.stream()
+              .filter(one -> runbook.runOn(one, READ_HEALTH).contains("has been at work for"))
+              .findFirst()
+              .orElseThrow();
+      assertFalse(stuck.passes("liveness"));
+      assertShows(runbook.runOn(stuck, "jcmd PID Thread.print"), "bowline-handler-", "lookUpTax");
+      taxes.setAnswering(true);
+      runbook.require("restart the instance");
+      stuck.terminate();
+      replicas.remove(stuck);
+      startReplica();
+      awaitRepair("BowlineConsumerStuck");
+      assertPaged("BowlineConsumerStuck");
+    }
+
+    /** Returns the id of the cause, whose text the summary must show. */
+    private String findCauseOfLetters(Runbook runbook, String text) {
+      String summary =
+          runbook.run("bowline dead-letters summary \"$BROKER\" orders.dead billing", 0);
+      assertShows(summary, text);
+      return CAUSE_ID.matcher(summary).results().findFirst().orElseThrow().group();
+    }
+
+    private void replayLetters(Runbook runbook, String cause) {
+      runbook.run(
+          "bowline dead-letters replay \"$BROKER\" orders.dead billing --cause CAUSE --only-group",
+          Map.of("CAUSE", cause),
+          0);
+    }
+
     private void startReplica(String... settings) throws IOException {
       List<String> all = new ArrayList<>(List.of(settings));
-      all.add("--management.endpoints.web.exposure.include=health,prometheus");
-      Path file = logs.resolve(replicas.size() + ".log");
+      all.addAll(taxes.replicaArguments());
+      all.add("--spring.profiles.active=kafka");
+      all.add("--bowline.listener.stuck-after=50s"); // as much shorter as the times of the rules
+      Path file = logs.resolve(replicasStarted++ + ".log");
       Replica replica =
           new Replica(file, database.address(), broker.address(), all.toArray(String[]::new));
       replicas.add(replica);
@@ -178,10 +274,16 @@ final class AlertDrillIT {
     }
 
     private void order(String product) {
+      order("anna", product);
+    }
+
+    private void order(String customer, String product) {
       Replica web = replicas.get(0);
       Patience.until("its pool has connections", () -> web.passes("db"));
-      assertEquals(200, web.request("POST", "/customers/anna/orders?product=" + product));
-      ordered++;
+      assertEquals(
+          200, web.request("POST", "/customers/" + customer + "/orders?product=" + product));
+      long earlier = ledger.stream().filter(entry -> entry.startsWith(customer + " ")).count();
+      ledger.add(customer + " " + (earlier + 1));
     }
 
     private void limitMessageSize(int bytes) throws Exception {
@@ -221,11 +323,18 @@ final class AlertDrillIT {
     private void awaitRepair(String... names) {
       try (var connection = new SingleConnectionDataSource(database.address(), true)) {
         JdbcTemplate jdbc = new JdbcTemplate(connection);
-        Patience.until(
-            "each of " + ordered + " orders is billed once",
+        Supplier<List<String>> invoices =
             () ->
-                Objects.equals(
-                    ordered, jdbc.queryForObject("select count(*) from invoice", Integer.class)));
+                jdbc
+                    .query(
+                        "select customer, order_number from invoice",
+                        (row, index) -> row.getString(1) + " " + row.getInt(2))
+                    .stream()
+                    .sorted()
+                    .toList();
+        List<String> orders = ledger.stream().sorted().toList();
+        Patience.until(
+            "each is billed once: " + orders, () -> orders.equals(invoices.get()), invoices);
       }
       String open =
           "ALERTS{severity='page'} or ALERTS{alertname=~'" + String.join("|", names) + "'}";
@@ -246,6 +355,12 @@ final class AlertDrillIT {
     private String duringIncident(String selector) {
       long millis = Duration.ofNanos(System.nanoTime() - incidentBegun).toMillis();
       return "max_over_time(" + selector + "[" + millis + "ms])";
+    }
+  }
+
+  private static void assertShows(String output, String... texts) {
+    for (String text : texts) {
+      assertTrue(output.contains(text), () -> "\"" + text + "\" is not in: " + output);
     }
   }
 }
