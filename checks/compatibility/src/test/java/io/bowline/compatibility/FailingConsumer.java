@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.function.BiFunction;
 import javax.sql.DataSource;
@@ -53,6 +55,16 @@ final class FailingConsumer {
       System.in.read();
     }
     Runtime.getRuntime().halt(0);
+  }
+
+  static void createTables(DataSource database) throws SQLException {
+    try (Connection connection = database.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.executeUpdate("create table failing (number int)");
+      statement.executeUpdate(
+          "create table attempts"
+              + " (place bigserial, message_key text, number int, member text, failed boolean)");
+    }
   }
 
   static ConsumerBuilder builder(Bowline bowline, String topic) {

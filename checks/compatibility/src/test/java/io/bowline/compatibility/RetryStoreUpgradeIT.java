@@ -150,13 +150,7 @@ final class RetryStoreUpgradeIT {
     bowline.admin().ensure(TopicSpec.of(topic).lanes(4).groups(UpgradedService.group(topic)));
     database.setJdbcUrl(server.address());
     JdbcSchema.of(database).create();
-    try (Connection connection = database.getConnection();
-        Statement statement = connection.createStatement()) {
-      statement.executeUpdate("create table failing (number int)");
-      statement.executeUpdate(
-          "create table attempts"
-              + " (place bigserial, message_key text, number int, member text, failed boolean)");
-    }
+    FailingConsumer.createTables(database);
   }
 
   /** Sends the next number of each key. */
