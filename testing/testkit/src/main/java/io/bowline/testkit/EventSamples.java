@@ -33,6 +33,10 @@ public final class EventSamples {
    * <p>If all is well, the body of each sample that is new or has other fields than before is kept
    * as {@code topic/type/number.json}. No file is ever changed or deleted.
    *
+   * <p>Use fixed values, since one that changes from run to run can cause a false alarm or a new
+   * file in each run. The files hold no headers, so a kept body is read with those of today's
+   * sample.
+   *
    * @param folder where the bodies are kept, for this call alone. It is created if it is missing.
    *     Commit it
    * @param codecs returns the application's codec for a class: {@code JacksonCodec::of}, or in

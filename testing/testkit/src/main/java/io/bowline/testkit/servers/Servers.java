@@ -15,6 +15,9 @@ import io.bowline.testkit.engine.servers.SharedServerProvider;
  * LocalKafka}, {@link LocalRabbit}, {@link LocalRocket}, {@link LocalPostgres}, {@link
  * LocalMariaDb}, {@link LocalMongo}, {@link LocalRedis} or {@link LocalZooKeeper}.
  *
+ * <p>The system property {@code bowline.kafka.image} names another image, and likewise for the
+ * other servers. If a container fails to start, a child process is used.
+ *
  * <p>Thread-safe.
  */
 public final class Servers {
