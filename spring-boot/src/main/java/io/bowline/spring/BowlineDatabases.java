@@ -86,6 +86,10 @@ public final class BowlineDatabases {
    * wait without stopping the others. If each database has its own topic, set the listener's
    * property {@code retry-store.mode=off} instead.
    *
+   * <p>If tenants share a database as a shard, return the shard of the message's tenant, and set
+   * the tenant itself in an interceptor. While the shard of a new tenant is unknown, return a name
+   * that is not listed instead of null, so that the message waits.
+   *
    * @param databaseOf returns the name of a message's database, from the message alone. It is
    *     called more than once, and what it throws counts as thrown by the listener
    * @param select makes the application's routing choose the named database on this thread. It runs
