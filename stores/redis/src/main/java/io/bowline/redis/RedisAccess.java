@@ -78,6 +78,9 @@ public final class RedisAccess implements AutoCloseable {
    * client's own. If the URI lists sentinels, the old primary is left as soon as they announce a
    * failover. Without the URI it is used until they reconfigure it, and what it confirms in those
    * seconds is lost.
+   *
+   * <p>The login and the timeout of the URI are for the Redis servers. Set those for the sentinels
+   * on each of its {@code getSentinels()}.
    */
   public static RedisAccess of(RedisClient client, RedisURI uri) {
     return new RedisAccess(
