@@ -31,7 +31,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Runs the consumers of {@code speed.md} on PostgreSQL, with a backlog that has each order twice.
+ * Runs the consumers of {@code backlog.md} on PostgreSQL, with a backlog that has each order twice.
  */
 @Isolated("Spring Boot sets up the logging anew")
 final class SpeedSamplesIT {
