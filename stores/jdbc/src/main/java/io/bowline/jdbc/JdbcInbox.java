@@ -43,6 +43,11 @@ import javax.sql.DataSource;
  * times in one call: its row shows whether it had been committed. While the database is down, full
  * or read-only, the message is {@link Postponed}, which uses up no attempt.
  *
+ * <p>The transaction keeps the isolation level of the data source if that prevents lost updates,
+ * and otherwise runs at READ COMMITTED. SERIALIZABLE prevents them on every database. REPEATABLE
+ * READ does on PostgreSQL and H2, and on MariaDB with {@code innodb_snapshot_isolation}, which is
+ * the default since 11.6.2.
+ *
  * <p>A message is identified by topic, group and {@linkplain Received#id id}; a CloudEvent of
  * another client also by its source, id and content. {@code docs/guides/effects-once.md} describes
  * the consequences and the limits. Thread-safe.
