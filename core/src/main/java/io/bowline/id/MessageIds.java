@@ -4,8 +4,8 @@ package io.bowline.id;
 import java.time.Duration;
 
 /**
- * Generates message ids. Thread-safe. The implementations, and what would break the uniqueness of
- * each, are in {@code docs/guides/ids.md}.
+ * Generates message ids. An id must never repeat, since an inbox would skip the new message: see
+ * {@code docs/guides/ids.md}. Thread-safe.
  */
 @FunctionalInterface
 public interface MessageIds {

@@ -16,6 +16,9 @@ import javax.sql.DataSource;
  * Leases of worker ids in the table {@code bowline_worker_lease}: one row for each id, with its
  * owner, the end of the lease by the database's clock, and the time up to which it may have been
  * used. An additional row for each name, with worker −1, only serves as a lock. Thread-safe.
+ *
+ * <p>Clocks that run far ahead can occupy all worker ids. Correct those clocks, and then delete the
+ * rows whose times lie in the future.
  */
 public final class JdbcWorkerLeases implements WorkerLeases {
   private static final RequiredTable LEASE_TABLE =
