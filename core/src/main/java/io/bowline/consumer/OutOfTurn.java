@@ -9,6 +9,10 @@ package io.bowline.consumer;
  * back-off of {@link ConsumerBuilder#retry}. Messages that arrive meanwhile are handled at once. A
  * batch of one key is retried as a whole, and nothing passes it. The handler is responsible for the
  * order within the key: it must reject whatever is too early.
+ *
+ * <p>If the message waits in a retry store, later ones are handled only after its back-off. The one
+ * that it awaits must be among the key's next 32,000 messages, and within a quarter of {@link
+ * ConsumerBuilder#maxInMemory(int, long)}.
  */
 public final class OutOfTurn extends RuntimeException {
   private static final long serialVersionUID = 1;
