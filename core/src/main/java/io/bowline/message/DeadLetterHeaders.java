@@ -3,13 +3,14 @@ package io.bowline.message;
 
 /**
  * The headers of dead letters, which describe the original message and its failure, and those of
- * replayed messages. {@code docs/reference/replay.md} has their content.
+ * replayed messages. They add up to 6 KiB to a dead letter. If the broker refuses it, it is sent
+ * again without the stack and with a shorter reason, which adds up to 2 KiB.
  */
 public final class DeadLetterHeaders {
   /** The prefix of all headers of a dead letter; replayed messages have none of them. */
   public static final String PREFIX = "bowline-dead-";
 
-  /** The message of the exception. */
+  /** The message of the exception, up to 1,000 bytes. */
   public static final String REASON = PREFIX + "reason";
 
   /** The class of the exception. */

@@ -330,6 +330,10 @@ public final class ReplayBuilder {
    * with {@link ReplayReport.End#TROUBLE}, at a second interrupt, or after 30 s or the quiet time
    * without progress, whichever is longer.
    *
+   * <p>If a crash has left the letters of a key out of order, a replay sorts those that it can read
+   * ahead: up to 32 MiB, provided that at most 10,000 letters wait. {@link ReplayReport#outOfOrder}
+   * counts the rest.
+   *
    * @throws IllegalStateException if nothing was selected, or a {@link #body} is not for one id
    * @throws TransportException if the dead-letter topic does not exist or cannot be read, or if a
    *     {@linkplain #dryRun dry run} is refused
