@@ -21,7 +21,9 @@ import java.util.Set;
  *
  * <p>A <em>chain</em> is the sequence of numbers that one run of a producer sends to one lane, so
  * each restart of a producer adds chains. A store may remove old ones, but never one with
- * {@linkplain ChainState#missing missing} numbers.
+ * {@linkplain ChainState#missing missing} numbers. Bowline's stores keep about 1,000 others for
+ * each lane. If a producer sends again after its chain was removed, its earlier numbers are not
+ * checked, with a warning. A job that starts every minute can cause that within a day.
  */
 public interface GapStore {
 
