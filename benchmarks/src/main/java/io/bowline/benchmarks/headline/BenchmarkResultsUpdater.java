@@ -26,6 +26,8 @@ import java.util.stream.Stream;
  */
 public final class BenchmarkResultsUpdater {
   private static final String RESULTS_PATH = "benchmarks/RESULTS.md";
+  private static final Pattern README_SUMMARY =
+      Pattern.compile("(?s)<!-- measured: summary -->\n(.*?)<!-- end -->");
   private static final List<String> OPTIONS_THAT_KEEP_ALL_ROWS =
       List.of("--seconds", "--rounds", "--warm-ups", "--seed");
 
@@ -180,14 +182,11 @@ public final class BenchmarkResultsUpdater {
 
   private static void writeTable(Path page, ReadmePerformanceTable table) throws IOException {
     String text = Files.readString(page);
-    int start = text.indexOf(ReadmePerformanceTable.TABLE_HEADER);
-    if (start < 0) {
-      throw new IllegalStateException(
-          page + " has no table that begins with\n" + ReadmePerformanceTable.TABLE_HEADER);
+    Matcher part = README_SUMMARY.matcher(text);
+    if (!part.find()) {
+      throw new IllegalStateException(page + " has no part that matches " + README_SUMMARY);
     }
-
-    // The two paragraphs below the table are replaced with it.
-    String rest = text.substring(start).replaceFirst("(\\|.*\n)+(\n.*\n){2}", "");
-    Files.writeString(page, text.substring(0, start) + table.toMarkdown() + rest);
+    Files.writeString(
+        page, text.substring(0, part.start(1)) + table.toMarkdown() + text.substring(part.end(1)));
   }
 }

@@ -49,12 +49,13 @@ record ParsedResultTable(String title, List<String> lines) {
     return number(rowLabel, RATIO_COLUMN);
   }
 
-  /** Compares two lines. Only a ratio to the table's baseline has the range of its rounds. */
+  /** Compares two lines. A ratio to the table's baseline is taken as printed. */
   String formatRatio(String rowLabel, String otherLabel) {
-    return cell(otherLabel, RATIO_COLUMN).equals(BASELINE_RATIO)
-        ? cell(rowLabel, RATIO_COLUMN)
-        : String.format(
-            Locale.ROOT, "%.2f", number(rowLabel, RATE_COLUMN) / number(otherLabel, RATE_COLUMN));
+    double ratio =
+        cell(otherLabel, RATIO_COLUMN).equals(BASELINE_RATIO)
+            ? ratio(rowLabel)
+            : number(rowLabel, RATE_COLUMN) / number(otherLabel, RATE_COLUMN);
+    return String.format(Locale.ROOT, "%.2f", ratio);
   }
 
   private Optional<String> findCell(String rowLabel, int column) {

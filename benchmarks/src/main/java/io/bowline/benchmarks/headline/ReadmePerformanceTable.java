@@ -7,15 +7,12 @@ import static io.bowline.benchmarks.headline.ParsedResultTable.RATE_COLUMN;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/**
- * Builds the README's table of rates, and the two paragraphs below it, from the text of RESULTS.md.
- */
+/** Builds the measured part of the README's section on speed from the text of RESULTS.md. */
 record ReadmePerformanceTable(String resultsMarkdown) {
-  static final String TABLE_HEADER =
+  private static final String TABLE_HEADER =
       """
-      | what is measured | per second | compared with | ratio (least to most) |
+      | what is measured | per second | compared with | Bowline's rate divided by the other |
       |---|--:|---|--:|
       """;
 
@@ -48,20 +45,14 @@ record ReadmePerformanceTable(String resultsMarkdown) {
               "An order",
               STARTER,
               "hand-written"),
-          new Row(
-              "Messages of one key from a full outbox to Kafka",
-              "a poller without order",
-              "outbox",
-              "Draining",
-              "Bowline, 1 key",
-              "poller, 1 key"),
+          new Row("The same", "Spring Modulith", "spring", "An order", STARTER, "Spring Modulith"),
           new Row(
               "Messages of 100 bytes sent to Kafka",
-              "hand-written ids, numbers and futures",
+              "Spring Kafka",
               "send-kafka",
               "pipelined",
               "100 | Bowline",
-              "100 | hand-written"),
+              "100 | Spring"),
           new Row(
               "The same",
               "the bare client, tuned alike",
@@ -70,12 +61,12 @@ record ReadmePerformanceTable(String resultsMarkdown) {
               "100 | Bowline",
               "100 | bare, tuned"),
           new Row(
-              "Messages from Kafka, empty handler",
-              "hand-written checks and commits",
+              "Messages of 1 KiB from Kafka, empty handler",
+              "Spring Kafka",
               "consume-kafka",
               "nothing to do",
               BOWLINE_1_KIB,
-              "1,024 | hand-written"),
+              "1,024 | Spring"),
           new Row(
               "The same",
               "the bare client, automatic commits",
@@ -84,26 +75,16 @@ record ReadmePerformanceTable(String resultsMarkdown) {
               BOWLINE_1_KIB,
               "1,024 | bare, automatic commits"),
           new Row(
-              "Messages sent to RabbitMQ",
+              "Messages of 1 KiB sent to RabbitMQ",
               "the bare client",
               "send-rabbitmq",
               "pipelined",
               BOWLINE_1_KIB,
-              "1,024 | bare"),
-          new Row(
-              "Messages sent to RocketMQ",
-              "the bare client, in order",
-              "send-rocketmq",
-              "pipelined",
-              BOWLINE_1_KIB,
-              "1,024 | bare, in order"));
+              "1,024 | bare"));
 
   String toMarkdown() {
-    return ROWS.stream()
-        .map(this::formatRow)
-        .collect(
-            Collectors.joining(
-                "", TABLE_HEADER, "\n" + describeOrders() + "\n" + describeDelays()));
+    String rows = ROWS.stream().map(this::formatRow).collect(Collectors.joining());
+    return describeOrders() + "\n" + TABLE_HEADER + rows + "\n" + describeDelays();
   }
 
   private String formatRow(Row row) {
@@ -122,40 +103,28 @@ record ReadmePerformanceTable(String resultsMarkdown) {
     ParsedResultTable orders = findResultTable("spring", "An order");
     return String.format(
         Locale.ROOT,
-        "For orders, the ratio is %.2f in the first minute after a start, %.2f with JPA, %.2f with"
-            + " [immediate appends](docs/guides/speed.md), and %.2f in plain Java. The same service"
-            + " reaches %.2f with gruelbox's outbox, and %.2f with Spring Modulith. An order takes"
-            + " %.1f ms of processor time, against %.1f ms by hand.\n",
-        findResultTable("spring", "The first minute").ratio(STARTER),
-        orders.ratio(STARTER + ", JPA"),
-        orders.ratio(STARTER + ", immediate appends"),
-        orders.ratio("Bowline in plain Java"),
-        orders.ratio("gruelbox"),
-        orders.ratio("Spring Modulith"),
+        "A Spring service with an outbox and an inbox reaches %.0f %% of the rate of hand-written"
+            + " JDBC code, or %.0f %% if it uses JPA, and an order costs %.1f ms of processor time"
+            + " instead of %.1f ms.\n",
+        orders.ratio(STARTER) * 100,
+        orders.ratio(STARTER + ", JPA") * 100,
         orders.number(STARTER, CPU_COLUMN) / 1_000,
         orders.number("hand-written", CPU_COLUMN) / 1_000);
   }
 
   private String describeDelays() {
     ParsedResultTable trickle = findResultTable("trickle", "A trickle");
+    ParsedResultTable pauses = findResultTable("pauses", "Delays");
     return String.format(
         Locale.ROOT,
         "At one message a second, the median delay from commit to consumer is %.0f ms with one"
-            + " instance, and %.0f ms with three. It is longer after a minute of rest. With three"
-            + " replicas and the recommended settings, a rolling deployment delayed orders by up to"
-            + " %s, and a crash by up to %s.\n",
+            + " instance, and %.0f ms with three. On Kafka, the crash of an instance delayed orders"
+            + " by up to %s with the defaults, and by up to %s with the"
+            + " [recommended settings](docs/guides/choosing.md).\n",
         trickle.number("Bowline, 1 instance", MEDIAN_DELAY_COLUMN),
         trickle.number("Bowline, 3 instances", MEDIAN_DELAY_COLUMN),
-        describeLongestDelays("rolling", "%s on Kafka, %s on RabbitMQ and %s on RocketMQ"),
-        describeLongestDelays("kill", "%s, %s and %s"));
-  }
-
-  private String describeLongestDelays(String event, String format) {
-    ParsedResultTable pauses = findResultTable("pauses", "Delays");
-    return format.formatted(
-        Stream.of("kafka", "rabbitmq", "rocketmq")
-            .map(broker -> pauses.cell(broker + " | recommended | " + event, LONGEST_DELAY_COLUMN))
-            .toArray());
+        pauses.cell("kafka | defaults | kill", LONGEST_DELAY_COLUMN),
+        pauses.cell("kafka | recommended | kill", LONGEST_DELAY_COLUMN));
   }
 
   private ParsedResultTable findResultTable(String run, String title) {

@@ -55,9 +55,7 @@ final class BenchmarkResultsUpdaterTest {
         .measureAndUpdateResults(List.of("send-rabbitmq", "--rounds", "9"));
     assertEquals(
         Files.readString(REPOSITORY.resolve("README.md"))
-            .replaceFirst(
-                "sent to RabbitMQ \\|.*",
-                "sent to RabbitMQ | 930 | the bare client | 9.31 (9.30 to 9.32) |"),
+            .replaceFirst("to RabbitMQ \\|.*", "to RabbitMQ | 930 | the bare client | 9.31 |"),
         Files.readString(copy.resolve("README.md")));
     assertTrue(Files.readString(copy.resolve(FILES.get(1))).contains("--rounds 9`\n\n" + PRINTED));
     assertTrue(Files.readString(copy.resolve(FILES.get(2))).contains(">9.31<"));
@@ -83,20 +81,20 @@ final class BenchmarkResultsUpdaterTest {
   }
 
   @Test
-  void theReadmeComparesWithHandWrittenCodeAndWithTheBareClient() throws Exception {
+  void theReadmeComparesWithSpringKafkaAndWithTheBareClient() throws Exception {
     String printed =
         """
         ### nothing to do
         | 1,024 | bare, automatic commits | 1,000 | 1.00 (1.00 to 1.00) | 1 |
-        | 1,024 | hand-written | 400 | 0.40 (0.30 to 0.50) | 1 |
+        | 1,024 | Spring | 400 | 0.40 (0.30 to 0.50) | 1 |
         | 1,024 | Bowline | 100 | 0.10 (0.05 to 0.15) | 1 |
         """;
     new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> printed)
         .measureAndUpdateResults(List.of("consume-kafka"));
 
     String readme = Files.readString(copy.resolve("README.md"));
-    assertTrue(readme.contains("| 100 | hand-written checks and commits | 0.25 |"));
-    assertTrue(readme.contains("automatic commits | 0.10 (0.05 to 0.15) |"));
+    assertTrue(readme.contains("| 100 | Spring Kafka | 0.25 |"));
+    assertTrue(readme.contains("automatic commits | 0.10 |"));
   }
 
   @Test
