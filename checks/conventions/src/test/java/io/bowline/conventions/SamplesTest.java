@@ -7,12 +7,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The code in the README and the manual fits the API. */
+/** The code in the README, the manual and the tutorial fits the API. */
 final class SamplesTest {
   private static final List<SourceFile> FILES = Repository.files();
   private static final SampleRules SAMPLES = new SampleRules(FILES);
+  private static final String PAGE_PATH = "(README|examples/tutorial/README|docs/.*)\\.md";
   private static final List<SourceFile> PAGES =
-      FILES.stream().filter(file -> file.path().matches("(README|docs/.*)\\.md")).toList();
+      FILES.stream().filter(file -> file.path().matches(PAGE_PATH)).toList();
 
   @Test
   void javaBlocksCompile() {

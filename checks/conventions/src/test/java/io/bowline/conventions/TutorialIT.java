@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 final class TutorialIT {
-  private static final String PAGE = "docs/tutorial/README.md";
+  private static final String PAGE = "examples/tutorial/README.md";
 
   /** Commands that change nothing. A reader repeats them until the services have caught up. */
   private static final Pattern QUERY =
