@@ -21,6 +21,11 @@ final class DocumentationTest {
   }
 
   @Test
+  void pagesThatCodeNamesAreThere() {
+    Findings.none(FILES.stream().flatMap(LINKS::missingPages));
+  }
+
+  @Test
   void testsThatAreNamedAreThere() {
     Findings.none(FILES.stream().flatMap(LINKS::missingTests));
   }
@@ -101,6 +106,21 @@ final class DocumentationTest {
     assertEquals(
         List.of("docs/page.md:3", "docs/page.md:4"),
         places(new LinkRules(List.of(page, other)).missingHeadings(page)));
+  }
+
+  @Test
+  void aMissingPageOrHeadingThatCodeNamesIsFound() {
+    List<SourceFile> files =
+        List.of(
+            new SourceFile("docs/page.md", "# Long retries"),
+            new SourceFile("Relay.java", "// See docs/page.md.\n// See docs/gone.md."),
+            new SourceFile("rules.yml", "a: docs/page.md#long-retries\nb: docs/page.md#retries"),
+            new SourceFile("board.json", "docs/gone.md"),
+            new SourceFile("scripts/check", "#!/bin/sh\ncat ../docs/gone.md"),
+            new SourceFile("cli/src/test/resources/released/answers.json", "docs/gone.md"));
+    assertEquals(
+        List.of("Relay.java:2", "rules.yml:2", "board.json:1", "scripts/check:2"),
+        places(files.stream().flatMap(new LinkRules(files)::missingPages)));
   }
 
   @Test

@@ -14,11 +14,18 @@ import java.util.stream.Stream;
 
 /**
  * Links of the documentation lead to files and their headings, and tests that it names are in them.
+ * Pages that code and scripts name exist too.
  */
 final class LinkRules {
   private static final Pattern LINK = Pattern.compile("\\[([^\\]]*)]\\(([^)\\s]+)\\)");
   private static final Pattern TEST = Pattern.compile("`?\\w+\\.([a-z]\\w+)`?");
   private static final Pattern CODE_FENCE = Pattern.compile("^```");
+  private static final Pattern PAGE_PATH = Pattern.compile("\\b(docs/[\\w/-]+\\.md)(#[\\w-]+)?");
+  private static final Pattern CODE_FILE = Pattern.compile(".*\\.(java|ya?ml|json|gradle|cmd)");
+
+  /** Samples of earlier releases never change, and the tests of rules make up their pages. */
+  private static final Pattern EXEMPT_FILE =
+      Pattern.compile(".*/resources/released/.*|.*/conventions/(Documentation|\\w*Rules)Test.java");
 
   private final Map<String, SourceFile> files = new LinkedHashMap<>();
 
@@ -58,6 +65,33 @@ final class LinkRules {
                     link.line,
                     "a link to " + link.target + "#" + link.anchor + ", which is no heading there",
                     "Link to the heading that has this text now"));
+  }
+
+  /** Paths of pages in Java, YAML, JSON and scripts begin at the root, and may have an anchor. */
+  Stream<Finding> missingPages(SourceFile file) {
+    boolean code = CODE_FILE.matcher(file.path()).matches() || file.text().startsWith("#!");
+    if (!code || EXEMPT_FILE.matcher(file.path()).matches()) {
+      return Stream.empty();
+    }
+    List<String> lines = file.lines();
+    return IntStream.range(0, lines.size())
+        .boxed()
+        .flatMap(i -> missingPagesInLine(file, i + 1, lines.get(i)));
+  }
+
+  private Stream<Finding> missingPagesInLine(SourceFile file, int line, String text) {
+    String advice = "Name the page and the heading that have this text now";
+    return PAGE_PATH
+        .matcher(text)
+        .results()
+        .filter(found -> !pageExists(found))
+        .map(found -> file.finding(line, found.group() + " is not in the manual", advice));
+  }
+
+  private boolean pageExists(MatchResult path) {
+    SourceFile page = files.get(path.group(1));
+    String anchor = path.group(2);
+    return page != null && (anchor == null || anchors(page).anyMatch(anchor.substring(1)::equals));
   }
 
   /** The anchors that GitHub gives the headings of a page; of equal headings, the first. */
