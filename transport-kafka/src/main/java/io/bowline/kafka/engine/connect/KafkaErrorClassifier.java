@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Classifies the exceptions of the Kafka client by a table of rules. The first matching rule
  * decides. If none matches, the verdict is UNKNOWN, because the client's own retries may have
- * stored the message. The rules about sends are also listed in {@code docs/reference/brokers.md},
- * which a test compares with this table.
+ * stored the message.
  */
 public final class KafkaErrorClassifier {
   public static final String MAY_BE_STORED_ADVICE =

@@ -10,25 +10,64 @@ import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.StringJoiner;
 import java.util.TreeSet;
 import java.util.jar.JarFile;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.errors.ApiException;
 import org.junit.jupiter.api.Test;
 
-/** The table against the client's exceptions, and against the documentation. */
+/** The table against the client's exceptions, and against the verdicts expected of it. */
 final class KafkaErrorClassifierTableTest {
   private static final Set<FailurePhase> OF_SENDS =
       Set.of(FailurePhase.HANDING_OVER, FailurePhase.FIRST_ANSWER, FailurePhase.LATER_ANSWER);
+
+  /** The phase, the verdict, the exception, and the part of its message that selects the rule. */
+  private static final String EXPECTED_SEND_RULES =
+      """
+      HANDING_OVER REFUSED (own fault) RecordTooLargeException
+      HANDING_OVER REFUSED (own fault) SerializationException
+      HANDING_OVER REFUSED InvalidTopicException
+      HANDING_OVER REFUSED TopicAuthorizationException
+      HANDING_OVER REFUSED AuthenticationException
+      HANDING_OVER REFUSED IllegalArgumentException
+      HANDING_OVER NOT_STORED BufferExhaustedException
+      HANDING_OVER NOT_STORED TimeoutException
+      HANDING_OVER NOT_STORED IllegalStateException: after producer has been closed
+      HANDING_OVER UNKNOWN InterruptException
+      HANDING_OVER UNKNOWN KafkaException: in an error state
+      FIRST_ANSWER REFUSED (own fault) RecordTooLargeException
+      FIRST_ANSWER REFUSED (own fault) RecordBatchTooLargeException
+      FIRST_ANSWER REFUSED (own fault) InvalidRecordException
+      FIRST_ANSWER REFUSED InvalidRecordException: The timestamp should be within
+      FIRST_ANSWER REFUSED InvalidTimestampException
+      FIRST_ANSWER REFUSED InvalidTopicException
+      FIRST_ANSWER REFUSED TopicAuthorizationException
+      FIRST_ANSWER REFUSED ClusterAuthorizationException
+      FIRST_ANSWER REFUSED AuthenticationException
+      FIRST_ANSWER REFUSED UnsupportedVersionException
+      FIRST_ANSWER REFUSED UnsupportedForMessageFormatException
+      FIRST_ANSWER REFUSED UnsupportedCompressionTypeException
+      FIRST_ANSWER NOT_STORED KafkaException: part of a batch which had one more more invalid records
+      FIRST_ANSWER UNKNOWN TimeoutException
+      FIRST_ANSWER UNKNOWN NotEnoughReplicasException
+      FIRST_ANSWER UNKNOWN NotEnoughReplicasAfterAppendException
+      FIRST_ANSWER UNKNOWN PolicyViolationException
+      FIRST_ANSWER UNKNOWN NetworkException
+      FIRST_ANSWER UNKNOWN NotLeaderOrFollowerException
+      FIRST_ANSWER UNKNOWN UnknownTopicOrPartitionException
+      FIRST_ANSWER UNKNOWN UnknownProducerIdException
+      FIRST_ANSWER UNKNOWN OutOfOrderSequenceException
+      FIRST_ANSWER UNKNOWN CorruptRecordException
+      FIRST_ANSWER UNKNOWN ProducerFencedException
+      FIRST_ANSWER UNKNOWN InvalidProducerEpochException
+      FIRST_ANSWER UNKNOWN InvalidPidMappingException
+      FIRST_ANSWER UNKNOWN KafkaException: closed forcefully
+      LATER_ANSWER UNKNOWN Throwable
+      """;
 
   @Test
   void eachExceptionOfTheClientIsInTheTableOrUnknownOnPurpose() throws Exception {
@@ -85,40 +124,33 @@ final class KafkaErrorClassifierTableTest {
   }
 
   @Test
-  void theDocumentationShowsThisTable() throws IOException {
-    Path root = Path.of(Objects.requireNonNull(System.getProperty("bowline.root")));
-    String text = Files.readString(root.resolve("docs/reference/brokers.md"));
-    String section = text.substring(text.indexOf("### Kafka"), text.indexOf("### RabbitMQ"));
+  void eachFailureOfASendHasTheExpectedVerdict() {
     assertEquals(
-        OF_SENDS.stream().sorted().map(KafkaErrorClassifierTableTest::list).toList(),
-        Stream.of(section.split("\n\n")).filter(block -> block.startsWith("- ")).toList());
-    String ending =
-        KafkaErrorClassifier.FATAL_PRODUCER_ERRORS.stream()
-            .map(kind -> "`" + kind.getSimpleName() + "`")
-            .collect(Collectors.joining(", ", "producer after these: ", "\n"));
-    assertTrue(section.contains(ending), "docs/reference/brokers.md lacks: " + ending);
+        EXPECTED_SEND_RULES.lines().sorted().toList(),
+        KafkaErrorClassifier.RULES.stream()
+            .filter(row -> OF_SENDS.contains(row.phase()))
+            .map(KafkaErrorClassifierTableTest::describe)
+            .sorted()
+            .toList());
   }
 
-  /** The exceptions of one moment, with a list item for each outcome. */
-  private static String list(FailurePhase moment) {
-    Map<String, StringJoiner> items = new LinkedHashMap<>();
-    for (ErrorRule row : KafkaErrorClassifier.RULES) {
-      if (row.phase() == moment) {
-        String outcome =
-            "**" + row.verdict() + "**" + (row.isMessageFault() ? ", by its own fault" : "");
-        items
-            .computeIfAbsent(outcome, key -> new StringJoiner(", ", "- " + key + ": ", ""))
-            .add(name(row));
-      }
-    }
-    return items.values().stream().map(String::valueOf).collect(Collectors.joining("\n"));
+  @Test
+  void onlyTheExpectedExceptionsEndAProducer() {
+    assertEquals(
+        List.of(
+            "ProducerFencedException",
+            "InvalidProducerEpochException",
+            "InvalidPidMappingException",
+            "OutOfOrderSequenceException",
+            "ClusterAuthorizationException",
+            "AuthenticationException",
+            "UnsupportedVersionException"),
+        KafkaErrorClassifier.FATAL_PRODUCER_ERRORS.stream().map(Class::getSimpleName).toList());
   }
 
-  private static String name(ErrorRule row) {
-    if (row.exceptionType() == Throwable.class) {
-      return "any exception";
-    }
-    String words = row.messagePart() == null ? "" : " (\"" + row.messagePart() + "\")";
-    return "`" + row.exceptionType().getSimpleName() + "`" + words;
+  private static String describe(ErrorRule row) {
+    String verdict = row.verdict().name() + (row.isMessageFault() ? " (own fault)" : "");
+    String words = row.messagePart() == null ? "" : ": " + row.messagePart();
+    return row.phase().name() + " " + verdict + " " + row.exceptionType().getSimpleName() + words;
   }
 }

@@ -4,8 +4,8 @@ package io.bowline.rabbitmq.engine.connect;
 import io.bowline.transport.Verdict;
 
 /**
- * The possible results of publishing and of opening a connection, what each one proves, and why:
- * the lists in {@code docs/reference/brokers.md}. UNKNOWN unless the opposite is proven.
+ * The possible results of publishing and of opening a connection, what each one proves, and why.
+ * UNKNOWN unless the opposite is proven.
  */
 public enum RabbitVerdictRule {
   // The broker sent basic.ack, and no basic.return before it. A majority of each bound quorum

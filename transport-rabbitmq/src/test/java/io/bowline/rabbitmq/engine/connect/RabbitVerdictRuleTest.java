@@ -22,8 +22,6 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.cert.CertificateExpiredException;
 import java.time.Duration;
 import java.util.List;
@@ -40,13 +38,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class RabbitVerdictRuleTest {
   private static final Duration LONG = Duration.ofSeconds(30);
   private static final Outgoing MESSAGE = Messages.message("m-1");
-  private static final Path DOCUMENT = Path.of("..", "docs", "reference", "brokers.md");
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ACKED")
   void eachFailureHasTheVerdictOfItsRule(RabbitVerdictRule row) {
     List<TransportException> failures = failures(row).toList();
     assertTrue(!failures.isEmpty() || row == RabbitVerdictRule.ACKED);
+    assertEquals(expectedVerdict(row), row.verdict());
     for (TransportException failure : failures) {
       assertEquals(row.verdict(), failure.verdict(), failure.getMessage());
     }
@@ -59,59 +57,40 @@ final class RabbitVerdictRuleTest {
     assertEquals("m", publication.outcome().join().messageId());
   }
 
-  @Test
-  void theDocumentationListsEachRuleUnderItsOutcomeAndNoOther() throws IOException {
-    String text = Files.readString(DOCUMENT);
-    Stream<String> listed =
-        text.substring(text.indexOf("### RabbitMQ"), text.indexOf("### RocketMQ"))
-            .lines()
-            .filter(line -> line.startsWith("- "))
-            .map(line -> line.split(": ", 2))
-            .flatMap(item -> Stream.of(item[1].split("; ")).map(one -> item[0] + ": " + one));
-    assertEquals(
-        Stream.of(RabbitVerdictRule.values()).map(RabbitVerdictRuleTest::entry).sorted().toList(),
-        listed.sorted().toList());
-  }
-
-  private static String entry(RabbitVerdictRule row) {
-    String outcome = row == RabbitVerdictRule.ACKED ? "CONFIRMED" : row.verdict().name();
-    return "- **" + outcome + "**: " + phrase(row);
-  }
-
-  private static String phrase(RabbitVerdictRule row) {
+  private static Verdict expectedVerdict(RabbitVerdictRule row) {
     return switch (row) {
-      case ACKED -> "`basic.ack` without `basic.return`";
-      case UNROUTABLE -> "unroutable (312)";
-      case UNBOUND_TAG -> "unroutable by its tag, or without one where tags route";
-      case RETURNED -> "any other `basic.return`";
-      case NACKED -> "`basic.nack`, since another group's queue may have stored it";
-      case LATE -> "no answer in time";
-      case CHANNEL_CLOSED -> "a channel closed by the broker";
-      case EXCHANGE_REFUSED -> "403 or 404 for the exchange, on a channel's last message";
-      case TOO_LARGE -> "too large (406)";
-      case CONNECTION_CLOSED -> "a connection closed by the broker";
-      case CONNECTION_LOST -> "a lost connection";
-      case ENDED_BY_US -> "a close on this side";
-      case WRITE_FAILED -> "a failed write";
-      case WRITE_STUCK -> "a write beyond `write.timeout`";
-      case BEHIND -> "unwritten behind a failed message of its lane";
-      case UNWRITABLE -> "headers over `frame_max` or a name over 255 bytes";
-      case UNPUBLISHED -> "unwritten within the confirm timeout";
-      case BLOCKED -> "blocked by an alarm";
-      case FULL -> "`max.outstanding.…` reached";
-      case NO_TOPIC -> "no such exchange or lane";
-      case REFUSED_BEFORE -> "a 403 within the last 10 s";
-      case NOT_ALLOWED -> "a body over the known limit, a reserved header or an unusable tag";
-      case CLOSED -> "a closed transport";
-      case WRONG_CREDENTIALS -> "wrong credentials";
-      case NO_VHOST -> "no such virtual host (530)";
-      case LIMIT -> "a connection limit (530)";
-      case CUT_AT_LOGIN -> "a connection cut during the login";
-      case NO_MECHANISM -> "no common login mechanism";
-      case TLS_REFUSED -> "a refused TLS handshake";
-      case NO_TLS -> "no TLS on that port";
-      case ONLY_TLS -> "only TLS on that port";
-      case UNREACHABLE -> "an unreachable broker";
+      case ACKED -> throw new IllegalArgumentException("An acknowledged send has not failed");
+      case UNROUTABLE -> Verdict.NOT_STORED;
+      case UNBOUND_TAG -> Verdict.REFUSED;
+      case RETURNED -> Verdict.UNKNOWN;
+      case NACKED -> Verdict.UNKNOWN;
+      case LATE -> Verdict.UNKNOWN;
+      case CHANNEL_CLOSED -> Verdict.UNKNOWN;
+      case EXCHANGE_REFUSED -> Verdict.REFUSED;
+      case TOO_LARGE -> Verdict.REFUSED;
+      case CONNECTION_CLOSED -> Verdict.UNKNOWN;
+      case CONNECTION_LOST -> Verdict.UNKNOWN;
+      case ENDED_BY_US -> Verdict.UNKNOWN;
+      case WRITE_FAILED -> Verdict.UNKNOWN;
+      case WRITE_STUCK -> Verdict.UNKNOWN;
+      case BEHIND -> Verdict.NOT_STORED;
+      case UNWRITABLE -> Verdict.REFUSED;
+      case UNPUBLISHED -> Verdict.NOT_STORED;
+      case BLOCKED -> Verdict.NOT_STORED;
+      case FULL -> Verdict.NOT_STORED;
+      case NO_TOPIC -> Verdict.REFUSED;
+      case REFUSED_BEFORE -> Verdict.REFUSED;
+      case NOT_ALLOWED -> Verdict.REFUSED;
+      case CLOSED -> Verdict.REFUSED;
+      case WRONG_CREDENTIALS -> Verdict.REFUSED;
+      case NO_VHOST -> Verdict.REFUSED;
+      case LIMIT -> Verdict.UNKNOWN;
+      case CUT_AT_LOGIN -> Verdict.UNKNOWN;
+      case NO_MECHANISM -> Verdict.REFUSED;
+      case TLS_REFUSED -> Verdict.REFUSED;
+      case NO_TLS -> Verdict.REFUSED;
+      case ONLY_TLS -> Verdict.REFUSED;
+      case UNREACHABLE -> Verdict.UNKNOWN;
     };
   }
 

@@ -34,7 +34,7 @@ import org.apache.rocketmq.shaded.io.grpc.Status;
 import org.apache.rocketmq.shaded.io.grpc.StatusRuntimeException;
 
 /**
- * What each failure of the client proves: see {@code docs/reference/brokers.md}.
+ * What each failure of the client proves.
  *
  * <p>Everything that is not listed is UNKNOWN. The most important of these are failures of messages
  * that the broker counts as stored: {@code MASTER_PERSISTENCE_TIMEOUT} (FLUSH_DISK_TIMEOUT) and

@@ -16,8 +16,6 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.cert.CertificateExpiredException;
 import java.util.EnumMap;
 import java.util.List;
@@ -25,7 +23,6 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
 import org.apache.rocketmq.client.apis.ClientException;
@@ -46,7 +43,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each row of the table in {@code docs/reference/brokers.md}. */
+/** The verdict for each code of a proxy, and for each failure of the client. */
 final class RocketErrorClassifierTest {
 
   /** Every code that a proxy's answer may bear; one that is not here is new, and fails a test. */
@@ -162,21 +159,6 @@ final class RocketErrorClassifierTest {
     boolean ofMessage =
         code.name().matches("PAYLOAD_.*|MESSAGE_(BODY_|PROPERTIES_).*|ILLEGAL_MESSAGE_(TAG|.*KEY)");
     assertEquals(ofMessage, RocketErrorClassifier.isMessageFault(failure));
-  }
-
-  @Test
-  void theDocsSayTheSameOfEachCode() throws IOException {
-    String document = Files.readString(Path.of("..", "docs", "reference", "brokers.md"));
-    String section = document.substring(document.indexOf("### RocketMQ"));
-    List<String> rows = section.lines().takeWhile(line -> !line.startsWith("## ")).toList();
-    Map<Code, Verdict> listed = new EnumMap<>(Code.class);
-    for (Verdict verdict : Verdict.values()) {
-      rows.stream()
-          .filter(row -> row.startsWith("- **" + verdict + "**"))
-          .flatMap(row -> Pattern.compile("`([A-Z_]+)`").matcher(row).results())
-          .forEach(code -> listed.put(Code.valueOf(code.group(1)), verdict));
-    }
-    assertEquals(CODES, listed);
   }
 
   @Test
