@@ -68,7 +68,8 @@ public final class Received {
    * @param topic its topic
    * @param lane its lane
    * @param position the broker's name for the position
-   * @param nativeId the id of a message that Bowline did not send
+   * @param nativeId the id of a message that Bowline did not send; on Kafka it is {@code
+   *     topic/partition/offset}
    */
   public record Origin(String topic, int lane, String position, String nativeId) {}
 
@@ -290,7 +291,7 @@ public final class Received {
     return headers.getOrDefault(DeadLetterHeaders.TOPIC, topic());
   }
 
-  /** The key, if the message has one. */
+  /** The key, if the message has one. Bytes that are not UTF-8 are shown as {@code 0x…}. */
   public Optional<String> key() {
     return Optional.ofNullable(key);
   }
@@ -346,7 +347,10 @@ public final class Received {
         .or(() -> Optional.ofNullable(headers().get(Message.TAG)).filter(tag -> !tag.isBlank()));
   }
 
-  /** The sender's headers, without the stamp; unmodifiable. */
+  /**
+   * The sender's headers, without the stamp; unmodifiable. Of several headers with one name, this
+   * has the last.
+   */
   public Map<String, String> headers() {
     return headers;
   }

@@ -23,6 +23,11 @@ public interface ReliableProducer extends AutoCloseable {
    * its message stays after a rollback, and a handler that is retried sends another one. Use an
    * outbox for a message that announces a change in a database.
    *
+   * <p>If Kafka refuses a message unexpectedly, as by a schema validation, the sends in flight to
+   * all topics are repeated in their order, and some are stored twice. If a topic is deleted and
+   * created again, its sends in flight keep their order only with the client property {@code
+   * max.in.flight.requests.per.connection=1}.
+   *
    * @return the receipt once the broker has stored the message; otherwise fails with a {@link
    *     SendException}, which is {@link Outcome#REJECTED} or {@link Outcome#UNKNOWN}
    * @throws IllegalArgumentException if a handler sends its message to its own topic under the same

@@ -146,6 +146,9 @@ public interface BrokerAdmin {
    * <p>Messages that are stored already stay in their lanes, and a new lane waits until the group
    * has finished those of its keys: this does not drain a backlog.
    *
+   * <p>The switch delays sends by up to 2 s, and a producer that starts during it cannot send while
+   * an old lane is offline. Finish an interrupted growth within {@code offsets.retention.minutes}.
+   *
    * @param lanes a multiple of the present number, at most {@value TopicSpec#MAX_LANES}
    * @return the growth, which is DONE
    * @throws TransportException REFUSED as by {@link #planGrowth}, before anything has changed;

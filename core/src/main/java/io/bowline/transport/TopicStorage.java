@@ -11,6 +11,9 @@ import java.util.Optional;
 /**
  * The retention and replicas of a new topic, for {@link BrokerAdmin#ensure(TopicSpec,
  * TopicStorage)}. Immutable.
+ *
+ * <p>On Kafka, a new topic allows no unclean leader elections, which can lose confirmed messages.
+ * With three replicas it also gets {@code min.insync.replicas=2}, so that one broker may fail.
  */
 public final class TopicStorage {
   private final Optional<Duration> retention;

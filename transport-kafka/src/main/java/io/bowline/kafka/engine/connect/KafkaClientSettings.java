@@ -92,7 +92,8 @@ public final class KafkaClientSettings {
 
   /**
    * The size limit, before compression, for a copy of a message such as a dead letter. It is below
-   * a broker's {@code socket.request.max.bytes}.
+   * a broker's {@code socket.request.max.bytes}. A copy that is too large for its topic is
+   * compressed.
    */
   public static final int MAX_UNCOMPRESSED_COPY_BYTES = 64 << 20;
 

@@ -14,6 +14,10 @@ import org.slf4j.LoggerFactory;
  * Checks whether a topic's size limit allows large producer batches. The limits are cached, because
  * a lane keeps its batch size, and the first backlog of an outbox often begins while Kafka is
  * unreachable. The methods wait for the broker. Thread-safe.
+ *
+ * <p>Batches of 128 KiB need a readable {@code max.message.bytes} of at least 256 KiB, and those of
+ * an outbox relay need 768 KiB. The user must have set neither {@code batch.size} nor {@code
+ * buffer.memory}. The sender also limits large batches to 32 partitions.
  */
 public final class LargeBatchCheck {
   private static final Logger LOG = LoggerFactory.getLogger(LargeBatchCheck.class);
