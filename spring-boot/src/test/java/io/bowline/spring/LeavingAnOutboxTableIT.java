@@ -27,7 +27,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Follows docs/migration/outbox-table.md with rolling deployments, while orders keep coming. */
+/**
+ * Follows "From your own outbox table" of docs/migration/overview.md with rolling deployments,
+ * while orders keep coming.
+ */
 @Tag("long")
 final class LeavingAnOutboxTableIT {
   private static final String PLACED = "order.placed";
