@@ -23,9 +23,9 @@ final class LinkRules {
   private static final Pattern PAGE_PATH = Pattern.compile("\\b(docs/[\\w/-]+\\.md)(#[\\w-]+)?");
   private static final Pattern CODE_FILE = Pattern.compile(".*\\.(java|ya?ml|json|gradle|cmd)");
 
-  /** Samples of earlier releases never change, and the tests of rules make up their pages. */
+  /** Samples of earlier releases never change, and the test of these rules makes up its pages. */
   private static final Pattern EXEMPT_FILE =
-      Pattern.compile(".*/resources/released/.*|.*/conventions/(Documentation|\\w*Rules)Test.java");
+      Pattern.compile(".*/resources/released/.*|.*/conventions/DocumentationTest\\.java");
 
   private final Map<String, SourceFile> files = new LinkedHashMap<>();
 
