@@ -33,6 +33,10 @@ import java.util.Optional;
  * order for each key. Only one process can open a file at a time. Needs {@code com.h2database:h2}
  * on the class path. {@code docs/operation/outbox.md} describes crashes, power failures and full
  * disks. Thread-safe.
+ *
+ * <p>Each commit writes about 15 KiB, and by default waits for two or three fsyncs. Calls that wait
+ * together share a commit. The file shrinks within minutes after a backlog has been sent. A durable
+ * producer has no interceptors.
  */
 public final class DurableProducer implements AutoCloseable {
   /**
