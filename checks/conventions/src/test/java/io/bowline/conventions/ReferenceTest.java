@@ -66,7 +66,7 @@ final class ReferenceTest {
   @Test
   void eachTableIsExplained() {
     List<String> explained =
-        PageRow.of(page("tables").file()).stream()
+        PageRow.of(file("docs/operation/stores.md")).stream()
             .filter(row -> row.head().equals("Table"))
             .flatMap(row -> row.names(0))
             .toList();
