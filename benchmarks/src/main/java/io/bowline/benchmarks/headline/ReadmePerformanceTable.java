@@ -104,12 +104,12 @@ record ReadmePerformanceTable(String resultsMarkdown) {
     return String.format(
         Locale.ROOT,
         "A Spring service with an outbox and an inbox reaches %.0f %% of the rate of hand-written"
-            + " JDBC code, or %.0f %% if it uses JPA, and an order costs %.1f ms of processor time"
-            + " instead of %.1f ms.\n",
+            + " JDBC code, and an order costs %.1f ms of processor time instead of %.1f ms."
+            + " With JPA, it reaches %.0f %%.\n",
         orders.ratio(STARTER) * 100,
-        orders.ratio(STARTER + ", JPA") * 100,
         orders.number(STARTER, CPU_COLUMN) / 1_000,
-        orders.number("hand-written", CPU_COLUMN) / 1_000);
+        orders.number("hand-written", CPU_COLUMN) / 1_000,
+        orders.ratio(STARTER + ", JPA") * 100);
   }
 
   private String describeDelays() {
