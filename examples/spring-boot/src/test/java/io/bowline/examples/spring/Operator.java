@@ -26,7 +26,7 @@ final class Operator {
   private static final Logger log = LoggerFactory.getLogger(Operator.class);
   private static final Path ROOT = Path.of(System.getProperty("bowline.root", "../.."));
   private static final String TRIAGE = "Find the cause";
-  private static final Pattern ROW = Pattern.compile("(?m)^\\| (.*) \\| .* \\| \\[(\\w+)].*\\|$");
+  private static final Pattern ROW = Pattern.compile("(?m)^\\| (.*) \\| .* \\| \\[([^]]+)].*\\|$");
   private static final Pattern QUOTED = Pattern.compile("[\"`]([^\"`]+)[\"`]");
 
   private final String page = Files.readString(ROOT.resolve("docs/operation/runbooks.md"));
