@@ -449,8 +449,8 @@ public final class RelayEngine implements AutoCloseable {
     if (pending.parked() > 0) {
       reasons.add(
           Plural.of(pending.parked(), "key is", "keys are")
-              + " parked: see parked() or `bowline outbox list`, fix the cause, then"
-              + " unpark each key");
+              + " parked: `bowline outbox list` shows the cause. Fix it, and run"
+              + " `bowline outbox retry`");
     }
     return new OutboxHealth(
         reasons.isEmpty() ? OutboxHealth.Status.UP : OutboxHealth.Status.DEGRADED,

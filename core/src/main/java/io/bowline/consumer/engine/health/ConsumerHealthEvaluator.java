@@ -179,14 +179,13 @@ final class ConsumerHealthEvaluator {
         ? ""
         : String.format(
             Locale.ROOT,
-            "; %,d later messages of its lane were taken since, which all come again after a crash"
-                + " where a lane is acknowledged from its beginning",
+            "; %,d later messages of its lane were taken since, and a crash may repeat them",
             blockingMessage.laterMessageCount());
   }
 
   /** The health of a consumer that has lost a thread by an exception of this class. */
   static Health healthAfterThreadDied(String thread, String failureClassName) {
-    String advice = ", see the ERROR in the log. Close this consumer and start another";
+    String advice = ", see the ERROR in the log. Restart the service, or replace this consumer";
     return new Health(Status.STUCK, List.of(thread + " died of " + failureClassName + advice));
   }
 

@@ -226,7 +226,7 @@ public final class RetryStoreMonitor {
       reasons.add(
           format(
               "%,d %s for another attempt in the retry store, whose oldest message was stored %s"
-                  + " ago. For the reasons, see bowline retries",
+                  + " ago. For the reasons, see bowline retries list",
               waiting, waiting == 1 ? "key waits" : "keys wait", formatWholeSeconds(now.oldest())));
     }
     if (now.overdue().compareTo(OVERDUE_THRESHOLD) >= 0) {
