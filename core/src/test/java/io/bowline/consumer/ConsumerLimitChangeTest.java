@@ -173,6 +173,41 @@ final class ConsumerLimitChangeTest {
   }
 
   @Test
+  void aHandlerThatRaisesTheConcurrencyDoesNotPassItsLoginOn() throws InterruptedException {
+    CompletableFuture<Void> begun = new CompletableFuture<>();
+    CompletableFuture<ReliableConsumer> toRaise = new CompletableFuture<>();
+    CompletableFuture<String> loginOfNewThread = new CompletableFuture<>();
+    Handler handler =
+        message -> {
+          if (message.text().equals("raises")) {
+            begun.complete(null);
+            ReliableConsumer own = toRaise.get();
+            LOGIN.set("operator");
+            own.setConcurrency(2);
+            Await.until("the other call has run", loginOfNewThread::isDone);
+          } else {
+            loginOfNewThread.complete(LOGIN.get());
+          }
+        };
+    LOGIN.set("service");
+    try (ReliableConsumer consumer = fixture.builder.concurrency(1).start(handler)) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      member.deliver("a", "raises");
+      Await.until("the first call has begun", begun::isDone);
+      member.deliver("b", "waits");
+      Await.until("both arrived", () -> member.handedOut() == 2);
+      ConsumerFixture.turns(member, 2);
+
+      toRaise.complete(consumer);
+
+      Await.until("both are acknowledged", () -> member.accepted().size() == 2);
+    } finally {
+      LOGIN.remove();
+    }
+    assertEquals("service", loginOfNewThread.join());
+  }
+
+  @Test
   void sharedTransactionsRefuseARateLimit() {
     try (ReliableConsumer consumer = start(Kind.SHARED_TRANSACTIONS)) {
       assertThrows(IllegalStateException.class, () -> consumer.setRateLimit(10));
