@@ -255,6 +255,22 @@ class ConsumerGapStoreTest {
     Await.until("both are acknowledged", () -> member.accepted().size() == 2);
   }
 
+  /** Its messages are handled, and can still be acknowledged if a last save succeeds. */
+  @Test
+  void aClosingConsumerDoesNotReturnALaneEarlyWhoseProgressIsUnsaved() throws InterruptedException {
+    ScriptedSubscription member = fixture.start();
+    member.deliver(1, "a", "saved", Map.of());
+    awaitAccepted(member, "saved");
+    store.saves = () -> false;
+    deliver(member, 1);
+    fixture.awaitBegun("1");
+    Await.until("a save has failed", () -> store.refusedSaves.get() > 0);
+
+    fixture.consumer().close(Await.limit());
+
+    assertEquals(Set.of(1), member.abandonedLanes(), "lane 0 has the unsaved message");
+  }
+
   @Test
   void aLaneThatCannotBeClaimedIsNotWorkedOnUntilItCan() throws InterruptedException {
     store.claims = () -> store.refusedClaims.get() > 0;
