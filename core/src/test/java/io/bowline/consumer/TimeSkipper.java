@@ -10,16 +10,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Provides a machine whose running clock the test puts forward, and whose periodic tasks it runs.
+ * Provides a machine whose running clock the test puts forward, and whose timers' tasks it runs.
  */
 final class TimeSkipper {
   private final AtomicLong skippedNanos = new AtomicLong();
   private final List<Runnable> periodicTasks = new CopyOnWriteArrayList<>();
+  private final Queue<DelayedTask> delayedTasks = new ConcurrentLinkedQueue<>();
+
+  private record DelayedTask(Runnable task, Duration delay) {}
 
   void skip(Duration time) {
     skippedNanos.addAndGet(time.toNanos());
@@ -29,6 +35,11 @@ final class TimeSkipper {
     periodicTasks.forEach(Runnable::run);
   }
 
+  /** Runs the tasks that were scheduled with this delay, which must be longer than any test. */
+  void runTasksDelayedBy(Duration delay) {
+    delayedTasks.stream().filter(one -> one.delay.equals(delay)).forEach(one -> one.task.run());
+  }
+
   Machine machine() {
     return createProxy(
         Machine.class,
@@ -36,18 +47,21 @@ final class TimeSkipper {
             switch (method.getName()) {
               case "clock" ->
                   new SteadyClock(Instant.EPOCH, () -> System.nanoTime() + skippedNanos.get());
-              case "timer" -> withholdPeriodicTasks(method.invoke(Machine.REAL, arguments));
+              case "timer" -> interceptTasks(method.invoke(Machine.REAL, arguments));
               default -> method.invoke(Machine.REAL, arguments);
             });
   }
 
-  private ScheduledExecutorService withholdPeriodicTasks(Object timer) {
+  private ScheduledExecutorService interceptTasks(Object timer) {
     return createProxy(
         ScheduledExecutorService.class,
         (proxy, method, arguments) -> {
           if (method.getName().equals("scheduleWithFixedDelay")) {
             periodicTasks.add((Runnable) arguments[0]);
             arguments[0] = (Runnable) () -> {};
+          } else if (method.getName().equals("schedule") && arguments[0] instanceof Runnable task) {
+            long nanos = ((TimeUnit) arguments[2]).toNanos((long) arguments[1]);
+            delayedTasks.add(new DelayedTask(task, Duration.ofNanos(nanos)));
           }
           return method.invoke(timer, arguments);
         });
