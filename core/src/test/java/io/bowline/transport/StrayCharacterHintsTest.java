@@ -80,4 +80,11 @@ final class StrayCharacterHintsTest {
     String text = StrayCharacterHints.addTo(refusal, config("amqps://shop_broker")).toString();
     assertTrue(text.contains("underscore"), text);
   }
+
+  @Test
+  void anotherFaultOfTheCertificateIsNotBlamedOnAnUnderscore() {
+    Throwable handshake = new SSLException(new CertificateException("The certificate has expired"));
+    TransportException refusal = new TransportException(Verdict.REFUSED, "No TLS", handshake);
+    assertSame(refusal, StrayCharacterHints.addTo(refusal, config("amqps://broker")));
+  }
 }
