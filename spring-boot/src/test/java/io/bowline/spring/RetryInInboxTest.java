@@ -8,6 +8,7 @@ import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -106,6 +107,14 @@ final class RetryInInboxTest {
     }
   }
 
+  static class WithRuleForAnotherException extends WithCheckedException {
+    @Override
+    @Transactional(rollbackFor = SQLException.class)
+    public void bill(String order) throws IOException {
+      super.bill(order);
+    }
+  }
+
   static class Stateful extends Plain {
     @Override
     @Retryable(stateful = true, backoff = @Backoff(1))
@@ -182,7 +191,13 @@ final class RetryInInboxTest {
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {OnMethod.class, OnClass.class, WithCheckedException.class})
+  @ValueSource(
+      classes = {
+        OnMethod.class,
+        OnClass.class,
+        WithCheckedException.class,
+        WithRuleForAnotherException.class
+      })
   void aRetryThatCommitsItsFailedCallIsLogged(Class<?> listener) {
     assertEquals(2, countInvoicesOfOneOrder(RetryConfiguration.class, listener));
     assertLoggedOnce(listener.getSimpleName() + ".bill has an inbox and @Retryable,");
