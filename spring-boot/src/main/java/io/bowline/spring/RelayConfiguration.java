@@ -7,6 +7,7 @@ import io.bowline.spring.engine.access.TestContextOutboxIsolation;
 import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.LateAppendCheck;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
+import io.bowline.spring.engine.lifecycle.RelayCloseTimer;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
 import io.bowline.spring.engine.ported.SpringPropertyTranslation;
@@ -17,6 +18,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
@@ -34,6 +36,18 @@ final class RelayConfiguration {
   LateAppendCheck bowlineLateAppends(
       OutboxProperties relay, ObjectProvider<ApplicationBrokerRegistry> brokers) {
     return new LateAppendCheck(() -> relay.isRelayEnabled() && brokers.getObject().hasBroker());
+  }
+
+  @Bean
+  RelayCloseTimer bowlineRelayCloseTimer(
+      ConfigurableApplicationContext context, ApplicationBrokerRegistry brokers) {
+    return new RelayCloseTimer(context, brokers.shutdownTime());
+  }
+
+  @Bean
+  RelayCloseTimer.Cancellation bowlineRelayCloseTimerCancellation(
+      ObjectProvider<RelayCloseTimer> timer) {
+    return new RelayCloseTimer.Cancellation(timer::getObject);
   }
 
   @Bean

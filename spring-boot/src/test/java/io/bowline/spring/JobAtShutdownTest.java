@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
+import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.testkit.Patience;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,8 +14,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -63,6 +66,41 @@ final class JobAtShutdownTest {
     }
   }
 
+  /** Holds up the phase of Spring's executors, and appends once the relay has closed. */
+  static final class LongJob implements SmartLifecycle {
+    private final ApplicationContext context;
+    private volatile boolean running;
+
+    LongJob(ApplicationContext context) {
+      this.context = context;
+    }
+
+    @Override
+    public void start() {
+      running = true;
+    }
+
+    @Override
+    public void stop() {
+      running = false;
+      RelayLifecycle relay = context.getBean(RelayLifecycle.class);
+      Patience.until("the relay closes", () -> relay.relay().isEmpty());
+      context
+          .getBean(TransactionTemplate.class)
+          .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+    }
+
+    @Override
+    public boolean isRunning() {
+      return running;
+    }
+
+    @Override
+    public int getPhase() {
+      return ExecutorConfigurationSupport.DEFAULT_PHASE;
+    }
+  }
+
   /** Starts a job with two transactions, which commit only when Spring waits for it. */
   private static void startAppendingJob(ApplicationContext context) {
     JobExecutor jobs = context.getBean(JobExecutor.class);
@@ -97,6 +135,29 @@ final class JobAtShutdownTest {
     shop.property(AWAIT_TERMINATION, "true").run(JobAtShutdownTest::startAppendingJob);
     assertEquals(List.of(), shop.broker.stored(Shop.TOPIC));
     assertThat(warnings()).singleElement().asString().contains("outbox trades", AWAIT_TERMINATION);
+  }
+
+  @Test
+  void theRelayClosesDuringAJobThatTakesTooLong() {
+    new Shop(false)
+        .with(LongJob.class)
+        .property("spring.lifecycle.timeout-per-shutdown-phase", "100ms")
+        .run(context -> {});
+    assertEquals(1, warnings().size());
+  }
+
+  @Test
+  void theRelayAlsoClosesDuringALongJobAfterARestart() {
+    new Shop(false)
+        .with(LongJob.class)
+        .property("spring.lifecycle.timeout-per-shutdown-phase", "100ms")
+        .run(
+            context -> {
+              context.getBean(LongJob.class).running = false;
+              context.stop();
+              context.start();
+            });
+    assertEquals(1, warnings().size());
   }
 
   @Test

@@ -11,6 +11,8 @@ import org.slf4j.LoggerFactory;
  * Spring may wait for a job after all phases, or not at all. Thread-safe.
  */
 public final class LateAppendCheck extends PhasedLifecycle {
+  static final int LIFECYCLE_PHASE = RelayLifecycle.LIFECYCLE_PHASE + 1;
+
   private static final Logger log = LoggerFactory.getLogger("io.bowline.warnings.late-append");
 
   private final BooleanSupplier runsRelay;
@@ -22,7 +24,7 @@ public final class LateAppendCheck extends PhasedLifecycle {
    * @param runsRelay whether this instance is meant to send its messages itself
    */
   public LateAppendCheck(BooleanSupplier runsRelay) {
-    super(RelayLifecycle.LIFECYCLE_PHASE + 1);
+    super(LIFECYCLE_PHASE);
     this.runsRelay = runsRelay;
   }
 

@@ -61,6 +61,12 @@ public final class ShutdownTimeBudget {
     return listenerDrainTimeout;
   }
 
+  /** How long relays still wait for jobs, which have run on while the listeners stopped. */
+  Duration remainingTimeForJobs() {
+    return Collections.max(
+        List.of(Duration.ZERO, listenerDrainTimeout.minusNanos(spentNanos.get())));
+  }
+
   /** Gives the next shutdown all of its time, after a context was stopped and is started again. */
   void resetSpentTime() {
     spentNanos.set(0);
