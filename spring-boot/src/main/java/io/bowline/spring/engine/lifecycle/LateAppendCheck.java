@@ -43,9 +43,10 @@ public final class LateAppendCheck extends PhasedLifecycle {
     if (isWarningDue.compareAndSet(true, false)) {
       log.warn(
           "Thread {} has committed messages to outbox {} after its relay began to close. Unless"
-              + " another instance runs a relay, they can stay there until the next start. Let jobs"
-              + " end before the relay: remove spring.task.*.shutdown.await-termination, and give"
-              + " them enough time in spring.lifecycle.timeout-per-shutdown-phase. Logged once",
+              + " another instance runs a relay, they can stay there until the next start. Give"
+              + " jobs enough time in spring.lifecycle.timeout-per-shutdown-phase. That does not"
+              + " help with await-termination or virtual threads, so keep another instance running"
+              + " then. Logged once",
           Thread.currentThread().getName(),
           outbox);
     }
