@@ -190,6 +190,43 @@ final class DurableFileTest {
     checkThatExactlyTheAcceptedArrive();
   }
 
+  @ParameterizedTest(name = "forced {0}")
+  @ValueSource(booleans = {true, false})
+  void shortRunsShrinkTheFileOfASentBacklog(boolean forced) throws Exception {
+    AtomicInteger forces = new AtomicInteger();
+    file.insteadOfForce = forces::incrementAndGet;
+    try (DurableProducer producer = openInOutage(forced)) {
+      growFile(producer, 16 * MIB);
+    }
+    checkThatExactlyTheAcceptedArrive();
+    for (int run = 0; run < 8; run++) {
+      try (DurableProducer producer = openInOutage(forced)) {
+        setRetention(producer, Duration.ZERO);
+        sendWithNewKey(producer);
+        forces.set(0);
+      }
+      assertTrue(forces.get() <= 100, forces + " fsyncs in run " + run);
+    }
+    assertTrue(file.size() < 4 * MIB, file.size() + " bytes");
+    checkThatExactlyTheAcceptedArrive();
+  }
+
+  @Test
+  void aShortRunClosesOnAFullDiskAndLosesNothing() throws Exception {
+    try (DurableProducer producer = openInOutage()) {
+      growFile(producer, 3 * MIB);
+    }
+    H2FileDataSource opened = new H2FileDataSource(database, H2FileDataSource.DRIVER_CLASS_NAME);
+    opened.getConnection().close();
+    file.beforeWrite =
+        (position, bytes) -> {
+          throw new IOException(NO_SPACE);
+        };
+    opened.close();
+    file.beforeWrite = (position, bytes) -> {};
+    checkThatExactlyTheAcceptedArrive();
+  }
+
   @Test
   void aDiskThatFillsUpDuringACompactionLosesNothing() throws Exception {
     AtomicBoolean mayCompact = new AtomicBoolean();

@@ -31,7 +31,7 @@ final class FileCompactor {
   /** Sends wait during a step, so steps take at most a fifth of the time. */
   private static final int PAUSE_PER_STEP_TIME = 4;
 
-  private static final long MIN_FILE_BYTES = 2 << 20;
+  static final long MIN_FILE_BYTES = 2 << 20;
   private static final int MIN_FILL_PERCENT = 50;
 
   /** Below this fill of all chunks, some are obsolete and wait to be freed. */

@@ -528,10 +528,7 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
         runUninterruptibly(
             () -> {
               try {
-                forceRemainingWrites();
-                if (store != null) {
-                  store.endRetention();
-                }
+                prepareFileForClose();
                 if (idleConnection != null) {
                   idleConnection.close();
                 }
@@ -547,14 +544,31 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
     }
   }
 
-  /** H2 would not report a failure of the fsyncs with which it closes the file. */
-  private void forceRemainingWrites() {
+  private void prepareFileForClose() {
     try {
-      if (!forcesWrites) {
+      if (!forcesWrites) { // H2 would not report a failure of the fsyncs with which it closes
         forceToDisk(keepOpenConnection);
       }
-    } catch (SQLException reported) {
-      log.debug("The file {}.mv.db is closed after a failed fsync", path, reported);
+      if (store != null) {
+        freeObsoleteCommits(store);
+      }
+    } catch (SQLException failure) {
+      // A failed fsync of messages is reported already, and a later run can free the space.
+      log.debug("The file {}.mv.db is closed after a failed write", path, failure);
+      discard(idleConnection); // closing would throw that failure again
+      discard(keepOpenConnection);
+    }
+  }
+
+  /** H2 frees space only during a commit, and a short run has too few of them. */
+  private void freeObsoleteCommits(H2Store forced) throws SQLException {
+    forced.protectRecentCommits();
+    forced.endRetention();
+    if (sizeBytes() >= FileCompactor.MIN_FILE_BYTES) {
+      for (long left = forced.countCommitsUntilEarlierRunsAreFreed(); left > 0; left--) {
+        forced.markChanged();
+        Dialect.execute(keepOpenConnection, "checkpoint sync");
+      }
     }
   }
 

@@ -45,6 +45,7 @@ final class H2Store {
   private final Method getRetentionTime;
   private final Method setRetentionTime;
   private final Deque<CommitTime> unforcedCommits = new ArrayDeque<>();
+  private final long commitAtOpening;
   private long lastCommitOnDisk;
 
   private record CommitTime(long commit, long writtenByNanos) {}
@@ -67,6 +68,7 @@ final class H2Store {
     this.getCurrentVersion = found.getClass().getMethod("getCurrentVersion");
     this.getRetentionTime = found.getClass().getMethod("getRetentionTime");
     this.setRetentionTime = found.getClass().getMethod("setRetentionTime", int.class);
+    this.commitAtOpening = (Long) invoke(getCurrentVersion);
   }
 
   boolean isForceDue() throws SQLException {
@@ -119,6 +121,14 @@ final class H2Store {
    */
   void endRetention() throws SQLException {
     invoke(setRetentionTime, 0);
+  }
+
+  /**
+   * How many more commits H2 needs to free all that were obsolete when the file was opened. Until
+   * then, one that it keeps for recovery can hold up all the others.
+   */
+  long countCommitsUntilEarlierRunsAreFreed() throws SQLException {
+    return commitAtOpening + COMMITS_KEPT_FOR_RECOVERY + 1 - (Long) invoke(getCurrentVersion);
   }
 
   /**
