@@ -6,6 +6,7 @@ import io.bowline.spring.ConsumerCustomizer;
 import io.bowline.testkit.servers.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
@@ -49,7 +50,8 @@ final class TaxService implements AutoCloseable {
   }
 
   private HttpServer listen() throws IOException {
-    HttpServer started = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);
+    HttpServer started =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
     started.createContext(
         "/",
         exchange -> {
