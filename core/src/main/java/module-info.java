@@ -47,6 +47,14 @@ module io.bowline.core {
       io.bowline.testkit,
       io.bowline.testkit.memory,
       io.bowline.zookeeper;
+  exports io.bowline.engine.store to
+      io.bowline.cli,
+      io.bowline.jdbc,
+      io.bowline.mongodb,
+      io.bowline.rocketmq,
+      io.bowline.spring;
+  exports io.bowline.consumer.engine.framework to
+      io.bowline.spring;
   exports io.bowline.gap.engine to
       io.bowline.cli,
       io.bowline.jdbc,
@@ -56,11 +64,14 @@ module io.bowline.core {
       io.bowline.cli,
       io.bowline.codec.jackson,
       io.bowline.jdbc,
+      io.bowline.kafka,
       io.bowline.mongodb,
+      io.bowline.rabbitmq,
       io.bowline.redis,
       io.bowline.rocketmq,
       io.bowline.spring,
-      io.bowline.testkit;
+      io.bowline.testkit,
+      io.bowline.testkit.memory;
   exports io.bowline.replay.engine to
       io.bowline.cli;
   exports io.bowline.move.engine to
@@ -70,6 +81,12 @@ module io.bowline.core {
       io.bowline.redis,
       io.bowline.spring;
   exports io.bowline.outbox.engine.store to
+      io.bowline.cli,
+      io.bowline.jdbc,
+      io.bowline.mongodb,
+      io.bowline.spring,
+      io.bowline.testkit.memory;
+  exports io.bowline.producer.engine.warnings to
       io.bowline.jdbc,
       io.bowline.mongodb,
       io.bowline.spring;

@@ -3,7 +3,7 @@ package io.bowline.consumer;
 
 import io.bowline.consumer.engine.ConsumerSettings;
 import io.bowline.consumer.engine.stored.RetryStoreSettings;
-import io.bowline.engine.DeduplicatingHandler;
+import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

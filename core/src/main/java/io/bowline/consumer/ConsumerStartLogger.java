@@ -3,7 +3,7 @@ package io.bowline.consumer;
 
 import io.bowline.consumer.engine.ConsumerSettings;
 import io.bowline.consumer.engine.admission.Bulkheads;
-import io.bowline.engine.DeduplicatingHandler;
+import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.transport.TagFilter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -3,11 +3,11 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.message.engine.BinaryHeaderCodec;
+import io.bowline.message.engine.BinaryKeyCodec;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.message.engine.HeaderNameSanitizer;

@@ -3,10 +3,10 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Internal;
 import io.bowline.engine.LogSafeText;
+import io.bowline.message.engine.BinaryKeyCodec;
 import io.bowline.message.engine.DerivedMessageId;
 import io.bowline.message.engine.Digest;
 import io.bowline.message.engine.FormerIdSuffix;

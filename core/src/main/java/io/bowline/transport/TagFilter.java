@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
-import io.bowline.engine.WordPatterns;
+import io.bowline.transport.engine.WordPatterns;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;

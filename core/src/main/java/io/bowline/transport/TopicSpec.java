@@ -3,7 +3,7 @@ package io.bowline.transport;
 
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Names;
-import io.bowline.engine.ReplayGroups;
+import io.bowline.message.engine.ReplayGroups;
 import java.util.List;
 import java.util.Optional;
 

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Seed;
-import io.bowline.engine.FailedInBatch;
+import io.bowline.consumer.engine.framework.FailedInBatch;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.dedupe.Remembers;
-import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.engine.RequiredStore;
+import io.bowline.engine.store.DeduplicatingHandler;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.message.Received;
 import io.bowline.transport.Await;
 import io.bowline.transport.Connected;

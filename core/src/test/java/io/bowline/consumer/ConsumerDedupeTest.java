@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.handling.DedupeFailed;
-import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.store.HandlerCallContext;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;
 import io.bowline.transport.Connected;

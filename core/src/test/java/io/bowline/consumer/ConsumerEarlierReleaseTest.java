@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.LoggedLines;
-import io.bowline.engine.DeduplicatingHandler;
-import io.bowline.engine.RequiredStore;
+import io.bowline.engine.store.DeduplicatingHandler;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.message.Received;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.PlacementStore;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.consumer.Health.Status;
-import io.bowline.engine.AtRisk;
+import io.bowline.engine.store.AtRisk;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.retry.Retry;

@@ -4,7 +4,7 @@ package io.bowline.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.bowline.engine.SharedConcurrency;
+import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import java.time.Duration;

@@ -3,9 +3,9 @@ package io.bowline.consumer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.engine.DeduplicatingHandler;
-import io.bowline.engine.HandlerCallContext;
-import io.bowline.engine.RequiredStore;
+import io.bowline.engine.store.DeduplicatingHandler;
+import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.NumberUsedException;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.producer.engine.send.NumberUsedException;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;

@@ -2,7 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.CallLimits;
+import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.spring.engine.codec.EventClassRegistry;

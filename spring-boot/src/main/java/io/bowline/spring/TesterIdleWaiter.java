@@ -3,8 +3,8 @@ package io.bowline.spring;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.engine.framework.TagFilteringConsumer;
 import io.bowline.engine.LateStart;
-import io.bowline.engine.TagFilteringConsumer;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.message.Message;

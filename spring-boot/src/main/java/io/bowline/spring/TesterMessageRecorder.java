@@ -2,7 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.HandleContext;
-import io.bowline.engine.TagFilteringConsumer;
+import io.bowline.consumer.engine.framework.TagFilteringConsumer;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import io.bowline.message.Received;

@@ -56,6 +56,9 @@ final class ArchitectureTest {
   /** Internal tools that all code may use. */
   private static final String TOOLS = "io.bowline.engine";
 
+  /** The contract between core and the stores, which all code may use too. */
+  private static final String STORE_CONTRACT = TOOLS + ".store";
+
   /** The packages that may use the engine of another package. */
   private static final Map<String, List<String>> ENGINE_USERS =
       Map.ofEntries(
@@ -73,6 +76,9 @@ final class ArchitectureTest {
                   "io.bowline.jdbc..",
                   "io.bowline.mongodb..",
                   "io.bowline.redis..",
+                  "io.bowline.transport",
+                  "io.bowline.kafka..",
+                  "io.bowline.rabbitmq..",
                   "io.bowline.rocketmq..",
                   "io.bowline.codec.jackson..",
                   "io.bowline.spring..",
@@ -96,9 +102,21 @@ final class ArchitectureTest {
                   "io.bowline.cli..")),
           Map.entry(
               "io.bowline.outbox",
-              List.of(ROOT, "io.bowline.jdbc..", "io.bowline.mongodb..", "io.bowline.spring..")),
-          Map.entry("io.bowline.producer", List.of("io.bowline.outbox..")),
-          Map.entry("io.bowline.consumer", List.of(ROOT)),
+              List.of(
+                  ROOT,
+                  "io.bowline.cli..",
+                  "io.bowline.jdbc..",
+                  "io.bowline.mongodb..",
+                  "io.bowline.spring..",
+                  "io.bowline.testkit.memory")),
+          Map.entry(
+              "io.bowline.producer",
+              List.of(
+                  "io.bowline.outbox..",
+                  "io.bowline.jdbc..",
+                  "io.bowline.mongodb..",
+                  "io.bowline.spring..")),
+          Map.entry("io.bowline.consumer", List.of(ROOT, "io.bowline.spring..")),
           Map.entry(
               "io.bowline.gap",
               List.of(
@@ -133,6 +151,7 @@ final class ArchitectureTest {
           Map.entry("io.bowline.message", List.of()),
           Map.entry("io.bowline.retry", List.of()),
           Map.entry(TOOLS, List.of("io.bowline.machine", "io.bowline.retry")),
+          Map.entry(STORE_CONTRACT, List.of()),
           Map.entry("io.bowline.id", List.of("io.bowline.machine", "io.bowline.retry")),
           Map.entry(
               "io.bowline.telemetry", List.of("io.bowline.machine", MICROMETER, OPENTELEMETRY)),
@@ -297,7 +316,7 @@ final class ArchitectureTest {
         Stream.concat(
                 Stream.concat(Stream.of(name), below.stream())
                     .flatMap(ArchitectureTest::withEngine),
-                Stream.concat(Stream.of(TOOLS), Stream.of(LIBRARIES)))
+                Stream.concat(Stream.of(TOOLS, STORE_CONTRACT), Stream.of(LIBRARIES)))
             .toArray(String[]::new);
     return classes()
         .that()
@@ -331,7 +350,7 @@ final class ArchitectureTest {
   void enginesAreUsedByTheirOwnApiOnly() {
     ALL.stream()
         .map(JavaClass::getPackageName)
-        .filter(name -> isEngine(name) && !name.equals(TOOLS))
+        .filter(name -> isEngine(name) && !name.startsWith(TOOLS))
         .map(name -> name.substring(0, name.indexOf(".engine")))
         .distinct()
         .forEach(api -> engine(api, ENGINE_USERS.getOrDefault(api, List.of())).check(ALL));

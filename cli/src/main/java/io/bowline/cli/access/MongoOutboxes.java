@@ -3,9 +3,9 @@ package io.bowline.cli.access;
 
 import com.mongodb.client.MongoClient;
 import io.bowline.cli.repair.Outboxes;
-import io.bowline.engine.RelayRegistration;
 import io.bowline.jdbc.OutboxLedger;
 import io.bowline.mongodb.MongoOutbox;
+import io.bowline.outbox.engine.store.RelayRegistration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

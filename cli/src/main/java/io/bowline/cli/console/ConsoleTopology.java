@@ -2,7 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.find.NameSpellings;
-import io.bowline.engine.ReplayGroups;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.transport.BrokerAdmin;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

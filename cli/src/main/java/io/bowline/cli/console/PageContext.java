@@ -2,7 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.text.Spans;
-import io.bowline.engine.UnreadableTable;
+import io.bowline.engine.store.UnreadableTable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;

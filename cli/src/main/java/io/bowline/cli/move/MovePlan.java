@@ -5,7 +5,7 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.engine.Plural;
-import io.bowline.engine.ReplayGroups;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;

@@ -2,7 +2,7 @@
 package io.bowline.cli.repair;
 
 import io.bowline.cli.terminal.SkippedCheck;
-import io.bowline.engine.RelayRegistration;
+import io.bowline.outbox.engine.store.RelayRegistration;
 import java.util.Comparator;
 import java.util.List;
 

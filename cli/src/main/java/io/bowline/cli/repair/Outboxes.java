@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
-import io.bowline.engine.RelayRegistration;
 import io.bowline.jdbc.OutboxLedger;
 import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.engine.store.RelayRegistration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
-import io.bowline.engine.RelayRegistration;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxKeys;
 import io.bowline.jdbc.OutboxLedger;
+import io.bowline.outbox.engine.store.RelayRegistration;
 import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;

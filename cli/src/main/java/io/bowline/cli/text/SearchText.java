@@ -3,7 +3,7 @@ package io.bowline.cli.text;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.BodySearchText;
+import io.bowline.message.engine.BodySearchText;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;

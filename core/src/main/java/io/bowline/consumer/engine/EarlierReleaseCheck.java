@@ -2,9 +2,9 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.handling.HandlerThreadPool;
-import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.Plural;
 import io.bowline.engine.Threads;
+import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.RetryStore;
 import java.time.Duration;

@@ -2,16 +2,16 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.Postponed;
+import io.bowline.consumer.engine.framework.FailedInBatch;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.stored.RetryStoreSettings;
 import io.bowline.dedupe.Remembers;
-import io.bowline.engine.AtRisk;
-import io.bowline.engine.DeduplicatingHandler;
-import io.bowline.engine.FailedInBatch;
-import io.bowline.engine.HandlerCallContext;
-import io.bowline.engine.Purging;
-import io.bowline.engine.RequiredStore;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.AtRisk;
+import io.bowline.engine.store.DeduplicatingHandler;
+import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.engine.store.Purging;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;

@@ -9,7 +9,7 @@ import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.LaneFlowController;
 import io.bowline.consumer.engine.held.RunnableMessageCounter;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.engine.RequiredStore;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;

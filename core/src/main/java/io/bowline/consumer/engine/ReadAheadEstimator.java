@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import io.bowline.engine.CallLimits;
+import io.bowline.consumer.engine.framework.CallLimits;
 
 /**
  * Estimates how many more messages the handlers can start before a later fetch would arrive. The

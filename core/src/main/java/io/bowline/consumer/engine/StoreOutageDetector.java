@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import io.bowline.engine.RequiredStore;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;

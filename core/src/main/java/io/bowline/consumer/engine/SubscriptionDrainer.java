@@ -12,7 +12,7 @@ import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.RunnableMessageCounter;
 import io.bowline.consumer.engine.held.UnfinishedMessageSummary;
-import io.bowline.engine.RequiredStore;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Prefetching;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
-import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.message.Received;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The implementation of codecs, digests, derived ids and sets of numbers. */
+/** How ids, keys, headers and bodies are written, read and checked. */
 @NullMarked
 package io.bowline.message.engine;
 

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps placements, the records of which broker has each topic, in one database or Redis. Each
- * method throws if the store fails; an {@link io.bowline.engine.UnreadableTable} means that a retry
- * is useless. Thread-safe.
+ * method throws if the store fails; an {@link io.bowline.engine.store.UnreadableTable} means that a
+ * retry is useless. Thread-safe.
  */
 public interface PlacementStore {
   /** A store or a handler that also keeps the records of which broker has each topic. */

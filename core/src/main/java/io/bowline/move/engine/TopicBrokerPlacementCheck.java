@@ -2,7 +2,7 @@
 package io.bowline.move.engine;
 
 import io.bowline.engine.LevelLog;
-import io.bowline.engine.UnreadableTable;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.move.engine.BrokerIdentity.MatchLevel;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
 import io.bowline.move.engine.TopicBrokerPlacement.MoveState;

@@ -3,7 +3,7 @@ package io.bowline.outbox.engine;
 
 import io.bowline.engine.LastMeasurement;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.engine.UnreadableTable;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import java.time.Duration;

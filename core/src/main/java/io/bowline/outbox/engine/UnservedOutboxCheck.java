@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
-import io.bowline.engine.TestOutboxNames;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.outbox.engine.store.TestOutboxNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
-import io.bowline.engine.DirectSendTracker;
-import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.engine.Purging;
+import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.engine.store.Purging;
 import io.bowline.message.Message;
 import io.bowline.message.engine.MessageInterceptorChain;
 import io.bowline.producer.BatchResult;
@@ -24,6 +23,7 @@ import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.SendBatch;
 import io.bowline.producer.engine.send.SendCompleter;
 import io.bowline.producer.engine.send.SendThreads;
+import io.bowline.producer.engine.warnings.DirectSendTracker;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
-import io.bowline.engine.ReplayGroups;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.ReplayGroups;
 import java.util.Arrays;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@ package io.bowline.consumer.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.CallLimits;
+import io.bowline.consumer.engine.framework.CallLimits;
 import org.junit.jupiter.api.Test;
 
 /** How much a member with five handlers fetches where it shares its lanes. */

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.RequiredStore;
-import io.bowline.engine.RequiredStore.StalledConsumerState;
+import io.bowline.engine.store.RequiredStore;
+import io.bowline.engine.store.RequiredStore.StalledConsumerState;
 import io.bowline.machine.Machine;
 import io.bowline.transport.ManualMachine;
 import java.lang.reflect.InvocationHandler;

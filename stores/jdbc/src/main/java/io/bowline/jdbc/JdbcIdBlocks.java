@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.engine.StoredNameCheck;
+import io.bowline.engine.store.StoredNameCheck;
 import io.bowline.id.IdBlock;
 import io.bowline.id.IdBlocks;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;

@@ -2,10 +2,9 @@
 package io.bowline.jdbc;
 
 import io.bowline.dedupe.DedupeKey;
-import io.bowline.engine.BodySearchText;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
-import io.bowline.engine.UnreadableTable;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.lease.DedupeRows;
 import io.bowline.jdbc.engine.outbox.OutboxSearch;
@@ -18,6 +17,7 @@ import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.SearchedRow;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Received;
+import io.bowline.message.engine.BodySearchText;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -3,8 +3,7 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
-import io.bowline.engine.RelayRegistration;
-import io.bowline.engine.StoredNameCheck;
+import io.bowline.engine.store.StoredNameCheck;
 import io.bowline.jdbc.engine.outbox.OutboxLeaseRows;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSearch;
@@ -14,6 +13,7 @@ import io.bowline.jdbc.engine.outbox.ParkedMessageRows;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.outbox.engine.store.RelayRegistration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;

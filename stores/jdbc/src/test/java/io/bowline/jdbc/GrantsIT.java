@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.UnreadableTable;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.message.Message;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.testkit.Patience;

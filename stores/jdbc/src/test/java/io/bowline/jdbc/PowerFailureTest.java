@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.engine.AtRisk;
+import io.bowline.engine.store.AtRisk;
 import io.bowline.jdbc.SimulatedDisk.Moment;
 import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.message.Message;

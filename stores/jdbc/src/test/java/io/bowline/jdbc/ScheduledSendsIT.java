@@ -9,11 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.ScheduledSends;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
 import io.bowline.outbox.Scheduled;
+import io.bowline.outbox.engine.store.ScheduledSends;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -14,7 +14,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.SerializationFailure;
+import io.bowline.engine.store.SerializationFailure;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.message.Message;
 import io.bowline.message.Received;

@@ -17,7 +17,7 @@ import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
 import io.bowline.dedupe.Claim;
 import io.bowline.engine.Internal;
-import io.bowline.engine.RowKeyDigest;
+import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.Gap;

@@ -18,7 +18,7 @@ import com.mongodb.client.model.Updates;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
-import io.bowline.engine.InboxFailureAction;
+import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.gap.GapStore;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.codec.jackson;
 
-import io.bowline.engine.WrongTimeUnitDetector;
+import io.bowline.message.engine.WrongTimeUnitDetector;
 import java.time.DateTimeException;
 import java.util.Optional;
 import java.util.function.Supplier;

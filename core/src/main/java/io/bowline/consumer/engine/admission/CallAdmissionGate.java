@@ -2,12 +2,12 @@
 package io.bowline.consumer.engine.admission;
 
 import io.bowline.consumer.engine.admission.AdmissionWaitQueue.WaitingCall;
+import io.bowline.consumer.engine.framework.CallLimits;
+import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
-import io.bowline.engine.CallLimits;
 import io.bowline.engine.Durations;
-import io.bowline.engine.SharedConcurrency;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

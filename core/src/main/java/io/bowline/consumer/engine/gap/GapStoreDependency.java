@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.engine.RequiredStore;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.gap.GapStore;
 import java.util.Optional;
 

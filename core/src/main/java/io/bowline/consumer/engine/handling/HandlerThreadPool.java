@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.handling;
 
-import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.InheritedThreadContext;
 import io.bowline.engine.Threads;
+import io.bowline.engine.store.HandlerCallContext;
 import io.bowline.machine.Machine;
 import io.bowline.machine.TracingAgent;
 import io.bowline.retry.SteadyClock;

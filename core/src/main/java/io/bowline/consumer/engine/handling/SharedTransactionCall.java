@@ -3,7 +3,7 @@ package io.bowline.consumer.engine.handling;
 
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.engine.held.HandlerInvocation;
-import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.store.HandlerCallContext;
 import io.bowline.message.Received;
 import io.bowline.message.engine.MessageObservationScope;
 import io.bowline.telemetry.engine.Watched;

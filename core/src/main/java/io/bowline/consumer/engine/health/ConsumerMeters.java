@@ -3,11 +3,11 @@ package io.bowline.consumer.engine.health;
 
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
+import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.gap.GapMeters;
 import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.ProcessingOutcome;
-import io.bowline.engine.CallLimits;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;

@@ -7,7 +7,7 @@ import io.bowline.consumer.engine.health.HealthSnapshot.InMemorySummary;
 import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.engine.SerializationFailure;
+import io.bowline.engine.store.SerializationFailure;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.held;
 
-import io.bowline.engine.FailedInBatch;
+import io.bowline.consumer.engine.framework.FailedInBatch;
 import io.bowline.message.Received;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.held;
 
 import io.bowline.consumer.Postponed;
-import io.bowline.engine.SerializationFailure;
+import io.bowline.engine.store.SerializationFailure;
 import org.jspecify.annotations.Nullable;
 
 /**

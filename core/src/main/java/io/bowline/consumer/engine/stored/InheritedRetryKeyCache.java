@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.stored;
 
-import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.message.Lanes;
+import io.bowline.message.engine.BinaryKeyCodec;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

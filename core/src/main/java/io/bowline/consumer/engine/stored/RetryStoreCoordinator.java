@@ -14,7 +14,7 @@ import io.bowline.consumer.engine.held.ArrivalListener;
 import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
-import io.bowline.engine.RequiredStore;
+import io.bowline.engine.store.RequiredStore;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredKey;

@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.stored;
 
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.engine.RequiredStore;
+import io.bowline.engine.store.RequiredStore;
 
 /**
  * The retry store of a consumer. Healthy keys do not need it, and would stop if all members left

@@ -2,7 +2,7 @@
 package io.bowline.outbox.engine.deleting;
 
 import io.bowline.engine.ThrottledLog;
-import io.bowline.engine.UnreadableTable;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.engine.store.RelayStore;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.sending;
 
-import io.bowline.engine.NumberUsedException;
 import io.bowline.producer.SendException;
 import io.bowline.producer.engine.RelayProducer.StartedSend;
+import io.bowline.producer.engine.send.NumberUsedException;
 import io.bowline.producer.engine.send.SendFuture;
 import io.bowline.transport.Receipt;
 import java.util.concurrent.CompletableFuture;

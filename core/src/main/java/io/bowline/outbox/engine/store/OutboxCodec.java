@@ -3,10 +3,10 @@ package io.bowline.outbox.engine.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import io.bowline.message.engine.BinaryHeaderCodec;
+import io.bowline.message.engine.BinaryKeyCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.store;
 
-import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.RowKeyDigest;
+import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Lanes;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.engine.NumberUsedException;
 import io.bowline.message.StampText;
 import io.bowline.message.engine.Digest;
 import io.bowline.producer.Outcome;
@@ -9,6 +8,7 @@ import io.bowline.producer.engine.flow.LaneInFlightLimiter;
 import io.bowline.producer.engine.flow.LaneWindowUsage;
 import io.bowline.producer.engine.flow.ProducerInFlightLimiter;
 import io.bowline.producer.engine.lane.LaneSend.State;
+import io.bowline.producer.engine.send.NumberUsedException;
 import io.bowline.producer.engine.send.SendAttemptTracker.GiveUpReason;
 import io.bowline.producer.engine.send.SendAttemptTracker.RetryDecision;
 import io.bowline.transport.Receipt;

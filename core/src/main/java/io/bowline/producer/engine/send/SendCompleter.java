@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
-import io.bowline.engine.FailedSendLog;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.SendException;
 import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
 import io.bowline.producer.engine.flow.SendWindow;
 import io.bowline.producer.engine.metrics.SendMeters;
+import io.bowline.producer.engine.warnings.FailedSendLog;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Receipt;
 import java.util.List;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.handling.Diversion;
 import io.bowline.consumer.engine.handling.DiversionChain;
 import io.bowline.consumer.engine.handling.HandlerThreadPool;
@@ -20,7 +21,6 @@ import io.bowline.consumer.engine.held.KeyScheduler;
 import io.bowline.consumer.engine.held.ProcessingOutcome;
 import io.bowline.consumer.engine.held.ReadyKeyDispatcher;
 import io.bowline.consumer.engine.held.RedeliveryTracker;
-import io.bowline.engine.CallLimits;
 import io.bowline.machine.Machine;
 import io.bowline.transport.Await;
 import java.time.Duration;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.consumer.TroubledRetryStore;
 import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.handling.HandlerThreadPool;
 import io.bowline.consumer.engine.handling.KeyQueueOperations;
 import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
@@ -12,7 +13,6 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
 import io.bowline.consumer.engine.held.ReadyKeyDispatcher;
-import io.bowline.engine.CallLimits;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.access;
 
-import io.bowline.engine.TestOutboxNames;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.outbox.OutboxStore;
+import io.bowline.outbox.engine.store.TestOutboxNames;
 import io.bowline.spring.BowlineProperties;
 import java.util.List;
 import java.util.Objects;

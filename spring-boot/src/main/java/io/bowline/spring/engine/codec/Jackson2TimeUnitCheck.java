@@ -15,7 +15,7 @@ import com.fasterxml.jackson.databind.deser.ContextualKeyDeserializer;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import io.bowline.engine.WrongTimeUnitDetector;
+import io.bowline.message.engine.WrongTimeUnitDetector;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.util.Optional;

@@ -9,7 +9,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.StoredNameCheck;
+import io.bowline.engine.store.StoredNameCheck;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.ManagedTransactions;

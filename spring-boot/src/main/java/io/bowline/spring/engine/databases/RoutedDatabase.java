@@ -2,8 +2,8 @@
 package io.bowline.spring.engine.databases;
 
 import io.bowline.engine.LateStart;
-import io.bowline.engine.StoredNameCheck;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.StoredNameCheck;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;

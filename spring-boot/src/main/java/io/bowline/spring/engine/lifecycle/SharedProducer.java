@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.lifecycle;
 
-import io.bowline.engine.FailedSendLog;
 import io.bowline.message.Message;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
+import io.bowline.producer.engine.warnings.FailedSendLog;
 import io.bowline.spring.BowlineSender;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import io.bowline.consumer.engine.framework.FailedInBatch;
 import io.bowline.engine.CauseChain;
-import io.bowline.engine.FailedInBatch;
 import io.bowline.message.Received;
 import java.util.Arrays;
 import java.util.List;

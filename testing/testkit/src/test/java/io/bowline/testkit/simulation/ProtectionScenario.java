@@ -7,7 +7,7 @@ import static java.time.Duration.ofSeconds;
 
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.ConsumerBuilder;
-import io.bowline.engine.SharedConcurrency;
+import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;

@@ -3,7 +3,7 @@ package io.bowline.testkit.memory;
 
 import io.bowline.audit.Fact;
 import io.bowline.engine.Plural;
-import io.bowline.engine.ReplayGroups;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;

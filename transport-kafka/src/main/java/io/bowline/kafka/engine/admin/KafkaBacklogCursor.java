@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.admin;
 
-import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
 import io.bowline.kafka.engine.message.KafkaDelivery;
 import io.bowline.message.Lanes;
 import io.bowline.message.Received.Origin;
+import io.bowline.message.engine.BinaryKeyCodec;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Loss;

@@ -3,8 +3,8 @@ package io.bowline.kafka.engine.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.message.RawMessage;
+import io.bowline.message.engine.BinaryKeyCodec;
 import io.bowline.transport.Outgoing;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.bowline.engine.BinaryKeyCodec;
+import io.bowline.message.engine.BinaryKeyCodec;
 import io.bowline.transport.Outgoing;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -6,7 +6,7 @@ import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.Plural;
-import io.bowline.engine.ReplayGroups;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.rabbitmq.engine.audit.RabbitAudit;
 import io.bowline.rabbitmq.engine.connect.AmqpChannels;
 import io.bowline.rabbitmq.engine.names.QueueMapping;

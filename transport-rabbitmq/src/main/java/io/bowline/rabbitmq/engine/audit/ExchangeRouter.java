@@ -2,8 +2,8 @@
 package io.bowline.rabbitmq.engine.audit;
 
 import io.bowline.audit.Fact;
-import io.bowline.engine.WordPatterns;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.transport.engine.WordPatterns;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

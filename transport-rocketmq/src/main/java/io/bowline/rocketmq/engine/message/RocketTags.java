@@ -2,9 +2,9 @@
 package io.bowline.rocketmq.engine.message;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.ReplayGroups;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;

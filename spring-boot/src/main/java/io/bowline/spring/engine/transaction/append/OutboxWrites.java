@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.append;
 
-import io.bowline.engine.ScheduledSends;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.ScheduledSends;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;

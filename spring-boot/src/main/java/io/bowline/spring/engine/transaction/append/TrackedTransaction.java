@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.append;
 
-import io.bowline.engine.DirectSendTracker;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
+import io.bowline.producer.engine.warnings.DirectSendTracker;
 import io.bowline.spring.engine.transaction.connection.JpaConnectionTakeoverGuard;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;

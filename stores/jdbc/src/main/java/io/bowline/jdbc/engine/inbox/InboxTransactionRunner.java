@@ -2,14 +2,13 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
-import io.bowline.engine.AtRisk;
-import io.bowline.engine.DirectSendTracker;
-import io.bowline.engine.HandlerCallContext;
-import io.bowline.engine.InboxFailureAction;
-import io.bowline.engine.InboxFailureAction.TransactionPhase;
-import io.bowline.engine.RequiredStore;
-import io.bowline.engine.SerializationFailure;
 import io.bowline.engine.Threads;
+import io.bowline.engine.store.AtRisk;
+import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.engine.store.InboxFailureAction;
+import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
+import io.bowline.engine.store.RequiredStore;
+import io.bowline.engine.store.SerializationFailure;
 import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.IsolationSettingWork;
@@ -30,6 +29,7 @@ import io.bowline.jdbc.engine.sql.UnsafeDatabase;
 import io.bowline.jdbc.engine.sql.UnsupportedDatabase;
 import io.bowline.machine.Machine;
 import io.bowline.message.Received;
+import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
@@ -284,8 +284,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     } else if (conflicts.tryPostpone(messages, now)) {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
-               + " s. If that is frequent, key the messages by the contested row, or lock it first."
-               + " If the message is outdated, throw Unprocessable: %s")
+                  + " s. If that is frequent, key the messages by the contested row, or lock it first."
+                  + " If the message is outdated, throw Unprocessable: %s")
               .formatted(
                   descriptionInErrors,
                   TransactionConflictTracker.MAX_POSTPONEMENT.toSeconds(),
@@ -317,8 +317,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     SQLTimeoutException late =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
-                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
-                 + " timeout")
+                    + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                    + " timeout")
                 .formatted(
                     descriptionInErrors,
                     describeMessages(task.messages),

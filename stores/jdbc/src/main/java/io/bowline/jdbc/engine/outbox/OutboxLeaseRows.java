@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.engine.RelayRegistration;
 import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.outbox.engine.store.RelayRegistration;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;

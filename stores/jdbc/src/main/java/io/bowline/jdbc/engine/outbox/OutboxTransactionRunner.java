@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.engine.DirectSendTracker;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
@@ -18,6 +17,7 @@ import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
 import io.bowline.message.Message;
+import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;

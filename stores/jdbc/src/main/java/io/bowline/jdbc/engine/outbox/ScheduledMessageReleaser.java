@@ -2,7 +2,6 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.TopicBacklogs;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.outbox.DueMessageMover.DueOrderPosition;
@@ -11,6 +10,7 @@ import io.bowline.jdbc.engine.outbox.DueMessageMover.MoveResult;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.outbox.engine.store.TopicBacklogs;
 import io.bowline.sequence.SequenceKey;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;

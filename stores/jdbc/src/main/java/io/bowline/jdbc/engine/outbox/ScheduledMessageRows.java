@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.engine.ScheduledSends;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -9,6 +8,7 @@ import io.bowline.message.Message;
 import io.bowline.outbox.Scheduled;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.outbox.engine.store.ScheduledSends;
 import io.bowline.sequence.SequenceKey;
 import java.sql.ResultSet;
 import java.sql.SQLException;

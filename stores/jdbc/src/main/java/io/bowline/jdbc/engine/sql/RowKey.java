@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.sql;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.RowKeyDigest;
+import io.bowline.engine.store.RowKeyDigest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.sql;
 
 import io.bowline.engine.CauseChain;
-import io.bowline.engine.InboxFailureAction;
+import io.bowline.engine.store.InboxFailureAction;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;

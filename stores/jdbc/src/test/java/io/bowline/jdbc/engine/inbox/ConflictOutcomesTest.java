@@ -3,7 +3,7 @@ package io.bowline.jdbc.engine.inbox;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.engine.InboxFailureAction;
+import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.retry.Retry;

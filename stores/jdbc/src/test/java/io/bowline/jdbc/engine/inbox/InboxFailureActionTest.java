@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import static io.bowline.engine.InboxFailureAction.MAX_ATTEMPTS;
-import static io.bowline.engine.InboxFailureAction.POSTPONE;
-import static io.bowline.engine.InboxFailureAction.REPEAT;
-import static io.bowline.engine.InboxFailureAction.THROW;
+import static io.bowline.engine.store.InboxFailureAction.MAX_ATTEMPTS;
+import static io.bowline.engine.store.InboxFailureAction.POSTPONE;
+import static io.bowline.engine.store.InboxFailureAction.REPEAT;
+import static io.bowline.engine.store.InboxFailureAction.THROW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.engine.InboxFailureAction;
-import io.bowline.engine.InboxFailureAction.TransactionPhase;
+import io.bowline.engine.store.InboxFailureAction;
+import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import java.sql.SQLException;

@@ -7,7 +7,7 @@ import com.mongodb.MongoNotPrimaryException;
 import com.mongodb.MongoSocketException;
 import com.mongodb.MongoTimeoutException;
 import io.bowline.engine.CauseChain;
-import io.bowline.engine.InboxFailureAction.DatabaseFailureKind;
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import java.util.Optional;
 import java.util.Set;
 

@@ -2,7 +2,7 @@
 package io.bowline.mongodb.engine.inbox;
 
 import io.bowline.engine.BoundedMap;
-import io.bowline.engine.RowKeyDigest;
+import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;

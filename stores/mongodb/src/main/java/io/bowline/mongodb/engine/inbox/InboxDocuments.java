@@ -9,7 +9,7 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.model.UpdateOneModel;
 import com.mongodb.client.model.UpdateOptions;
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.RowKeyDigest;
+import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.message.Received;
 import io.bowline.message.engine.InboxDedupeIds;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;

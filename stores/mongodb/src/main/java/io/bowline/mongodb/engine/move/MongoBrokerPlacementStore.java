@@ -10,7 +10,7 @@ import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
-import io.bowline.engine.RowKeyDigest;
+import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import io.bowline.mongodb.engine.outbox.OutboxDocuments;

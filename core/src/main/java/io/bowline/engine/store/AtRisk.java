@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine.store;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store or a transport that works, but may have a setting under which it can lose data. Consumers
+ * and relays that use it are DEGRADED. Thread-safe.
+ */
+public interface AtRisk {
+  /** The unsafe settings found so far, one sentence each. Makes no request to a server. */
+  List<String> risks();
+
+  /** The risks of a store or a transport; none if it does not report any. */
+  static List<String> of(@Nullable Object storeOrTransport) {
+    return storeOrTransport instanceof AtRisk known ? known.risks() : List.of();
+  }
+}

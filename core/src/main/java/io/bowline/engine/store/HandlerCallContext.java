@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine.store;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets an inbox, outbox or producer reach the consumer whose handler is running on this thread,
+ * whatever code of the user lies between them. Outside a handler its methods do nothing.
+ */
+public final class HandlerCallContext {
+  private static final ThreadLocal<@Nullable CallingConsumer> CURRENT_CONSUMER =
+      new ThreadLocal<>();
+
+  /**
+   * The consumer whose handler runs on the current thread. The static methods of the enclosing
+   * class delegate to it.
+   */
+  public interface CallingConsumer {
+    void registerDeduplicatingHandler(DeduplicatingHandler handler, Object inboxOrGuard);
+
+    void recordHandlerSkipped();
+
+    void warnOfSeparateTransaction(String outbox, boolean joinsManagedTransaction, String remedy);
+
+    @Nullable Class<?> fatalClassOf(Throwable failure);
+
+    @Nullable String dedupeIdHeader();
+
+    boolean wouldSkipAsDuplicate(
+        String topic, String id, Map<String, String> headers, @Nullable String tag);
+
+    boolean readsFromBroker(String address);
+  }
+
+  private HandlerCallContext() {}
+
+  /** Marks the start of a handler call on this thread, or its end if the argument is null. */
+  public static void set(@Nullable CallingConsumer consumer) {
+    CURRENT_CONSUMER.set(consumer);
+  }
+
+  /**
+   * Notifies the calling consumer that a handler that skips processed messages is about to run.
+   *
+   * @param inboxOrGuard its inbox or version guard, which is checked once for each consumer
+   * @throws RuntimeException if it must not run for this consumer
+   */
+  public static void registerDeduplicatingHandler(
+      DeduplicatingHandler handler, Object inboxOrGuard) {
+    CallingConsumer checks = CURRENT_CONSUMER.get();
+    if (checks != null) {
+      checks.registerDeduplicatingHandler(handler, inboxOrGuard);
+    }
+  }
+
+  /**
+   * Records that all messages of this call were skipped before the user's handler, so that its
+   * success does not count as the end of an outage.
+   */
+  public static void recordHandlerSkipped() {
+    CallingConsumer checks = CURRENT_CONSUMER.get();
+    if (checks != null) {
+      checks.recordHandlerSkipped();
+    }
+  }
+
+  /**
+   * Warns, once for each consumer, if {@code inTransaction} of an outbox commits separately from
+   * the inbox or version guard of this call.
+   *
+   * @param joinsManagedTransaction whether the outbox joins a transaction that a manager has begun
+   * @param remedy the call that appends in the handler's transaction
+   */
+  public static void warnOfSeparateTransaction(
+      String outbox, boolean joinsManagedTransaction, String remedy) {
+    CallingConsumer checks = CURRENT_CONSUMER.get();
+    if (checks != null) {
+      checks.warnOfSeparateTransaction(outbox, joinsManagedTransaction, remedy);
+    }
+  }
+
+  /**
+   * The header by which the consumer recognises duplicates; null for none, and outside a handler.
+   */
+  public static @Nullable String dedupeIdHeader() {
+    CallingConsumer checks = CURRENT_CONSUMER.get();
+    return checks == null ? null : checks.dedupeIdHeader();
+  }
+
+  /**
+   * Whether the consumer would skip such a message as a duplicate of one that it is handling.
+   *
+   * @param id empty if the message gets a new one
+   */
+  public static boolean wouldSkipAsDuplicate(
+      String topic, String id, Map<String, String> headers, @Nullable String tag) {
+    CallingConsumer checks = CURRENT_CONSUMER.get();
+    return checks != null && checks.wouldSkipAsDuplicate(topic, id, headers, tag);
+  }
+
+  /** Whether the consumer is connected to the broker at this address. */
+  public static boolean readsFromBroker(String address) {
+    CallingConsumer checks = CURRENT_CONSUMER.get();
+    return checks != null && checks.readsFromBroker(address);
+  }
+
+  /** The class by which the consumer's settings make a failure fatal; null if none does. */
+  public static @Nullable Class<?> fatalClassOf(Throwable failure) {
+    CallingConsumer checks = CURRENT_CONSUMER.get();
+    return checks == null ? null : checks.fatalClassOf(failure);
+  }
+
+  /** Whether this thread runs a call of a handler. */
+  public static boolean isInCall() {
+    return CURRENT_CONSUMER.get() != null;
+  }
+}
