@@ -32,8 +32,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** What RabbitMQ does to those who publish, beyond what every broker does. */
+@Isolated // among the contracts, the kit runs in parallel and pauses the same broker
 final class RabbitSendingIT {
   private final RabbitEnvironment env = new RabbitEnvironment();
 
@@ -43,6 +45,7 @@ final class RabbitSendingIT {
   }
 
   @Test
+  @Tag("contract")
   void unroutableIsNotStoredUntilAGroupHasAQueue() {
     env.transport().admin().ensure(TopicSpec.of(env.topic()).lanes(2));
     assertEquals(Verdict.NOT_STORED, failure(env.message(1, "a")).verdict());
@@ -60,6 +63,7 @@ final class RabbitSendingIT {
   }
 
   @Test
+  @Tag("contract")
   void oneUnroutableAmongManyFailsAlone() throws IOException {
     env.ensure(2);
     env.plain().queueDelete(RabbitNames.queue(env.topic(), "g", 1));
