@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Seed;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * reported, and nothing else. A negative number is one that was reported and not lost.
  */
 @ExtendWith(Seed.class)
+@Tag("full")
 final class TurnsPropertiesTest {
   private static final int RUNS = Boolean.getBoolean("bowline.long") ? 100_000 : 1_000;
   private static final int STEPS = 150;

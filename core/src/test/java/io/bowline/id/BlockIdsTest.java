@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BlockIdsTest {
@@ -175,6 +176,7 @@ class BlockIdsTest {
   }
 
   @Test
+  @Tag("full")
   void manyThreadsDrawNoIdTwiceAndLeaveNoneOut() {
     BlockIds shared = BlockIds.of(counter).blockSize(100).open();
     Set<String> drawn = ConcurrentHashMap.newKeySet();

@@ -18,6 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The program in the README, as it stands. */
+@Tag("contract")
+@Tag("alone")
 class FirstMessageIT {
   private static final int SIGTERM_STATUS = 143;
 

@@ -20,6 +20,7 @@ import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Services of Spring that take effect in the transaction of the inbox. */
 @ParameterizedClass(name = "JPA: {0}")
 @ValueSource(booleans = {false, true})
+@Tag("contract")
 final class SpringInboxTest {
   private final Shop shop;
   private final AtomicInteger calls = new AtomicInteger();

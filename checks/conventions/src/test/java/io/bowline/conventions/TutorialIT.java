@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and this test do instead.
  */
 @Tag("long")
+@Tag("alone")
 final class TutorialIT {
   private static final String PAGE = "examples/tutorial/README.md";
 

@@ -5,6 +5,7 @@ import io.bowline.Seed;
 import io.bowline.gap.engine.GapModel.Kind;
 import java.util.Random;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * fails is short; its seed replays it.
  */
 @ExtendWith(Seed.class)
+@Tag("full")
 final class GapPropertiesTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
   private static final int SIZES = 5;

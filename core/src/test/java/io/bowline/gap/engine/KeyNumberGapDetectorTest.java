@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Producers that number keys and no lanes: older ones, and those in other languages. */
@@ -107,6 +108,7 @@ class KeyNumberGapDetectorTest {
   }
 
   @Test
+  @Tag("full")
   void keysAreBoundedAndAForgottenOneBeginsAnew() {
     arrives("a", 1);
     arrives("a", 3);

@@ -15,9 +15,11 @@ import java.util.Map;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A detector that meets more runs of producers than it can keep in memory. */
+@Tag("full")
 class LongHistoryTest {
   private static final Duration GRACE = Duration.ofSeconds(5);
 

@@ -4,8 +4,10 @@ package io.bowline.examples.features;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.servers.Servers;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("alone")
 class GapAlarmIT {
   @Test
   void deletedMessagesAreReportedAsAGap() throws Exception {

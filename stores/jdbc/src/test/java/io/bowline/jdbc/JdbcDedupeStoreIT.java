@@ -13,7 +13,6 @@ import io.bowline.testkit.DedupeStoreConformance;
 import java.time.Duration;
 import java.util.UUID;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,7 +20,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** What took effect, remembered in a database. */
 @ParameterizedClass(name = "{0}")
 @MethodSource(KitDatabases.OF_TIER)
-@Tag("contract")
 final class JdbcDedupeStoreIT extends DedupeStoreConformance {
   private final DataSource database;
   private final String topic = "topic-" + UUID.randomUUID();

@@ -47,7 +47,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The kit, and what is special about the transactions of MongoDB. */
-@Tag("contract")
 final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   private final String topic = "topic-" + UUID.randomUUID();
   private final MongoCollection<Document> effects = TestDatabase.fresh();

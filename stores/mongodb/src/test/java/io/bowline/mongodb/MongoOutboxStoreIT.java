@@ -7,9 +7,7 @@ import io.bowline.message.Message;
 import io.bowline.testkit.OutboxStoreConformance;
 import java.util.List;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.Tag;
 
-@Tag("contract")
 final class MongoOutboxStoreIT extends OutboxStoreConformance {
   private final MongoClient client = TestDatabase.client();
 

@@ -19,11 +19,9 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What took effect, remembered in a real Redis. */
-@Tag("contract")
 final class RedisDedupeStoreIT extends DedupeStoreConformance {
   @AutoClose private static RedisAccess redis;
 

@@ -26,11 +26,9 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is particular to ZooKeeper about locks, on a real one. */
-@Tag("contract")
 final class ZooKeeperLockLeasesIT {
   private static final Duration LEASE = Duration.ofSeconds(20);
 

@@ -81,6 +81,7 @@ public abstract class TransportConformance extends SelectingConformance {
   protected TransportConformance() {}
 
   @Test
+  @Tag("full")
   @ResourceLock(BROKER)
   final void aRestartLosesNoConfirmedMessage() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
@@ -168,6 +169,7 @@ public abstract class TransportConformance extends SelectingConformance {
   }
 
   @Test
+  @Tag("full")
   @ResourceLock(BROKER)
   final void aLostConnectionOfConsumersIsReportedUntilItIsBack() {
     BreakableBroker broker = env().breakableBrokerOrSkip();

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.held;
 
 import io.bowline.Seed;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * replays it.
  */
 @ExtendWith(Seed.class)
+@Tag("full")
 final class KeySchedulerPropertiesTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
 

@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SendWindowTest {
@@ -137,6 +138,7 @@ class SendWindowTest {
   }
 
   @Test
+  @Tag("full")
   void bothBoundsHoldAtTheirLargest() {
     SendWindow wide =
         new SendWindow(SendWindowLimits.MAX_MESSAGES, () -> SendWindowLimits.MAX_BYTES);

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LaneSequenceAssignerTest {
@@ -184,6 +185,7 @@ class LaneSequenceAssignerTest {
 
   /** Against a model that remembers all: a promise is never broken, and none is held back. */
   @RepeatedTest(50)
+  @Tag("full")
   void promisedNumbersAreConfirmedOrReportedAsVoided(RepetitionInfo repetition) {
     new Model(new Random(20_261_121L * repetition.getCurrentRepetition())).play();
   }
