@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.LoggedLines;
+import io.bowline.engine.store.DatabaseInspector;
 import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.message.Received;
@@ -46,7 +47,7 @@ final class ConsumerEarlierReleaseTest {
   private final List<ReliableConsumer> consumers = new ArrayList<>();
 
   /** Records the broker of each group, and has three stored retries for each. */
-  private static final class Database implements PlacementStore {
+  private static final class Database implements PlacementStore, DatabaseInspector {
     final Map<GroupOrOutbox, TopicBrokerPlacement> placements = new ConcurrentHashMap<>();
     final List<String> countedGroups = new CopyOnWriteArrayList<>();
 
@@ -72,6 +73,11 @@ final class ConsumerEarlierReleaseTest {
         @Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next) {
       placements.put(next.owner(), next);
       return true;
+    }
+
+    @Override
+    public DatabaseInspector inspector() {
+      return this;
     }
 
     @Override

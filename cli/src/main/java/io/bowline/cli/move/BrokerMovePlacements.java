@@ -49,7 +49,9 @@ final class BrokerMovePlacements {
   List<TopicBrokerPlacement> placementsOfMovingTopics() {
     return readAllPlacements()
         .filter(
-            one -> movingTopics.contains(one.topic()) && (isOnOldBroker(one) || isOnNewBroker(one)))
+            placement ->
+                movingTopics.contains(placement.topic())
+                    && (isOnOldBroker(placement) || isOnNewBroker(placement)))
         .toList();
   }
 
@@ -74,11 +76,11 @@ final class BrokerMovePlacements {
     return IntStream.rangeClosed(1, stores.size())
         .filter(
             number -> {
-              BrokerMovePlacements alone =
+              BrokerMovePlacements ofStore =
                   new BrokerMovePlacements(
                       stores.subList(number - 1, number), movingTopics, oldBroker, newBroker);
-              return alone.placementsOfMovingTopics().isEmpty()
-                  && alone.affectedOutboxes(namedOutboxes).isEmpty();
+              return ofStore.placementsOfMovingTopics().isEmpty()
+                  && ofStore.affectedOutboxes(namedOutboxes).isEmpty();
             })
         .boxed()
         .toList();
@@ -104,7 +106,7 @@ final class BrokerMovePlacements {
   /** Whether an earlier run has let some of the services work on the new broker. */
   boolean anyHasMoved() {
     return placementsOfMovingTopics().stream()
-        .anyMatch(one -> isOnNewBroker(one) && one.otherBrokerOfMove() != null);
+        .anyMatch(placement -> isOnNewBroker(placement) && placement.otherBrokerOfMove() != null);
   }
 
   boolean allHaveMoved() {
@@ -116,12 +118,14 @@ final class BrokerMovePlacements {
    * resume the relays that the other has paused.
    */
   void requireNoOtherMove() {
-    for (TopicBrokerPlacement one : placementsOfMovingTopics()) {
-      BrokerIdentity target = one.otherBrokerOfMove();
-      if (one.state() == MoveState.MOVING && target != null && !newBroker.match(target).isSame()) {
+    for (TopicBrokerPlacement placement : placementsOfMovingTopics()) {
+      BrokerIdentity target = placement.otherBrokerOfMove();
+      if (placement.state() == MoveState.MOVING
+          && target != null
+          && !newBroker.match(target).isSame()) {
         throw new IllegalStateException(
             "Topic %s is being moved from %s to %s: finish that move, or run it with --cancel"
-                .formatted(one.topic(), one.broker(), target));
+                .formatted(placement.topic(), placement.broker(), target));
       }
     }
   }
@@ -140,13 +144,13 @@ final class BrokerMovePlacements {
 
   private Set<String> affectedOutboxes(PlacementStore store, Set<String> namedOutboxes) {
     Set<String> names = new TreeSet<>();
-    for (String name : store.countRelaysByOutbox().keySet()) {
-      List<TopicBrokerPlacement> own = store.read(GroupOrOutbox.outbox(name));
-      if (own.isEmpty()
+    for (String name : store.inspector().countRelaysByOutbox().keySet()) {
+      List<TopicBrokerPlacement> placements = store.read(GroupOrOutbox.outbox(name));
+      if (placements.isEmpty()
           || namedOutboxes.contains(name)
-          || own.stream().anyMatch(this::isToMove)
-          || (own.stream().allMatch(this::isOnOldBroker)
-              && !Collections.disjoint(store.readOutboxTopics(name), movingTopics))) {
+          || placements.stream().anyMatch(this::isToMove)
+          || (placements.stream().allMatch(this::isOnOldBroker)
+              && !Collections.disjoint(store.inspector().readOutboxTopics(name), movingTopics))) {
         names.add(name);
       }
     }
@@ -158,22 +162,22 @@ final class BrokerMovePlacements {
    * first messages for.
    */
   Map<String, Set<String>> unmovedTopicsByOutbox(Set<String> namedOutboxes) {
-    Map<String, Set<String>> found = new TreeMap<>();
+    Map<String, Set<String>> topicsByOutbox = new TreeMap<>();
     for (PlacementStore store : stores) {
       for (String name : affectedOutboxes(store, namedOutboxes)) {
-        Set<String> others = new TreeSet<>(store.readOutboxTopics(name));
-        for (TopicBrokerPlacement one : store.read(GroupOrOutbox.outbox(name))) {
-          if (isOnOldBroker(one)) {
-            others.add(one.topic());
+        Set<String> unmovedTopics = new TreeSet<>(store.inspector().readOutboxTopics(name));
+        for (TopicBrokerPlacement placement : store.read(GroupOrOutbox.outbox(name))) {
+          if (isOnOldBroker(placement)) {
+            unmovedTopics.add(placement.topic());
           } else {
-            others.remove(one.topic());
+            unmovedTopics.remove(placement.topic());
           }
         }
-        others.removeAll(movingTopics);
-        found.computeIfAbsent(name, first -> new TreeSet<>()).addAll(others);
+        unmovedTopics.removeAll(movingTopics);
+        topicsByOutbox.computeIfAbsent(name, absent -> new TreeSet<>()).addAll(unmovedTopics);
       }
     }
-    return found;
+    return topicsByOutbox;
   }
 
   private boolean isToMove(TopicBrokerPlacement placement) {
@@ -188,7 +192,8 @@ final class BrokerMovePlacements {
     for (PlacementStore store : stores) {
       for (String name : affectedOutboxes(store, namedOutboxes)) {
         GroupOrOutbox outbox = GroupOrOutbox.outbox(name);
-        if (store.read(outbox).stream().noneMatch(one -> movingTopics.contains(one.topic()))) {
+        if (store.read(outbox).stream()
+            .noneMatch(placement -> movingTopics.contains(placement.topic()))) {
           movingTopics.forEach(
               topic ->
                   store.compareAndSet(
@@ -214,9 +219,13 @@ final class BrokerMovePlacements {
     for (PlacementStore store : stores) {
       for (String name : affectedOutboxes(store, namedOutboxes)) {
         store.read(GroupOrOutbox.outbox(name)).stream()
-            .filter(one -> isOnOldBroker(one) && !movingTopics.contains(one.topic()))
-            .filter(one -> one.state() == MoveState.SETTLED)
-            .forEach(one -> store.compareAndSet(one, one.movedTo(newBroker, one.laneCount())));
+            .filter(
+                placement -> isOnOldBroker(placement) && !movingTopics.contains(placement.topic()))
+            .filter(placement -> placement.state() == MoveState.SETTLED)
+            .forEach(
+                placement ->
+                    store.compareAndSet(
+                        placement, placement.movedTo(newBroker, placement.laneCount())));
       }
     }
   }
@@ -233,7 +242,7 @@ final class BrokerMovePlacements {
       for (String topic : movingTopics) {
         for (String group : groups) {
           GroupOrOutbox owner = GroupOrOutbox.group(group, topic);
-          TopicBrokerPlacement first =
+          TopicBrokerPlacement initial =
               new TopicBrokerPlacement(
                   owner,
                   topic,
@@ -242,21 +251,25 @@ final class BrokerMovePlacements {
                   TopicSpec.DEFAULT_LANES,
                   null,
                   Set.of());
-          if (dryRun ? store.read(owner).isEmpty() : store.compareAndSet(null, first)) {
-            changed.add(first);
+          if (dryRun ? store.read(owner).isEmpty() : store.compareAndSet(null, initial)) {
+            changed.add(initial);
           }
         }
       }
     }
-    UnaryOperator<TopicBrokerPlacement> free = one -> one.withState(MoveState.ANYWHERE, null);
-    changed.addAll(dryRun ? placementsChangedBy(free) : changePlacements(free));
+    UnaryOperator<TopicBrokerPlacement> allowAnywhere =
+        placement -> placement.withState(MoveState.ANYWHERE, null);
+    changed.addAll(dryRun ? placementsChangedBy(allowAnywhere) : changePlacements(allowAnywhere));
     return changed;
   }
 
   /** Asks the relays to pause. */
   void holdRelays() {
     changePlacements(
-        one -> one.state() == MoveState.MOVING ? one : one.withState(MoveState.MOVING, newBroker));
+        placement ->
+            placement.state() == MoveState.MOVING
+                ? placement
+                : placement.withState(MoveState.MOVING, newBroker));
   }
 
   /** Returns the outboxes that were asked to pause, but still have a running relay. */
@@ -264,6 +277,7 @@ final class BrokerMovePlacements {
     List<String> names = new ArrayList<>();
     for (PlacementStore store : stores) {
       store
+          .inspector()
           .countRelaysByOutbox()
           .forEach(
               (name, relays) -> {
@@ -287,7 +301,7 @@ final class BrokerMovePlacements {
                 affectedOutboxes(store, Set.of()).stream()
                     .flatMap(
                         name ->
-                            store.findMessageLargerThan(name, topic, bytes).stream()
+                            store.inspector().findMessageLargerThan(name, topic, bytes).stream()
                                 .map(id -> "Message " + id + " in outbox " + name)))
         .findFirst();
   }
@@ -297,7 +311,7 @@ final class BrokerMovePlacements {
    */
   List<TopicBrokerPlacement> placementsChangedBy(UnaryOperator<TopicBrokerPlacement> update) {
     return readAllPlacements()
-        .filter(one -> isToMove(one) && !update.apply(one).equals(one))
+        .filter(placement -> isToMove(placement) && !update.apply(placement).equals(placement))
         .toList();
   }
 
@@ -310,13 +324,14 @@ final class BrokerMovePlacements {
     for (boolean raced = true; raced; ) {
       raced = false;
       for (PlacementStore store : stores) {
-        for (TopicBrokerPlacement one : store.readAll().stream().filter(this::isToMove).toList()) {
-          TopicBrokerPlacement after = update.apply(one);
-          if (after.equals(one)) {
+        for (TopicBrokerPlacement placement :
+            store.readAll().stream().filter(this::isToMove).toList()) {
+          TopicBrokerPlacement updated = update.apply(placement);
+          if (updated.equals(placement)) {
             continue;
           }
-          if (store.compareAndSet(one, after)) {
-            changed.add(one);
+          if (store.compareAndSet(placement, updated)) {
+            changed.add(placement);
           } else {
             raced = true;
           }

@@ -210,7 +210,8 @@ final class MoveCommandTest {
     assertSays(ExitStatus.PROBLEMS_FOUND, "the relays stay held", move("--wait=1ms"));
     PlacementStore records = outbox.placements().orElseThrow();
     Patience.until(
-        "the relay has left", () -> records.countRelaysByOutbox().equals(Map.of("shop", 0L)));
+        "the relay has left",
+        () -> records.inspector().countRelaysByOutbox().equals(Map.of("shop", 0L)));
     assertTrue(relay.health().toString().contains("is being moved"));
     order("orders", "2");
 
@@ -444,7 +445,8 @@ final class MoveCommandTest {
         billing::health);
     PlacementStore records = outbox.placements().orElseThrow();
     Patience.until(
-        "the relay has left", () -> records.countRelaysByOutbox().equals(Map.of("shop", 0L)));
+        "the relay has left",
+        () -> records.inspector().countRelaysByOutbox().equals(Map.of("shop", 0L)));
     assertTrue(relay.health().toString().contains("another cluster"));
   }
 

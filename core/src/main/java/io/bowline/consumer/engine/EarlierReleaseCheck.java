@@ -131,7 +131,7 @@ public final class EarlierReleaseCheck {
 
   private void warnOfUnreadRetries() {
     for (PlacementStore database : databases) {
-      long stored = database.countStoredRetries(settings.topic(), settings.group());
+      long stored = database.inspector().countStoredRetries(settings.topic(), settings.group());
       if (stored > 0) {
         retryLog.warn(
             "Group {} of {} has {} in the retry store, which this consumer does not read. They are"

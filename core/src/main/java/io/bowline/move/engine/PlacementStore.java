@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.move.engine;
 
-import java.time.Duration;
+import io.bowline.engine.store.DatabaseInspector;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,28 +61,8 @@ public interface PlacementStore {
    */
   boolean compareAndSet(@Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next);
 
-  /** The outboxes of this store, each with the number of its relays that may be sending. */
-  default Map<String, Long> countRelaysByOutbox() {
-    return Map.of();
-  }
-
-  /** The id of a message that waits in an outbox, is not parked, and has more bytes than these. */
-  default Optional<String> findMessageLargerThan(String outbox, String topic, long bytes) {
-    return Optional.empty();
-  }
-
-  /** The topics of the messages in an outbox: waiting, parked and scheduled. May scan tables. */
-  default Set<String> readOutboxTopics(String outbox) {
-    return Set.of();
-  }
-
-  /** For how long the oldest unparked message of an outbox has been due; zero if none is. */
-  default Duration readLongestWait(String outbox) {
-    return Duration.ZERO;
-  }
-
-  /** The messages of a group in the retry store of this database; 0 if it has no such store. */
-  default long countStoredRetries(String topic, String group) {
-    return 0;
+  /** Returns a view of the outboxes and stored retries in the same database, without a request. */
+  default DatabaseInspector inspector() {
+    return DatabaseInspector.EMPTY;
   }
 }

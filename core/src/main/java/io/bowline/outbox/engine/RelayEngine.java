@@ -140,7 +140,9 @@ public final class RelayEngine implements AutoCloseable {
     this.backlogCounter = new OutboxBacklogCounter(store, clock::nanos);
     this.unservedOutboxCheck =
         new UnservedOutboxCheck(
-            PlacementStore.of(store).filter(any -> !settings.producer().broker().isInMemory()),
+            PlacementStore.of(store)
+                .filter(any -> !settings.producer().broker().isInMemory())
+                .map(PlacementStore::inspector),
             store.name(),
             outboxLabel,
             clock::nanos);

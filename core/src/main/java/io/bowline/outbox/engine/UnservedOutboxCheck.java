@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
-import io.bowline.move.engine.PlacementStore;
+import io.bowline.engine.store.DatabaseInspector;
 import io.bowline.outbox.engine.store.TestOutboxNames;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +24,7 @@ final class UnservedOutboxCheck {
   /** The most outboxes that one check reads. */
   private static final int MAX_OUTBOXES = 20;
 
-  private final Optional<PlacementStore> database;
+  private final Optional<DatabaseInspector> database;
   private final String ownName;
   private final String ownLabel;
   private final LongSupplier nanoClock;
@@ -32,7 +32,10 @@ final class UnservedOutboxCheck {
   private long nextCheckNanos;
 
   UnservedOutboxCheck(
-      Optional<PlacementStore> database, String ownName, String ownLabel, LongSupplier nanoClock) {
+      Optional<DatabaseInspector> database,
+      String ownName,
+      String ownLabel,
+      LongSupplier nanoClock) {
     this.database = database;
     this.ownName = ownName;
     this.ownLabel = ownLabel;
@@ -55,13 +58,13 @@ final class UnservedOutboxCheck {
     }
   }
 
-  private List<String> findUnserved(PlacementStore store) {
-    return store.countRelaysByOutbox().entrySet().stream()
+  private List<String> findUnserved(DatabaseInspector inspector) {
+    return inspector.countRelaysByOutbox().entrySet().stream()
         .filter(relays -> relays.getValue() == 0)
         .map(Map.Entry::getKey)
         .filter(name -> !name.equals(ownName) && !TestOutboxNames.matches(name))
         .limit(MAX_OUTBOXES)
-        .filter(name -> store.readLongestWait(name).compareTo(TOLERATED_WAIT) >= 0)
+        .filter(name -> inspector.readLongestWait(name).compareTo(TOLERATED_WAIT) >= 0)
         .toList();
   }
 

@@ -4,18 +4,16 @@ package io.bowline.outbox.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.LoggedLines;
-import io.bowline.move.engine.PlacementStore;
-import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.engine.store.DatabaseInspector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class UnservedOutboxCheckTest {
   /** A database in which each outbox has a message that has been due for an hour. */
-  private record OverdueOutboxes(Map<String, Long> relayCounts) implements PlacementStore {
+  private record OverdueOutboxes(Map<String, Long> relayCounts) implements DatabaseInspector {
     @Override
     public Map<String, Long> countRelaysByOutbox() {
       return relayCounts;
@@ -25,27 +23,11 @@ final class UnservedOutboxCheckTest {
     public Duration readLongestWait(String outbox) {
       return Duration.ofHours(1);
     }
-
-    @Override
-    public List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner) {
-      return List.of();
-    }
-
-    @Override
-    public List<TopicBrokerPlacement> readAll() {
-      return List.of();
-    }
-
-    @Override
-    public boolean compareAndSet(
-        @Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next) {
-      throw new UnsupportedOperationException();
-    }
   }
 
   @Test
   void anOverdueOutboxIsReportedOnlyIfItHasNoRelay() {
-    PlacementStore database = new OverdueOutboxes(Map.of("renamed", 0L, "slow", 1L, "busy", 2L));
+    DatabaseInspector database = new OverdueOutboxes(Map.of("renamed", 0L, "slow", 1L, "busy", 2L));
     try (LoggedLines warnings = new LoggedLines("io.bowline.warnings.unserved-outbox")) {
       new UnservedOutboxCheck(Optional.of(database), "checking", "checking", () -> 0).warnIfDue();
 

@@ -135,8 +135,9 @@ final class GrantsIT {
         JdbcOutbox.in(account(withoutPlacements), "grants").placements().orElseThrow();
 
     assertThrows(UnreadableTable.class, store::readAll);
-    assertEquals(1L, store.countRelaysByOutbox().get(name));
-    Patience.until("the message has an age", () -> !store.readLongestWait(name).isZero());
+    assertEquals(1L, store.inspector().countRelaysByOutbox().get(name));
+    Patience.until(
+        "the message has an age", () -> !store.inspector().readLongestWait(name).isZero());
   }
 
   @Test

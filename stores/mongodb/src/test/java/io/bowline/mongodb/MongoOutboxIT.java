@@ -368,7 +368,7 @@ final class MongoOutboxIT {
             1,
             null,
             Set.of()));
-    assertEquals(Duration.ZERO, placements.readLongestWait(name));
+    assertEquals(Duration.ZERO, placements.inspector().readLongestWait(name));
     append(outbox, message("anna", "a1"));
 
     try (OutboxRelay relay = relay(outbox)) {
@@ -376,6 +376,7 @@ final class MongoOutboxIT {
     }
 
     assertEquals(List.of(), broker.stored("orders"));
-    Patience.until("the message has an age", () -> !placements.readLongestWait(name).isZero());
+    Patience.until(
+        "the message has an age", () -> !placements.inspector().readLongestWait(name).isZero());
   }
 }

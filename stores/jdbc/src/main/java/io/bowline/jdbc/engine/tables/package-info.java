@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The sizes of the tables, and the removal of rows that no store purges any more. */
+/** What the tables hold, and the removal of rows that no store purges any more. */
 @NullMarked
 package io.bowline.jdbc.engine.tables;
 

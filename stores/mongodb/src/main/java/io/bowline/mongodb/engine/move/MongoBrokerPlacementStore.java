@@ -3,31 +3,22 @@ package io.bowline.mongodb.engine.move;
 
 import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
-import static com.mongodb.client.model.Filters.gt;
 
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.Filters;
-import com.mongodb.client.model.Projections;
 import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
+import io.bowline.engine.store.DatabaseInspector;
 import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
-import io.bowline.mongodb.engine.outbox.OutboxDocuments;
-import io.bowline.mongodb.engine.outbox.OutboxLeaseDocuments;
+import io.bowline.mongodb.engine.outbox.MongoDatabaseInspector;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacementCodec;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Date;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.jspecify.annotations.Nullable;
@@ -78,85 +69,39 @@ public final class MongoBrokerPlacementStore implements PlacementStore {
 
   @Override
   public boolean compareAndSet(@Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next) {
-    String owner = ownerKey(next.owner());
-    Bson id = eq(RowKeyDigest.of(owner, next.topic()));
+    String ownerKey = ownerKey(next.owner());
+    Bson byId = eq(RowKeyDigest.of(ownerKey, next.topic()));
     Document fields =
-        new Document("owner", owner).append("state", TopicBrokerPlacementCodec.write(next));
+        new Document("owner", ownerKey).append("state", TopicBrokerPlacementCodec.write(next));
     return mongo.runOperation(
         "Recording the broker of " + next.owner(),
         () -> {
           if (expected == null) {
             return placements
-                    .updateOne(id, Updates.setOnInsert(fields), new UpdateOptions().upsert(true))
+                    .updateOne(byId, Updates.setOnInsert(fields), new UpdateOptions().upsert(true))
                     .getUpsertedId()
                 != null;
           }
-          Document found = placements.find(id).first();
+          Document found = placements.find(byId).first();
           return found != null
               && decodePlacement(found).equals(expected)
               && placements
                       .updateOne(
-                          and(id, eq("state", found.get("state"))), new Document("$set", fields))
+                          and(byId, eq("state", found.get("state"))), new Document("$set", fields))
                       .getMatchedCount()
                   > 0;
         });
   }
 
   @Override
-  public Map<String, Long> countRelaysByOutbox() {
-    return mongo.runOperation(
-        "Counting the relays of outboxes",
-        () -> {
-          Bson alive = gt("aliveUntil", Date.from(Instant.ofEpochMilli(mongo.queryNowMillis())));
-          Map<String, Long> relays = new HashMap<>();
-          for (String outbox :
-              mongo.findDistinctTexts(MongoStoreCollection.LANES, "outbox", Filters.empty())) {
-            relays.put(
-                outbox,
-                mongo
-                    .collection(MongoStoreCollection.RELAYS)
-                    .countDocuments(and(eq("outbox", outbox), alive)));
-          }
-          return relays;
-        });
-  }
-
-  @Override
-  public Optional<String> findMessageLargerThan(String outbox, String topic, long bytes) {
-    Bson large =
-        Filters.expr(new Document("$gt", List.of(new Document("$binarySize", "$message"), bytes)));
-    Bson filter = and(eq("outbox", outbox), gt("lane", -1), eq("topic", topic), large);
-    return mongo.runOperation(
-        "Checking the sizes in outbox " + outbox,
-        () ->
-            Optional.ofNullable(
-                    mongo
-                        .collection(MongoStoreCollection.OUTBOX)
-                        .find(filter)
-                        .projection(Projections.include("messageId"))
-                        .first())
-                .map(row -> row.getString("messageId")));
-  }
-
-  @Override
-  public Duration readLongestWait(String outbox) {
-    return new OutboxDocuments(mongo, outbox, new OutboxLeaseDocuments(mongo, outbox))
-        .countPending(1)
-        .oldest();
-  }
-
-  @Override
-  public Set<String> readOutboxTopics(String outbox) {
-    return mongo.runOperation(
-        "Listing the topics in outbox " + outbox,
-        () -> mongo.findDistinctTexts(MongoStoreCollection.OUTBOX, "topic", eq("outbox", outbox)));
+  public DatabaseInspector inspector() {
+    return new MongoDatabaseInspector(mongo);
   }
 
   /** Two stores are equal if they use the same database. */
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof MongoBrokerPlacementStore documents
-        && mongo.isSameDatabase(documents.mongo);
+    return other instanceof MongoBrokerPlacementStore store && mongo.isSameDatabase(store.mongo);
   }
 
   @Override
