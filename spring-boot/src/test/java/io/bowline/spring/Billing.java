@@ -104,7 +104,7 @@ public final class Billing {
     return seen();
   }
 
-  long unacknowledged() {
+  public long unacknowledged() {
     return broker.unaccepted(TOPIC, GROUP);
   }
 

@@ -23,7 +23,7 @@ public final class BootSettings {
   private final List<ConnectionDetails> services = new ArrayList<>();
 
   @EnableConfigurationProperties(BowlineProperties.class)
-  static class Bound {}
+  public static class Bound {}
 
   public BootSettings(String... properties) {
     this.properties.addAll(List.of(properties));

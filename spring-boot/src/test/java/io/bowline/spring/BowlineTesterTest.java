@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.spring.event.BowlineSenderTest;
 import io.bowline.testkit.Patience;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;

@@ -28,10 +28,10 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.ClassUtils;
 
 /** Runs the versions of a ported service on RabbitMQ and PostgreSQL, and traffic beside them. */
-final class MigratingService implements AutoCloseable {
+public final class MigratingService implements AutoCloseable {
   private static final int TRAFFIC_INTERVAL_MILLIS = 40;
 
-  final String exchange = "orders-" + UUID.randomUUID();
+  public final String exchange = "orders-" + UUID.randomUUID();
   private final String schema = exchange.replace('-', '_');
   private final String databaseUrl = Servers.postgres().address() + "&currentSchema=" + schema;
   private final String amqpAddress =
@@ -43,17 +43,17 @@ final class MigratingService implements AutoCloseable {
   private final AtomicInteger begunRequests = new AtomicInteger();
   private final AtomicInteger finishedRequests = new AtomicInteger();
 
-  final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(databaseUrl));
-  final RabbitAdmin rabbit;
+  public final JdbcTemplate jdbc = new JdbcTemplate(new DriverManagerDataSource(databaseUrl));
+  public final RabbitAdmin rabbit;
 
-  MigratingService() {
+  public MigratingService() {
     jdbc.execute("create schema " + schema);
     connections.setUri(amqpAddress);
     connections.setPublisherConfirmType(CachingConnectionFactory.ConfirmType.SIMPLE);
     rabbit = new RabbitAdmin(connections);
   }
 
-  ConfigurableApplicationContext startInstance(List<Class<?>> beans, String... properties) {
+  public ConfigurableApplicationContext startInstance(List<Class<?>> beans, String... properties) {
     AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
     TestPropertyValues.of(
             "exchange=" + exchange,
@@ -88,7 +88,7 @@ final class MigratingService implements AutoCloseable {
     return context;
   }
 
-  void sendWithSpringAmqp(String routingKey, String text) {
+  public void sendWithSpringAmqp(String routingKey, String text) {
     new RabbitTemplate(connections)
         .invoke(
             template -> {
@@ -106,13 +106,13 @@ final class MigratingService implements AutoCloseable {
   }
 
   /** The messages of a queue that no consumer has fetched. */
-  long readyMessages(String queue) {
+  public long readyMessages(String queue) {
     Long count = rabbit.getRabbitTemplate().execute(channel -> channel.messageCount(queue));
     return count == null ? 0 : count;
   }
 
   /** Adds a client that keeps making this request, which is passed its number. */
-  void startClient(IntConsumer request) {
+  public void startClient(IntConsumer request) {
     Runnable once =
         () -> {
           request.accept(begunRequests.incrementAndGet());
@@ -122,12 +122,12 @@ final class MigratingService implements AutoCloseable {
         clients.scheduleWithFixedDelay(once, 0, TRAFFIC_INTERVAL_MILLIS, TimeUnit.MILLISECONDS));
   }
 
-  int finishedRequests() {
+  public int finishedRequests() {
     return finishedRequests.get();
   }
 
   /** Waits for 20 more requests, and fails with the exception of a client that has failed. */
-  void awaitTraffic() throws Exception {
+  public void awaitTraffic() throws Exception {
     int target = finishedRequests.get() + 20;
     Patience.until(
         "more requests are made",
@@ -139,13 +139,13 @@ final class MigratingService implements AutoCloseable {
     }
   }
 
-  void stopTraffic() {
+  public void stopTraffic() {
     clients.shutdown();
     Patience.until("the last requests end", clients::isTerminated);
   }
 
   /** Groups texts such as "anna 3" by their first word, and keeps their order. */
-  static Map<String, List<String>> byKey(List<String> texts) {
+  public static Map<String, List<String>> byKey(List<String> texts) {
     return texts.stream()
         .collect(
             Collectors.groupingBy(

@@ -17,6 +17,7 @@ import io.bowline.jdbc.OutboxFull;
 import io.bowline.message.Message;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
+import io.bowline.spring.tenants.TenantRouting;
 import io.bowline.testkit.Patience;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;

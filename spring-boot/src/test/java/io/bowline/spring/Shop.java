@@ -26,7 +26,7 @@ import org.springframework.util.ClassUtils;
 public final class Shop {
   public static final String TOPIC = "beans.deduct";
 
-  final InMemoryBroker broker = InMemoryBroker.named("shop-" + UUID.randomUUID());
+  public final InMemoryBroker broker = InMemoryBroker.named("shop-" + UUID.randomUUID());
   private final boolean jpa;
   private final List<Class<?>> more = new ArrayList<>();
   private final List<String> properties = new ArrayList<>();

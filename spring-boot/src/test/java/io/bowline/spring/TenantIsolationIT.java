@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.message.Message;
 import io.bowline.retrystore.RetryStore;
+import io.bowline.spring.database.JpaServiceIT;
+import io.bowline.spring.tenants.TenantRouting;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import java.util.Comparator;

@@ -8,6 +8,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.spring.outbox.AppendingService;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;

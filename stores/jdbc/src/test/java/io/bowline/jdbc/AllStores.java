@@ -52,23 +52,23 @@ import java.util.UUID;
 import javax.sql.DataSource;
 
 /** What a service does with each store of a database, briefly, as two processes one by one. */
-final class AllStores {
+public final class AllStores {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private final DataSource database;
   private final String name = "all-" + UUID.randomUUID();
 
-  AllStores(DataSource database) {
+  public AllStores(DataSource database) {
     this.database = database;
   }
 
   /** Uses one store. */
-  interface Use {
+  public interface Use {
     void run() throws Exception;
   }
 
   /** By the name of the store. */
-  Map<String, Use> uses() {
+  public Map<String, Use> uses() {
     Map<String, Use> uses = new LinkedHashMap<>();
     uses.put("JdbcWorkerLeases", this::workerLeases);
     uses.put("JdbcIdBlocks", this::idBlocks);
@@ -86,7 +86,7 @@ final class AllStores {
     return uses;
   }
 
-  void useAll() throws Exception {
+  public void useAll() throws Exception {
     for (Use use : uses().values()) {
       use.run();
     }
@@ -292,7 +292,7 @@ final class AllStores {
   }
 
   /** Passes a fence in a transaction of its own, with this token. */
-  void fence(long token) throws Exception {
+  public void fence(long token) throws Exception {
     try (Connection connection = database.getConnection()) {
       connection.setAutoCommit(false);
       JdbcFence.of(name).pass(connection, new Believed("user-7", token));

@@ -4,7 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.lock.HeldLock;
 
 /** A lock that says of itself what it likes. */
-record Believed(String name, long token) implements HeldLock {
+public record Believed(String name, long token) implements HeldLock {
   @Override
   public boolean isHeld() {
     return true;

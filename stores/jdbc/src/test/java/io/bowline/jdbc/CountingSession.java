@@ -17,7 +17,7 @@ import javax.sql.DataSource;
  * One session in a new schema of PostgreSQL or MariaDB, which counts the rows that it reads. It
  * keeps its plans, and on PostgreSQL its tables are analyzed only on request.
  */
-final class CountingSession implements AutoCloseable {
+public final class CountingSession implements AutoCloseable {
   private final boolean postgresql;
   private final HikariDataSource session;
   private final String tables;
@@ -25,7 +25,7 @@ final class CountingSession implements AutoCloseable {
   /**
    * @param tables those that the test fills; they are dropped at the end
    */
-  CountingSession(TestDatabases kind, List<String> tables) throws SQLException {
+  public CountingSession(TestDatabases kind, List<String> tables) throws SQLException {
     this.postgresql = kind == TestDatabases.POSTGRESQL;
     this.session = TestDatabases.pool(((UrlDataSource) kind.empty()).url(), 1);
     this.tables = String.join(", ", tables);
@@ -37,7 +37,7 @@ final class CountingSession implements AutoCloseable {
     }
   }
 
-  DataSource source() {
+  public DataSource source() {
     return session;
   }
 
@@ -49,7 +49,8 @@ final class CountingSession implements AutoCloseable {
   }
 
   /** Runs the calls, and returns the rows that were read by each one that read more than these. */
-  Map<String, Long> readingMoreThan(int rows, Map<String, Runnable> calls) throws SQLException {
+  public Map<String, Long> readingMoreThan(int rows, Map<String, Runnable> calls)
+      throws SQLException {
     Map<String, Long> excessive = new TreeMap<>();
     for (Map.Entry<String, Runnable> call : calls.entrySet()) {
       long before = rowsRead();
@@ -62,17 +63,17 @@ final class CountingSession implements AutoCloseable {
     return excessive;
   }
 
-  void analyze() throws SQLException {
+  public void analyze() throws SQLException {
     run((postgresql ? "analyze " : "analyze table ") + tables);
   }
 
-  void run(String sql) throws SQLException {
+  public void run(String sql) throws SQLException {
     try (Connection connection = session.getConnection()) {
       Dialect.execute(connection, sql);
     }
   }
 
-  long rowsRead() throws SQLException {
+  public long rowsRead() throws SQLException {
     awaitBackgroundCounts();
     if (!postgresql) {
       return sum("show session status like 'Handler_read%'");
@@ -84,14 +85,14 @@ final class CountingSession implements AutoCloseable {
   }
 
   /** Also counts the index entries that MariaDB's storage engine has read and filtered out. */
-  long entriesRead() throws SQLException {
+  public long entriesRead() throws SQLException {
     String filtered = "show session status like 'Handler_icp_%s'";
     return rowsRead()
         + (postgresql ? 0 : sum(filtered.formatted("attempts")) - sum(filtered.formatted("match")));
   }
 
   /** The pages of tables and indexes that PostgreSQL has read, from its cache or from disk. */
-  long pagesRead() throws SQLException {
+  public long pagesRead() throws SQLException {
     awaitBackgroundCounts();
     run("select pg_stat_force_next_flush()");
     return sum(

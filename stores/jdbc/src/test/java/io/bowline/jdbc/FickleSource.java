@@ -14,20 +14,20 @@ import javax.sql.DataSource;
 /** A real database whose connections fail in the ways that are set. Thread-safe. */
 public final class FickleSource {
   private final DataSource database;
-  volatile boolean away;
-  volatile boolean readOnly;
+  public volatile boolean away;
+  public volatile boolean readOnly;
 
   /** The next commit is done, and then its connection is lost. */
-  volatile boolean losesAnswer;
+  public volatile boolean losesAnswer;
 
   /** A rollback fails, and the connection stays as it is. */
   public volatile boolean cannotRollBack;
 
   /** Runs once, before the next commit. */
-  final AtomicReference<Step> beforeCommit = new AtomicReference<>();
+  public final AtomicReference<Step> beforeCommit = new AtomicReference<>();
 
   /** Something that happens while a transaction is open on this connection. */
-  interface Step {
+  public interface Step {
     void in(Connection connection) throws Exception;
   }
 

@@ -11,6 +11,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.agroal.api.AgroalDataSource;
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
+import io.bowline.jdbc.inbox.InboxFixture;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.testkit.ManagedTransactionsConformance;

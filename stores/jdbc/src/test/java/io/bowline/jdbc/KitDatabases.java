@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.jdbc.tables.History;
 import io.bowline.testkit.engine.store.SqlSessionStateCheck;
 import io.bowline.testkit.servers.LocalPgBouncer;
 import io.bowline.testkit.servers.LocalPostgres;
@@ -14,7 +15,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** The set-ups on which the kits of the stores run. */
-enum KitDatabases {
+public enum KitDatabases {
   POSTGRESQL,
   MARIADB,
   H2,
@@ -28,7 +29,7 @@ enum KitDatabases {
   private static @Nullable DataSource bounced;
 
   /** For {@code @MethodSource}. */
-  static final String OF_TIER = "io.bowline.jdbc.KitDatabases#ofTier";
+  public static final String OF_TIER = "io.bowline.jdbc.KitDatabases#ofTier";
 
   static Stream<KitDatabases> ofTier() {
     return Stream.of(values())
@@ -36,7 +37,7 @@ enum KitDatabases {
   }
 
   /** A shared pool, with a {@link SqlSessionStateCheck} around every call. */
-  DataSource pooled() {
+  public DataSource pooled() {
     return checked(
         switch (this) {
           case PGBOUNCER -> bounced();
@@ -59,7 +60,7 @@ enum KitDatabases {
   }
 
   /** Checks the connections that stores return, and not those of the test. */
-  static DataSource checked(DataSource database) {
+  public static DataSource checked(DataSource database) {
     Set<String> borrowers = Set.of(BorrowedConnection.class.getName(), JdbcSchema.class.getName());
     return new SqlSessionStateCheck(
             () ->

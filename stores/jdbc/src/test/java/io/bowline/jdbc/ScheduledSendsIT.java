@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import static io.bowline.jdbc.ScheduleFixture.FUTURE;
-import static io.bowline.jdbc.ScheduleFixture.PAST;
-import static io.bowline.jdbc.ScheduleFixture.message;
+import static io.bowline.jdbc.scheduled.ScheduleFixture.FUTURE;
+import static io.bowline.jdbc.scheduled.ScheduleFixture.PAST;
+import static io.bowline.jdbc.scheduled.ScheduleFixture.message;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.released.ReleasedTables;
+import io.bowline.jdbc.scheduled.ScheduleFixture;
 import io.bowline.message.Message;
 import io.bowline.outbox.Scheduled;
 import io.bowline.outbox.engine.store.ScheduledSends;

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Creating the tables in an empty database that others use at the same time. */
-final class SchemaCreationIT {
+public final class SchemaCreationIT {
   private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 10 : 1;
   private static final int INSTANCES = 4;
   private static final RequiredTable LAST = new RequiredTable("bowline_outbox_sent", "*");
@@ -81,7 +81,7 @@ final class SchemaCreationIT {
     }
   }
 
-  static void writeToEachTable(DataSource database, Connection open, Dialect dialect)
+  public static void writeToEachTable(DataSource database, Connection open, Dialect dialect)
       throws SQLException {
     open.setAutoCommit(false);
     JdbcOutbox.in(database, "shop").append(open, Message.to("orders").key("import"));

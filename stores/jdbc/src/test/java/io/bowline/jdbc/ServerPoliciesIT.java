@@ -16,6 +16,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Health;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.UnsafeDatabase;
+import io.bowline.jdbc.inbox.InboxFixture;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.outbox.OutboxRelay;

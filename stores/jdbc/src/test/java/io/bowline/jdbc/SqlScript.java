@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.released.ReleasedTables;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
@@ -23,7 +24,7 @@ import javax.sql.DataSource;
  * ReleasedTables#STORED_AT}, and random tokens {@link ReleasedTables#TOKEN}: so two scripts differ
  * where their formats do.
  */
-final class SqlScript {
+public final class SqlScript {
   private static final Pattern TABLE = Pattern.compile("create table if not exists (\\w+)");
   private static final Pattern UUID = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-.{12}");
   private static final long NEAR = Duration.ofHours(1).toMillis();
@@ -39,7 +40,7 @@ final class SqlScript {
     this.dialect = dialect;
   }
 
-  static String of(DataSource database) throws SQLException {
+  public static String of(DataSource database) throws SQLException {
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
       return new SqlScript(statement, Dialects.of(connection.getMetaData())).text();

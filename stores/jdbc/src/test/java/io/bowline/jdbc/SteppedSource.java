@@ -13,30 +13,30 @@ import org.jspecify.annotations.Nullable;
  * A real database with a fault at one step: before a prepared statement or a commit, or after a
  * commit. For one thread.
  */
-final class SteppedSource {
+public final class SteppedSource {
   private final DataSource database;
   private final Fault fault;
   private int stepsLeft;
 
   /** What happens at the step, on the thread that uses the connection. */
-  interface Fault {
+  public interface Fault {
     void at(Connection connection) throws Exception;
   }
 
   /**
    * @param step the first is 0
    */
-  SteppedSource(DataSource database, int step, Fault fault) {
+  public SteppedSource(DataSource database, int step, Fault fault) {
     this.database = database;
     this.stepsLeft = step;
     this.fault = fault;
   }
 
-  boolean wasReached() {
+  public boolean wasReached() {
     return stepsLeft < 0;
   }
 
-  DataSource source() {
+  public DataSource source() {
     return stepped(DataSource.class, database, null);
   }
 

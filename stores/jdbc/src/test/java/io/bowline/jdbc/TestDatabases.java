@@ -78,7 +78,7 @@ public enum TestDatabases {
   }
 
   /** How many statements of the whole server wait for a lock. */
-  int lockWaits(Connection watch) throws SQLException {
+  public int lockWaits(Connection watch) throws SQLException {
     String waiting =
         switch (this) {
           case POSTGRESQL -> "select count(*) from pg_locks where not granted";
@@ -93,7 +93,7 @@ public enum TestDatabases {
   }
 
   /** The server that all tests of this JVM share. */
-  BrokerServer server() {
+  public BrokerServer server() {
     return switch (this) {
       case POSTGRESQL -> Servers.postgres();
       case MARIADB -> Servers.mariaDb();
@@ -105,7 +105,7 @@ public enum TestDatabases {
    * Connections from a pool that all tests of this JVM share, for those that break no connection:
    * PostgreSQL starts a process for each new one.
    */
-  DataSource pooled() {
+  public DataSource pooled() {
     return this == H2 ? source() : POOLS.computeIfAbsent(this, TestDatabases::sharedPool);
   }
 
@@ -117,7 +117,7 @@ public enum TestDatabases {
   }
 
   /** The defaults of Druid's wall, and on PostgreSQL the options that Bowline asks for. */
-  WallConfig documentedWall() {
+  public WallConfig documentedWall() {
     if (this == MARIADB) {
       return new WallConfig(MySqlWallProvider.DEFAULT_CONFIG_DIR);
     }
@@ -131,7 +131,7 @@ public enum TestDatabases {
   }
 
   /** A pool of Druid with the filters {@code stat} and {@code wall}; the caller closes it. */
-  DruidDataSource behindWall(WallConfig options) {
+  public DruidDataSource behindWall(WallConfig options) {
     WallFilter wall = new WallFilter();
     wall.setConfig(options);
     wall.setLogViolation(true);
@@ -148,7 +148,7 @@ public enum TestDatabases {
   }
 
   /** A condition that may fail by a checked exception, which fails the test. */
-  static BooleanSupplier holds(Callable<Boolean> condition) {
+  public static BooleanSupplier holds(Callable<Boolean> condition) {
     return () -> {
       try {
         return condition.call();
@@ -161,11 +161,11 @@ public enum TestDatabases {
   }
 
   /** A pool as services have it; the caller closes it. */
-  static HikariDataSource pool(BrokerServer server) {
+  public static HikariDataSource pool(BrokerServer server) {
     return pool(server.address(), 8);
   }
 
-  static HikariDataSource pool(String address, int connections) {
+  public static HikariDataSource pool(String address, int connections) {
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl(address);
     config.setMaximumPoolSize(connections);

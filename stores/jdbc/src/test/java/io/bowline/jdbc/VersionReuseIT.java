@@ -13,6 +13,7 @@ import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.jdbc.engine.version.VersionGuardKeyRows;
 import io.bowline.jdbc.engine.version.VersionGuardKeyRows.KeyOfSource;
+import io.bowline.jdbc.versionguard.VersionFixture;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;

@@ -9,11 +9,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
 /** The warnings and errors that a class logs until this is closed, also for other tests. */
-final class Warnings implements AutoCloseable {
+public final class Warnings implements AutoCloseable {
   private final Logger log;
   private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
 
-  Warnings(Class<?> of) {
+  public Warnings(Class<?> of) {
     this(of.getName());
   }
 
@@ -24,11 +24,11 @@ final class Warnings implements AutoCloseable {
     log.addAppender(logged);
   }
 
-  boolean contain(String text) {
+  public boolean contain(String text) {
     return count(text) > 0;
   }
 
-  long count(String text) {
+  public long count(String text) {
     return logged.list.stream()
         .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
         .filter(event -> event.getFormattedMessage().contains(text))

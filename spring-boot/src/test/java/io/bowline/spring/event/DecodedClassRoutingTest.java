@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.event;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.spring.Billing;
+import io.bowline.spring.BowlineListener;
+import java.nio.BufferUnderflowException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.kafka.support.serializer.ParseStringDeserializer;
+import org.springframework.util.ClassUtils;
+
+/** With a Kafka deserializer, a message without a type goes to the method for its class. */
+public final class DecodedClassRoutingTest {
+  private static final Message[] UNTYPED = {
+    Billing.order("placed"),
+    Billing.order("cancelled"),
+    Billing.order("rated"),
+    Billing.order("garbage")
+  };
+
+  record Placed() {}
+
+  record Cancelled() {}
+
+  record Rated() {}
+
+  /** Chooses the class by the body, as a deserializer with a schema registry does. */
+  public static final class ByBody extends ParseStringDeserializer<Object> {
+    public ByBody() {
+      super(ByBody::parse);
+    }
+
+    private static Object parse(String body) {
+      return switch (body) {
+        case "placed" -> new Placed();
+        case "cancelled" -> new Cancelled();
+        case "rated" -> new Rated();
+        default -> throw new BufferUnderflowException();
+      };
+    }
+  }
+
+  static class Each extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Placed event) {
+      seen().add(event);
+    }
+
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Cancelled event) {
+      seen().add(event);
+    }
+  }
+
+  static class WithOthers extends Each {
+    @BowlineListener(
+        topic = Billing.TOPIC,
+        group = Billing.GROUP,
+        deadLetters = Billing.DEAD,
+        types = "*")
+    void other(Received message) {
+      seen().add(message.text());
+    }
+  }
+
+  private static Billing service(Class<?> listener) {
+    return new Billing(listener).with("bowline.values.deserializer=" + ByBody.class.getName());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachMethodGetsItsClassAndAnotherClassIsADeadLetter(boolean ported) {
+    Billing billing =
+        ported
+            ? service(Each.class).with("bowline.ported=true", "bowline.ported-from=kafka")
+            : service(Each.class);
+    billing.run(
+        context -> {
+          assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
+          assertThat(billing.deadLetters())
+              .hasSize(2)
+              .first()
+              .asString()
+              .contains("$Rated", "$Placed");
+        });
+  }
+
+  @Test
+  void anotherClassMayBeSkippedButNotAnUnreadableBody() {
+    Billing billing = service(Each.class).with("bowline.listener.unknown-types=skip");
+    billing.run(
+        context -> {
+          assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
+          assertThat(billing.deadLetters())
+              .singleElement()
+              .asString()
+              .contains("cannot be decoded");
+        });
+  }
+
+  @Test
+  void theMethodForOtherTypesGetsEveryMessageWithoutAType() {
+    Billing billing = service(WithOthers.class);
+    billing.run(
+        context ->
+            assertEquals(
+                List.of("placed", "cancelled", "rated", "garbage"), billing.handle(UNTYPED)));
+  }
+
+  static class WithoutDeadLetters extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP)
+    void on(Placed event) {
+      seen().add(event);
+    }
+
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP)
+    void on(Cancelled event) {
+      seen().add(event);
+    }
+  }
+
+  @Test
+  void anUnreadableBodyIsSkippedWhereItWouldBlockItsKey() {
+    Billing billing = service(WithoutDeadLetters.class).with("bowline.listener.unknown-types=skip");
+    billing.run(
+        context -> {
+          assertEquals(
+              List.of(new Placed()),
+              billing.handle(Billing.order("garbage"), Billing.order("placed")));
+          assertEquals(List.of(), billing.deadLetters());
+        });
+  }
+
+  /** Fails once, in a way that says nothing about the body. */
+  public static final class FailingOnce extends ParseStringDeserializer<Object> {
+    public FailingOnce() {
+      this(new AtomicBoolean());
+    }
+
+    private FailingOnce(AtomicBoolean failed) {
+      super(
+          body -> {
+            if (!failed.getAndSet(true)) {
+              throw new IllegalStateException("not ready");
+            }
+            return ByBody.parse(body);
+          });
+    }
+  }
+
+  @Test
+  void aBodyThatARetryMayReadIsNotSkipped() {
+    Billing billing =
+        new Billing(WithoutDeadLetters.class)
+            .with(
+                "bowline.values.deserializer=" + FailingOnce.class.getName(),
+                "bowline.listener.unknown-types=skip");
+    billing.run(
+        context -> assertEquals(List.of(new Placed()), billing.handle(Billing.order("placed"))));
+  }
+
+  @Test
+  void aMessageIsOfUnknownTypeIfTheDeserializerNeedsATypeHeader() {
+    String ofBoot4 = "org.springframework.kafka.support.serializer.JacksonJsonDeserializer";
+    String json = ClassUtils.isPresent(ofBoot4, null) ? ofBoot4 : ofBoot4.replace("Jackson", "");
+    Billing billing =
+        new Billing(Each.class)
+            .with("bowline.values.deserializer=" + json, "bowline.listener.unknown-types=skip");
+    billing.run(
+        context -> {
+          assertEquals(List.of(), billing.handle(Billing.order("{}")));
+          assertEquals(List.of(), billing.deadLetters());
+        });
+  }
+}

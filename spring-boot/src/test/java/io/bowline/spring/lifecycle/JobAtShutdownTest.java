@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.message.BowlineEvent;
+import io.bowline.message.Message;
+import io.bowline.spring.ConnectionLog;
+import io.bowline.spring.Shop;
+import io.bowline.spring.TransactionalOutbox;
+import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.testkit.Patience;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.DependsOn;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** The only instance closes while Spring waits for a job that appends. */
+final class JobAtShutdownTest {
+  private static final String AWAIT_TERMINATION = "await-termination";
+
+  @AutoClose private final ConnectionLog log = new ConnectionLog();
+  private final Shop shop = new Shop(false).with(Jobs.class);
+
+  @BowlineEvent(topic = Shop.TOPIC, type = "reminded")
+  record Reminded(int number) {}
+
+  static final class JobExecutor extends ThreadPoolTaskExecutor {
+    private static final long serialVersionUID = 1;
+
+    final transient CompletableFuture<Boolean> springWaits = new CompletableFuture<>();
+    private final boolean awaitsTermination;
+
+    JobExecutor(boolean awaitsTermination) {
+      this.awaitsTermination = awaitsTermination;
+      setWaitForTasksToCompleteOnShutdown(awaitsTermination);
+      setAwaitTerminationMillis(Patience.limit().toMillis());
+    }
+
+    @Override
+    public void stop(Runnable callback) {
+      super.stop(callback);
+      if (!awaitsTermination) {
+        springWaits.complete(true);
+      }
+    }
+
+    @Override
+    public void destroy() {
+      springWaits.complete(true);
+      super.destroy();
+    }
+  }
+
+  static class Jobs {
+    @Bean
+    @DependsOn("dataSource")
+    JobExecutor jobs(@Value("${" + AWAIT_TERMINATION + ":false}") boolean awaitsTermination) {
+      return new JobExecutor(awaitsTermination);
+    }
+  }
+
+  /** Holds up the phase of Spring's executors, and appends once the relay has closed. */
+  static final class LongJob implements SmartLifecycle {
+    private final ApplicationContext context;
+    private volatile boolean running;
+
+    LongJob(ApplicationContext context) {
+      this.context = context;
+    }
+
+    @Override
+    public void start() {
+      running = true;
+    }
+
+    @Override
+    public void stop() {
+      running = false;
+      RelayLifecycle relay = context.getBean(RelayLifecycle.class);
+      Patience.until("the relay closes", () -> relay.relay().isEmpty());
+      context
+          .getBean(TransactionTemplate.class)
+          .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+    }
+
+    @Override
+    public boolean isRunning() {
+      return running;
+    }
+
+    @Override
+    public int getPhase() {
+      return ExecutorConfigurationSupport.DEFAULT_PHASE;
+    }
+  }
+
+  /** Starts a job with two transactions, which commit only when Spring waits for it. */
+  private static void startAppendingJob(ApplicationContext context) {
+    JobExecutor jobs = context.getBean(JobExecutor.class);
+    TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+    TransactionTemplate transactions = context.getBean(TransactionTemplate.class);
+    CompletableFuture<String> firstId = new CompletableFuture<>();
+    jobs.execute(
+        () -> {
+          transactions.executeWithoutResult(
+              status -> {
+                firstId.complete(outbox.append(Message.to(Shop.TOPIC)));
+                jobs.springWaits.join();
+              });
+          transactions.executeWithoutResult(status -> outbox.append(Message.to(Shop.TOPIC)));
+        });
+    Patience.until("the job runs", firstId::isDone);
+  }
+
+  private List<String> warnings() {
+    return log.warnings().stream().filter(line -> line.contains("began to close")).toList();
+  }
+
+  @Test
+  void theRelaySendsWhatAJobCommitsDuringTheShutdown() {
+    shop.run(JobAtShutdownTest::startAppendingJob);
+    assertEquals(2, shop.broker.stored(Shop.TOPIC).size());
+    assertEquals(List.of(), warnings());
+  }
+
+  @Test
+  void commitsAfterTheRelayAreLoggedOnce() {
+    shop.property(AWAIT_TERMINATION, "true").run(JobAtShutdownTest::startAppendingJob);
+    assertEquals(List.of(), shop.broker.stored(Shop.TOPIC));
+    assertThat(warnings()).singleElement().asString().contains("outbox trades", AWAIT_TERMINATION);
+  }
+
+  @Test
+  void theRelayClosesDuringAJobThatTakesTooLong() {
+    new Shop(false)
+        .with(LongJob.class)
+        .property("spring.lifecycle.timeout-per-shutdown-phase", "100ms")
+        .run(context -> {});
+    assertEquals(1, warnings().size());
+  }
+
+  @Test
+  void theRelayAlsoClosesDuringALongJobAfterARestart() {
+    new Shop(false)
+        .with(LongJob.class)
+        .property("spring.lifecycle.timeout-per-shutdown-phase", "100ms")
+        .run(
+            context -> {
+              context.getBean(LongJob.class).running = false;
+              context.stop();
+              context.start();
+            });
+    assertEquals(1, warnings().size());
+  }
+
+  @Test
+  void anEventIsLoggedIfOnlyItsCommitIsLate() {
+    shop.run(
+        context ->
+            context
+                .getBean(TransactionTemplate.class)
+                .executeWithoutResult(
+                    status -> {
+                      context.publishEvent(new Reminded(1));
+                      context.stop();
+                    }));
+    assertEquals(1, warnings().size());
+  }
+
+  @Test
+  void anInstanceThatLeavesTheRelayToOthersLogsNothing() {
+    shop.property(AWAIT_TERMINATION, "true")
+        .property("bowline.outbox.relay.enabled", "false")
+        .run(JobAtShutdownTest::startAppendingJob);
+    assertEquals(List.of(), warnings());
+  }
+
+  @Test
+  void aRestartedContextLogsNothing() {
+    shop.run(
+        context -> {
+          context.stop();
+          context.start();
+          context
+              .getBean(TransactionTemplate.class)
+              .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+        });
+    assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
+    assertEquals(List.of(), warnings());
+  }
+}

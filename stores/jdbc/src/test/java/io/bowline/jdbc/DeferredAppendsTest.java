@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc;
-
-/** Appends that the commit numbers, in H2. */
-final class DeferredAppendsTest extends DeferredAppending {
-  DeferredAppendsTest() {
-    super(TestDatabases.h2());
-  }
-}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.connection;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.jdbc.AllStores;
+import io.bowline.jdbc.JdbcIdBlocks;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.KitDatabases;
+import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.testkit.engine.broker.CallInterceptor;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.LocalPgBouncer;
+import io.bowline.testkit.servers.LocalPostgres;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Stores whose only database session is shared with the application by a pooler. */
+final class PgBouncerIT {
+  @AutoClose private static BrokerServer server;
+  @AutoClose private static BrokerServer bouncer;
+
+  @BeforeAll
+  static void start() {
+    server = LocalPostgres.startNew("default_transaction_isolation=serializable");
+    bouncer = LocalPgBouncer.startNew(server, "default_pool_size=1");
+    JdbcSchema.of(TestDatabases.source(bouncer)).create();
+  }
+
+  /** The application gets the session right after each commit, before a store could restore it. */
+  @Test
+  void theApplicationKeepsItsIsolationLevel() throws Exception {
+    Set<String> seen = ConcurrentHashMap.newKeySet();
+    try (HikariDataSource pool = TestDatabases.pool(bouncer)) {
+      JdbcTemplate application = new JdbcTemplate(pool);
+      CallInterceptor between =
+          (method, call) -> {
+            Object result = call.proceed();
+            if (method.equals("commit")) {
+              seen.add(application.queryForObject("show transaction_isolation", String.class));
+            }
+            return result;
+          };
+      new AllStores(between.wrap(DataSource.class, KitDatabases.checked(pool))).useAll();
+    }
+    assertEquals(Set.of("serializable"), seen);
+  }
+
+  @Test
+  void aPreparedStatementThatTheSessionLacksNamesTheSetting() throws SQLException {
+    String address = server.address() + "&prepareThreshold=1";
+    try (HikariDataSource pool = TestDatabases.pool(address, 1)) {
+      JdbcIdBlocks ids = JdbcIdBlocks.counter(pool, "orders");
+      ids.reserve(1);
+      // As after a change of the session, unseen by the driver. Newer poolers would prevent it.
+      try (Connection connection = pool.getConnection()) {
+        Dialect.execute(connection, "do 'begin execute ''deallocate all''; end'");
+      }
+      String said = assertThrows(JdbcStoreException.class, () -> ids.reserve(1)).toString();
+      assertTrue(said.contains("add prepareThreshold=0"), said);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.tables;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.jdbc.JdbcMessageSearch;
+import io.bowline.jdbc.JdbcMessageSearch.ExactMatches;
+import io.bowline.jdbc.JdbcMessageSearch.Place;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.retry.RetryFixture;
+import io.bowline.message.Message;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import javax.sql.DataSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The search by which the console reads a table that is too large for a scan. */
+final class LargeTableSearchIT {
+  @ParameterizedTest
+  @EnumSource
+  void namedMessagesComeBeforeThoseThatContainTheTerm(TestDatabases kind) throws Exception {
+    DataSource database = kind.empty();
+    JdbcSchema.of(database).create();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "shop").scheduling();
+    for (Message message :
+        List.of(
+            Message.to("a").id("by-text").text("for anna"),
+            Message.to("a").id("other").text("for Anna"),
+            Message.to("b").id("by-key").key("anna"),
+            Message.to("unwanted").id("of-another-topic").key("anna"),
+            Message.to("c").id("anna"))) {
+      outbox.inTransaction(connection -> outbox.append(connection, message));
+      outbox.inTransaction(connection -> outbox.schedule(connection, message, Instant.EPOCH));
+    }
+    for (Place table : List.of(Place.OUTBOX, Place.SCHEDULED)) {
+      assertEquals(List.of("by-key", "anna", "by-text"), findIds(database, table), table::name);
+      assertEquals(
+          ExactMatches.NOT_SEARCHED,
+          JdbcMessageSearch.findExactlyIfLarge(database, table, 5, "anna", any -> true, any -> {}));
+    }
+    new RetryFixture(database, "a")
+        .append(
+            RetryFixture.messages("anna", RetryFixture.PARKED, "by-key"),
+            RetryFixture.messages("bob", RetryFixture.PARKED, "other", "anna"));
+    assertEquals(
+        List.of("anna", "by-key"), findIds(database, Place.RETRYING).stream().sorted().toList());
+  }
+
+  private static List<String> findIds(DataSource database, Place table) {
+    List<String> ids = new ArrayList<>();
+    assertEquals(
+        table == Place.RETRYING ? ExactMatches.SOME : ExactMatches.ALL,
+        JdbcMessageSearch.findExactlyIfLarge(
+            database,
+            table,
+            1,
+            "anna",
+            topic -> !topic.equals("unwanted"),
+            match -> ids.add(match.found().id())));
+    return ids;
+  }
+}
