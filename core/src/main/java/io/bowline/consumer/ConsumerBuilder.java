@@ -18,7 +18,6 @@ import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.handling.HandlerAdapter;
 import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
-import io.bowline.consumer.engine.handling.HandlerThreadPool;
 import io.bowline.consumer.engine.handling.InterceptorChain;
 import io.bowline.consumer.engine.handling.SharedTransactionCall;
 import io.bowline.consumer.engine.handling.VirtualThreads;
@@ -84,7 +83,7 @@ public final class ConsumerBuilder {
   public static final int DEFAULT_MAX_STORED_MESSAGES = 1_000_000;
 
   /** The most threads that call handlers of {@link #startAsync}: 16. */
-  public static final int MAX_CALLING_THREADS = HandlerThreadPool.MAX_CALLING_THREADS;
+  public static final int MAX_CALLING_THREADS = HandlerAdapter.MAX_CALLING_THREADS;
 
   /** The default {@link #redeliveredFor}: 7 days, for which Kafka keeps a message by default. */
   public static final Duration DEFAULT_REDELIVERED_FOR = Duration.ofDays(7);

@@ -26,6 +26,7 @@ import io.bowline.consumer.engine.failure.FailureHandler;
 import io.bowline.consumer.engine.failure.FailureHandlingComponents;
 import io.bowline.consumer.engine.failure.FailurePolicy;
 import io.bowline.consumer.engine.failure.OutOfTurnResender;
+import io.bowline.consumer.engine.failure.ParkedKeyDiversion;
 import io.bowline.consumer.engine.failure.ParkedKeys;
 import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.gap.GapStoreDependency;
@@ -128,7 +129,7 @@ public final class ConsumerAssembler {
     requireNoBatchesWithDedupe(call);
     SteadyClock clock = broker.machine().clock();
     RetryStoreAssembler stored = createRetryStoreAssembler(clock);
-    HandlerThreadPool threads = createHandlerThreads(call.completionMode());
+    HandlerThreadPool threads = createHandlerThreads(call);
     cleanupActions.push(threads::stop);
     DeadLetterSender deadLetters = createDeadLetterSender(threads);
     FailurePolicy handling =
@@ -175,7 +176,8 @@ public final class ConsumerAssembler {
     FailureHandlingComponents failures =
         new FailureHandlingComponents(
             handling, deadLetters, parked, attempts, broker.machine().random());
-    KeyQueueOperations steps = KeyQueueOperations.of(call, limits::maxRunningCalls, threads);
+    KeyQueueOperations steps =
+        KeyQueueRunner.createQueueOperations(call, limits::maxRunningCalls, threads);
     RetryStoreCoordinator retries =
         stored == null
             ? null
@@ -269,9 +271,15 @@ public final class ConsumerAssembler {
         diverting.add(retries.skippedMessageDiversion(deadLetters));
       }
     }
-    deadLetters
-        .parkedKeyDiversion(hooks.healthMonitor()::countParkedKeyMessage)
-        .ifPresent(diverting::add);
+    if (rules.parkedKeys() != null) {
+      diverting.add(
+          new ParkedKeyDiversion(
+              rules.parkedKeys(),
+              deadLetters,
+              hooks.gate(),
+              steps,
+              hooks.healthMonitor()::countParkedKeyMessage));
+    }
     if (shedder != null) {
       diverting.add(new SheddingDiversion(shedder, hooks.gate(), steps));
     }
@@ -555,15 +563,12 @@ public final class ConsumerAssembler {
     }
   }
 
-  private HandlerThreadPool createHandlerThreads(HandlerAdapter.CompletionMode kind) {
+  private HandlerThreadPool createHandlerThreads(HandlerAdapter call) {
     Boolean said = settings.virtualThreads();
     boolean virtual = said == null ? VirtualThreads.areAvailableWithoutPinning() : said;
     ThreadFactory threads = virtual ? VirtualThreads.threadFactory().orElseThrow() : Thread::new;
     return new HandlerThreadPool(
-        broker.machine(),
-        settings.group(),
-        HandlerThreadPool.threadCount(kind, limits.maxRunningCalls()),
-        threads);
+        broker.machine(), settings.group(), call.threadCount(limits.maxRunningCalls()), threads);
   }
 
   /**

@@ -42,7 +42,7 @@ final class DeliveryDispatcher {
   private final WrongLaneDetector misplacedMessages;
   private final RedeliveryTracker earlierDeliveries;
   private final ConsumerMeters meters;
-  private final KeyQueueRunner queueRunner;
+  private final MessageScheduler scheduler;
   private final List<ArrivalListener> listeners;
   private final @Nullable ReceivedWatermarkRecorder watermarkLog;
   private final InFlightMessage.DeliverySource deliverySource;
@@ -53,11 +53,16 @@ final class DeliveryDispatcher {
   /** The deliveries of the poll that is being dispatched, or whose dispatch has failed. */
   private List<Delivery> undispatchedDeliveries = List.of();
 
+  /** The next stage, which takes the messages for the handler in the order of their arrival. */
+  interface MessageScheduler {
+    void addArrivedMessages(List<InFlightMessage> arrived, int messagesInMemory);
+  }
+
   DeliveryDispatcher(
       ConsumerSettings settings,
       RedeliveryTracker earlierDeliveries,
       ConsumerMeters meters,
-      KeyQueueRunner queueRunner,
+      MessageScheduler scheduler,
       List<ArrivalListener> listeners,
       HandlerThreadPool threads,
       SubscriptionState subscribed,
@@ -72,7 +77,7 @@ final class DeliveryDispatcher {
     this.pollWait = pollWait;
     this.earlierDeliveries = earlierDeliveries;
     this.meters = meters;
-    this.queueRunner = queueRunner;
+    this.scheduler = scheduler;
     this.listeners = listeners;
     SentLog sentLog = settings.sentLog();
     this.watermarkLog =
@@ -131,7 +136,7 @@ final class DeliveryDispatcher {
           !subscription.holdsLanesAlone(),
           TransportCapabilityLookup.lanePausing(subscription).laneCount());
     }
-    queueRunner.addArrivedMessages(messages, heldMessages.messageCount());
+    scheduler.addArrivedMessages(messages, heldMessages.messageCount());
   }
 
   /**

@@ -86,6 +86,16 @@ final class KeyQueueRunner {
     readyKeys.setWakeAction(() -> threads.executeYielding(woken));
   }
 
+  /** Creates the operations on an empty key scheduler that suits this handler. */
+  static KeyQueueOperations createQueueOperations(
+      HandlerAdapter handler, IntSupplier concurrency, HandlerThreadPool threads) {
+    return new KeyQueueOperations(
+        new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.maxBatchSize()),
+        new ReadyKeyDispatcher(
+            concurrency, handler.completionMode() == HandlerAdapter.CompletionMode.ASYNC),
+        threads);
+  }
+
   /** The most messages of one call of the handler. */
   int maxBatchSize() {
     return handler.maxBatchSize();
@@ -110,7 +120,7 @@ final class KeyQueueRunner {
 
   /** Adapts the threads to a new concurrency, and starts the calls that it allows. */
   void onConcurrencyChanged() {
-    threads.resize(HandlerThreadPool.threadCount(handler.completionMode(), concurrency.getAsInt()));
+    threads.resize(handler.threadCount(concurrency.getAsInt()));
     if (bulkheads != null) {
       bulkheads.grantFreePermits().forEach(scheduleQueue);
     }

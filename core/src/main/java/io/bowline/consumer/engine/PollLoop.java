@@ -117,7 +117,7 @@ final class PollLoop {
             settings,
             parts.earlierDeliveries(),
             parts.meters(),
-            parts.queueRunner(),
+            parts.queueRunner()::addArrivedMessages,
             parts.arrivalListeners(),
             parts.threads(),
             subscriptionState,

@@ -76,7 +76,7 @@ class KeyQueueRunnerTest {
             null,
             new RedeliveryTracker());
     HandlerAdapter handler = HandlerAdapter.ofBlockingHandler(message -> {});
-    KeyQueueOperations steps = KeyQueueOperations.of(handler, () -> 4, threads);
+    KeyQueueOperations steps = KeyQueueRunner.createQueueOperations(handler, () -> 4, threads);
     FailureHandlingComponents rules =
         new FailureHandlingComponents(handling, null, null, null, new Random(1));
     FailureHandler failures =

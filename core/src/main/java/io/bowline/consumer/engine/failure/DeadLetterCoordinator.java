@@ -5,7 +5,6 @@ import static io.bowline.engine.Durations.format;
 
 import io.bowline.consumer.KeyParked;
 import io.bowline.consumer.engine.admission.CallAdmissionGate;
-import io.bowline.consumer.engine.handling.Diversion;
 import io.bowline.consumer.engine.handling.KeyQueueOperations;
 import io.bowline.consumer.engine.handling.SafeLogging;
 import io.bowline.consumer.engine.held.InFlightMessage;
@@ -14,7 +13,6 @@ import io.bowline.consumer.engine.held.ProcessingOutcome;
 import io.bowline.engine.Plural;
 import io.bowline.engine.ThrottledLog;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,7 +26,7 @@ public final class DeadLetterCoordinator {
   private static final Logger log = LoggerFactory.getLogger(DeadLetterCoordinator.class);
 
   /** How often a message that would go to the dead letters checks whether a pause has ended. */
-  private static final Duration PAUSE_CHECK_INTERVAL = Duration.ofMillis(250);
+  static final Duration PAUSE_CHECK_INTERVAL = Duration.ofMillis(250);
 
   private final KeyQueueOperations queueOperations;
   private final FailureHandlingComponents failureComponents;
@@ -42,16 +40,6 @@ public final class DeadLetterCoordinator {
     this.queueOperations = queueOperations;
     this.failureComponents = failureComponents;
     this.gate = gate;
-  }
-
-  /**
-   * Diverts the messages of parked keys; empty if no key is ever parked in memory.
-   *
-   * @param onMessageDiverted called for each such message
-   */
-  public Optional<Diversion> parkedKeyDiversion(Runnable onMessageDiverted) {
-    return Optional.ofNullable(failureComponents.parkedKeys())
-        .map(keys -> new ParkedKeyDiversion(keys, onMessageDiverted));
   }
 
   /**
@@ -194,42 +182,6 @@ public final class DeadLetterCoordinator {
       sendDeadLetter(queue, inFlight, failure);
     } else {
       queueOperations.schedule(queue);
-    }
-  }
-
-  /** Sends messages to the dead letters behind an earlier one of their key. */
-  private final class ParkedKeyDiversion implements Diversion {
-    private final ParkedKeys parkedKeys;
-    private final Runnable onDiverted;
-
-    ParkedKeyDiversion(ParkedKeys parkedKeys, Runnable onDiverted) {
-      this.onDiverted = onDiverted;
-      this.parkedKeys = parkedKeys;
-    }
-
-    @Override
-    public boolean shouldDivert(InFlightMessage message) {
-      return message.deliverySource.isBroker() && deadLetteredPredecessorId(message) != null;
-    }
-
-    private @Nullable String deadLetteredPredecessorId(InFlightMessage inFlight) {
-      String key = inFlight.delivery.key();
-      String first = key == null ? null : parkedKeys.causingMessageId(key);
-      // The message that caused its key to be parked is not diverted because of that parking.
-      return inFlight.message.id().equals(first) ? null : first;
-    }
-
-    @Override
-    public void divert(KeyQueue queue, InFlightMessage front) {
-      String first = deadLetteredPredecessorId(front);
-      if (first == null) { // the key was unparked meanwhile
-        queueOperations.schedule(queue);
-      } else if (gate.isPaused() && front.lane.isOpen()) { // a revoked lane cannot pause
-        queueOperations.pause(queue, front, PAUSE_CHECK_INTERVAL);
-      } else {
-        onDiverted.run();
-        deadLetterWithoutCall(queue, front, new KeyParked(first));
-      }
     }
   }
 }

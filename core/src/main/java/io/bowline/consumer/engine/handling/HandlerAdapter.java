@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A user's handler of any kind, as the engine calls it. Thread-safe. */
 public final class HandlerAdapter {
+  /** The most threads that call asynchronous handlers. */
+  public static final int MAX_CALLING_THREADS = 16;
+
   private final Invoker invoker;
   private final CompletionMode completionMode;
   private final int maxBatchSize;
@@ -136,6 +139,13 @@ public final class HandlerAdapter {
 
   public CompletionMode completionMode() {
     return completionMode;
+  }
+
+  /** How many threads this handler needs. */
+  public int threadCount(int maxRunningCalls) {
+    return completionMode == CompletionMode.BLOCKING
+        ? maxRunningCalls
+        : Math.min(maxRunningCalls, MAX_CALLING_THREADS);
   }
 
   /** The most messages of one call. */

@@ -25,9 +25,6 @@ import org.slf4j.LoggerFactory;
  * messages that the consumer holds. Thread-safe.
  */
 public final class HandlerThreadPool {
-  /** The most threads that call asynchronous handlers. */
-  public static final int MAX_CALLING_THREADS = 16;
-
   private static final Logger log = LoggerFactory.getLogger(HandlerThreadPool.class);
 
   /** How long a thread sleeps after running out of memory, before it tries again. */
@@ -73,13 +70,6 @@ public final class HandlerThreadPool {
     return ownsCurrentThread() && !HandlerCallContext.isInCall()
         ? factory.newThread(task)
         : contextOfStart.newThread(factory, task);
-  }
-
-  /** How many threads a handler of this kind needs. */
-  public static int threadCount(HandlerAdapter.CompletionMode kind, int maxRunningCalls) {
-    return kind == HandlerAdapter.CompletionMode.BLOCKING
-        ? maxRunningCalls
-        : Math.min(maxRunningCalls, MAX_CALLING_THREADS);
   }
 
   private static Thread configureDaemonThread(Thread thread, String name) {

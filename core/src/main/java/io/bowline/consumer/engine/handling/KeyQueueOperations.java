@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,16 +22,6 @@ import org.slf4j.LoggerFactory;
 public record KeyQueueOperations(
     KeyScheduler scheduler, ReadyKeyDispatcher readyKeys, HandlerThreadPool threads) {
   private static final Logger log = LoggerFactory.getLogger(KeyQueueOperations.class);
-
-  /** Creates the operations with an empty key scheduler that suits this handler. */
-  public static KeyQueueOperations of(
-      HandlerAdapter handler, IntSupplier concurrency, HandlerThreadPool threads) {
-    return new KeyQueueOperations(
-        new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.maxBatchSize()),
-        new ReadyKeyDispatcher(
-            concurrency, handler.completionMode() == HandlerAdapter.CompletionMode.ASYNC),
-        threads);
-  }
 
   /**
    * Adds the key queue to those that wait for a handler. The caller must not use the queue
