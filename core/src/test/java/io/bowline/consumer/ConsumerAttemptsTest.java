@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
-import io.bowline.consumer.engine.handling.AttemptNotRecorded;
+import io.bowline.consumer.engine.failure.AttemptNotRecorded;
 import io.bowline.message.Received;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;

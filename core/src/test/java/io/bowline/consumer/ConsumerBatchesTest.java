@@ -5,8 +5,8 @@ import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.AssignedLaneState;
+import io.bowline.consumer.engine.scheduling.Arrivals;
+import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.transport.Await;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
-import io.bowline.consumer.engine.handling.DedupeFailed;
+import io.bowline.consumer.engine.failure.DedupeFailed;
 import io.bowline.engine.store.HandlerCallContext;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;

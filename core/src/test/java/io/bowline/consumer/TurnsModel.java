@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.engine.gap.GapProgressSaver;
 import io.bowline.consumer.engine.gap.RotatingLaneGapTracker;
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Counts;
 import io.bowline.gap.ChainState.Extent;

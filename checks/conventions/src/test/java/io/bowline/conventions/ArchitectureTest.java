@@ -250,8 +250,8 @@ final class ArchitectureTest {
   /** A class that may refer back to the class that owns it: mostly a node of its linked list. */
   private static final Map<String, String> PART_OF =
       Map.ofEntries(
-          Map.entry("held.InFlightMessage", "held.AssignedLaneState"),
-          Map.entry("held.KeyQueue", "held.AssignedLaneState"),
+          Map.entry("scheduling.InFlightMessage", "scheduling.AssignedLaneState"),
+          Map.entry("scheduling.KeyQueue", "scheduling.AssignedLaneState"),
           Map.entry("flow.LaneInFlightLimiter", "flow.ProducerInFlightLimiter"),
           Map.entry("lane.LaneSend", "lane.KeySendQueue"),
           Map.entry("lane.LaneWatermarkSender", "lane.LaneSender"),

@@ -30,9 +30,9 @@ final class PureClasses {
           "io.bowline.producer.engine.lane.KeySendQueue",
           "io.bowline.producer.engine.lane.KeySendQueueCache",
           "io.bowline.producer.engine.lane.LaneSequenceAssigner",
-          "io.bowline.consumer.engine.failure.FailurePolicy",
-          "io.bowline.consumer.engine.held.ConsumerMessageBuffer",
-          "io.bowline.consumer.engine.held.KeyScheduler",
+          "io.bowline.consumer.engine.disposition.FailurePolicy",
+          "io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer",
+          "io.bowline.consumer.engine.scheduling.KeyScheduler",
           "io.bowline.kafka.engine.receive.PartitionProgress",
           "io.bowline.rocketmq.engine.receive.MessageLeaseTracker");
 

@@ -3,13 +3,14 @@ package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.admission.CallAdmissionGate;
 import io.bowline.consumer.engine.backlog.BacklogMonitor;
-import io.bowline.consumer.engine.failure.ParkedKeys;
+import io.bowline.consumer.engine.disposition.ParkedKeys;
 import io.bowline.consumer.engine.framework.CallLimits;
-import io.bowline.consumer.engine.handling.HandlerThreadPool;
 import io.bowline.consumer.engine.health.ConsumerHealthMonitor;
 import io.bowline.consumer.engine.health.ConsumerMeters;
-import io.bowline.consumer.engine.held.ArrivalListener;
-import io.bowline.consumer.engine.held.RedeliveryTracker;
+import io.bowline.consumer.engine.health.StoreOutageDetector;
+import io.bowline.consumer.engine.scheduling.ArrivalListener;
+import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
+import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.machine.Machine;
 import java.util.List;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import io.bowline.consumer.engine.health.StoreOutageDetector;
 import io.bowline.move.engine.ConsumerBrokerChangeHold;
 import java.util.List;
 import java.util.stream.Stream;

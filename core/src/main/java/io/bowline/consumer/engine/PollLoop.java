@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
+import io.bowline.consumer.engine.arrival.DeliveryDispatcher;
+import io.bowline.consumer.engine.arrival.LaneAssignmentListener;
+import io.bowline.consumer.engine.arrival.LaneFlowController;
+import io.bowline.consumer.engine.arrival.PollTimeoutPolicy;
+import io.bowline.consumer.engine.arrival.ReadAheadEstimator;
+import io.bowline.consumer.engine.arrival.RunnableMessageCounter;
+import io.bowline.consumer.engine.arrival.SubscriptionState;
+import io.bowline.consumer.engine.arrival.WrongLaneDetector;
 import io.bowline.consumer.engine.gap.GapReportingComponents;
 import io.bowline.consumer.engine.gap.GapStoreDependency;
 import io.bowline.consumer.engine.gap.GapTracker;
-import io.bowline.consumer.engine.held.AssignedLaneState;
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.LaneFlowController;
-import io.bowline.consumer.engine.held.RunnableMessageCounter;
+import io.bowline.consumer.engine.scheduling.AssignedLaneState;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settlement.MessageAcknowledger;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.retry.SteadyClock;

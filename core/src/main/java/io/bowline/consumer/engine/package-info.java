@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Polls a subscription, holds what arrived and acknowledges what is done. Not an API: it may change
- * in every version.
+ * Assembles a consumer, and drives its stages: on the polling thread, and on the threads of
+ * handlers. Not an API.
  */
 @NullMarked
 package io.bowline.consumer.engine;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.admission;
 
-import io.bowline.consumer.engine.held.HandlerInvocation;
-import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.scheduling.HandlerInvocation;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.KeyQueue;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.admission;
 
-import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.KeyQueue;
 import io.bowline.message.Received;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -2,9 +2,9 @@
 package io.bowline.consumer.engine.admission;
 
 import io.bowline.consumer.OutOfTurn;
-import io.bowline.consumer.engine.handling.ClaimBusy;
-import io.bowline.consumer.engine.held.HandlerInvocation;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.failure.ClaimBusy;
+import io.bowline.consumer.engine.scheduling.HandlerInvocation;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Decides when a call of the handler may start: pause, rate limit and circuit breaker. */
+/**
+ * Stage 4: decides when a call of the handler may start, by pause, rate limit and circuit breaker.
+ * Not an API.
+ */
 @NullMarked
 package io.bowline.consumer.engine.admission;
 

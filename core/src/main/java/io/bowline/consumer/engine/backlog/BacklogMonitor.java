@@ -3,7 +3,8 @@ package io.bowline.consumer.engine.backlog;
 
 import io.bowline.backlog.BacklogAdvice;
 import io.bowline.backlog.BacklogView;
-import io.bowline.consumer.engine.handling.SafeLogging;
+import io.bowline.consumer.engine.diversion.LoadShedder;
+import io.bowline.consumer.engine.failure.SafeLogging;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Backlog;

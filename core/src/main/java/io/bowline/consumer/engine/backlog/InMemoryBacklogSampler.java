@@ -4,9 +4,9 @@ package io.bowline.consumer.engine.backlog;
 import io.bowline.backlog.HeldLane;
 import io.bowline.backlog.WorkSum;
 import io.bowline.consumer.engine.health.OldestMessageAge;
-import io.bowline.consumer.engine.held.AssignedLaneState;
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.AssignedLaneState;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import java.util.HashMap;
 import java.util.Map;
 

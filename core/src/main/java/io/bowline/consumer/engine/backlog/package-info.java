@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Watches the backlog of a group, gives notice of it and sheds load. Not an API: it may change in
- * every version.
- */
+/** Watches the backlog of a group, and gives notice of it. Not an API. */
 @NullMarked
 package io.bowline.consumer.engine.backlog;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.batch;
 
-import io.bowline.consumer.engine.held.HandlerInvocation;
+import io.bowline.consumer.engine.scheduling.HandlerInvocation;
 
 /** How calls get more than one message, and what follows when such a call fails. Thread-safe. */
 public interface HandlerCallBatcher {

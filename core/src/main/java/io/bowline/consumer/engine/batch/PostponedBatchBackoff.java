@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.batch;
 
-import io.bowline.consumer.engine.handling.KeyQueueOperations;
-import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.KeyQueue;
+import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

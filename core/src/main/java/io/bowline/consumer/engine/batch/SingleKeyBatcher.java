@@ -2,13 +2,13 @@
 package io.bowline.consumer.engine.batch;
 
 import io.bowline.consumer.AttemptsExhausted;
-import io.bowline.consumer.engine.failure.FailureHandler;
-import io.bowline.consumer.engine.handling.Deferral;
-import io.bowline.consumer.engine.handling.DiversionChain;
-import io.bowline.consumer.engine.handling.KeyQueueOperations;
-import io.bowline.consumer.engine.handling.SafeLogging;
-import io.bowline.consumer.engine.held.HandlerInvocation;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.disposition.FailureHandler;
+import io.bowline.consumer.engine.diversion.DiversionChain;
+import io.bowline.consumer.engine.failure.Deferral;
+import io.bowline.consumer.engine.failure.SafeLogging;
+import io.bowline.consumer.engine.scheduling.HandlerInvocation;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import io.bowline.engine.Durations;
 import io.bowline.engine.LevelLog;
 import io.bowline.engine.ThrottledLog;

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Retries, dead letters and deduplication: what happens to a message that was not simply handled.
- * Not an API: it may change in every version.
- */
+/** The kinds of failures that the stages tell apart. Not an API. */
 @NullMarked
 package io.bowline.consumer.engine.failure;
 

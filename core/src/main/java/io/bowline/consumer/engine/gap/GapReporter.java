@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.gap.Gap;

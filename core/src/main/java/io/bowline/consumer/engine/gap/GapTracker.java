@@ -2,8 +2,8 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.consumer.engine.gap.OpenGapView.DismissalRequest;
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.engine.LevelLog;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Threads;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.engine.GapDetector;
 import io.bowline.message.Stamp;

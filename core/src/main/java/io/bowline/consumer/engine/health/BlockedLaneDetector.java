@@ -2,9 +2,9 @@
 package io.bowline.consumer.engine.health;
 
 import io.bowline.consumer.engine.health.HealthSnapshot.BlockedLane;
-import io.bowline.consumer.engine.held.AssignedLaneState;
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.AssignedLaneState;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

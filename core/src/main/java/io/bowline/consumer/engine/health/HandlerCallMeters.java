@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
-import io.bowline.consumer.engine.held.HandlerInvocation;
+import io.bowline.consumer.engine.scheduling.HandlerInvocation;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Tags;

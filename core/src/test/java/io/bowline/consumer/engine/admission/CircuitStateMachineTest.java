@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Seed;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
+import io.bowline.consumer.engine.failure.HandlerFailureClassifier;
 import io.bowline.retry.Retry;
 import java.io.EOFException;
 import java.io.IOException;

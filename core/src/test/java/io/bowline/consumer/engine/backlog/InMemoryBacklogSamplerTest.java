@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.backlog.HeldLane;
 import io.bowline.backlog.WorkSum;
-import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.Arrivals;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.id.UuidV7Ids;
 import java.time.Clock;
 import java.time.Instant;

@@ -4,10 +4,10 @@ package io.bowline.consumer.engine.health;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.consumer.engine.held.ProcessingOutcome;
+import io.bowline.consumer.engine.scheduling.Arrivals;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

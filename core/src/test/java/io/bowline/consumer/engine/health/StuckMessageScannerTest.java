@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.bowline.consumer.engine.health.HealthSnapshot.BlockingMessage;
 import io.bowline.consumer.engine.health.HealthSnapshot.InMemorySummary;
-import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.AssignedLaneState;
-import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.Arrivals;
+import io.bowline.consumer.engine.scheduling.AssignedLaneState;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.consumer.engine.HandlerCompatibilityCheck;
+import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcInboxBuilder;

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.disposition;
+
+import io.bowline.consumer.OutOfTurn;
+import io.bowline.consumer.engine.failure.ClaimBusy;
+import io.bowline.consumer.engine.failure.Deferral;
+import io.bowline.consumer.engine.failure.HandlerFailureClassifier;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.retry.Retry;
+import java.time.Duration;
+import java.util.random.RandomGenerator;
+
+/** Decides what to do with a message whose handler threw. Pure. */
+public final class FailurePolicy {
+  private final Retry retry;
+  private final HandlerFailureClassifier failureClasses;
+  private final boolean hasDeadLetterTopic;
+
+  public FailurePolicy(
+      Retry retry, HandlerFailureClassifier failureClasses, boolean hasDeadLetterTopic) {
+    this.retry = retry;
+    this.failureClasses = failureClasses;
+    this.hasDeadLetterTopic = hasDeadLetterTopic;
+  }
+
+  /**
+   * Decides about a message whose failure or deferral has been counted.
+   *
+   * @param countsAsAttempt false if every call would have failed, as the circuit breaker knows
+   * @param parksInRetryStore whether it waits for an operator instead of becoming a dead letter
+   */
+  FailureDisposition chooseDisposition(
+      InFlightMessage message,
+      Throwable failure,
+      boolean countsAsAttempt,
+      boolean parksInRetryStore,
+      RandomGenerator random) {
+    if (failure instanceof OutOfTurn) {
+      return new FailureDisposition.LetLaterMessagesPass();
+    }
+    if (Deferral.isDeferral(failure)) {
+      Duration delay = deferralDelay(message.attempts.consecutiveDeferrals(), random);
+      return new FailureDisposition.Defer(
+          failure instanceof ClaimBusy busy ? busy.capToRemainingLease(delay) : delay);
+    }
+    if (!countsAsAttempt) {
+      return new FailureDisposition.AwaitCircuit();
+    }
+    FailureDisposition next =
+        dispositionAfterFailures(message.attempts.usedAttempts(), failure, random);
+    if (next instanceof FailureDisposition.RetryIndefinitely
+        && failureClasses.mayUseDeadLetterRoute(failure)
+        && message.delivery.hasDeadLetterRoute()) {
+      return new FailureDisposition.DeadLetter();
+    }
+    return next instanceof FailureDisposition.DeadLetter && parksInRetryStore
+        ? new FailureDisposition.Park()
+        : next;
+  }
+
+  /**
+   * Decides between a retry, a dead letter and retrying indefinitely, after this many failed calls.
+   */
+  FailureDisposition dispositionAfterFailures(
+      int failedCalls, Throwable failure, RandomGenerator random) {
+    if (canRetry(failedCalls, failure)) {
+      return new FailureDisposition.TryAgain(retry.delayAfter(failedCalls, random));
+    }
+    return hasDeadLetterTopic
+        ? new FailureDisposition.DeadLetter()
+        : new FailureDisposition.RetryIndefinitely(permanentFailureRetryDelay());
+  }
+
+  private boolean canRetry(int failedCalls, Throwable failure) {
+    return !failureClasses.isFatal(failure) && retry.allowsAfter(failedCalls);
+  }
+
+  /** The wait between retries of a message that cannot be dead-lettered. */
+  Duration permanentFailureRetryDelay() {
+    return retry.longest();
+  }
+
+  /**
+   * The wait before a deferred message is retried.
+   *
+   * @param consecutiveDeferrals how often it was deferred in a row
+   */
+  Duration deferralDelay(int consecutiveDeferrals, RandomGenerator random) {
+    return retry.delayAfter(consecutiveDeferrals, random);
+  }
+
+  /** The wait before an unconfirmed dead letter is sent again. */
+  Duration deadLetterResendDelay(int failedSends, RandomGenerator random) {
+    return retry.delayAfter(failedSends, random);
+  }
+}

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.invocation;
+
+import io.bowline.consumer.engine.failure.ClaimBusy;
+import io.bowline.consumer.engine.failure.DedupeFailed;
+import io.bowline.consumer.engine.health.DedupeMeters;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.dedupe.Claim;
+import io.bowline.dedupe.DedupeKey;
+import io.bowline.dedupe.DedupeStore;
+import io.bowline.dedupe.DedupeStore.Answer;
+import io.bowline.engine.Threads;
+import io.bowline.engine.ThrottledLog;
+import io.bowline.message.Received;
+import io.bowline.message.engine.DedupeIdResolver;
+import io.bowline.message.engine.MissingIdWarning;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Claims each message in a dedupe store before its handler is called, and records it as processed
+ * before it is acknowledged. Called by handler threads, except {@link #extendClaims}.
+ */
+public final class DedupeClaimTracker {
+  private static final Logger log = LoggerFactory.getLogger(DedupeClaimTracker.class);
+
+  private final DedupeStore store;
+  private final String group;
+  private final DedupeIdResolver identity;
+  private final DedupeMeters meters;
+  private final BooleanSupplier handlersStopped;
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
+
+  /**
+   * The claims by which this consumer has reserved messages in the dedupe store. Each stays here
+   * while its handler runs, and until the store has recorded the message as processed. A message
+   * has one claim for each of its ids, and only messages in memory have any.
+   */
+  private final Map<InFlightMessage, List<Claim>> claimsByMessage = new ConcurrentHashMap<>();
+
+  /**
+   * The claimed messages whose handlers have succeeded, but which the store has not yet recorded as
+   * processed.
+   */
+  private final Set<InFlightMessage> handledButUnrecordedMessages = ConcurrentHashMap.newKeySet();
+
+  /** The claims at the last call of {@link #extendClaims}. */
+  private Set<Claim> claimsAtLastExtension = Set.of();
+
+  /**
+   * Creates the claims of one consumer.
+   *
+   * @param handlersStopped whether handlers were interrupted: their results are then ignored
+   */
+  public DedupeClaimTracker(
+      DedupeStore store,
+      String group,
+      DedupeIdResolver identity,
+      DedupeMeters meters,
+      BooleanSupplier handlersStopped) {
+    this.store = store;
+    this.group = group;
+    this.identity = identity;
+    this.meters = meters;
+    this.handlersStopped = handlersStopped;
+  }
+
+  /**
+   * Claims the message, and returns whether to call the handler; if not, the message was processed
+   * before.
+   *
+   * @throws ClaimBusy if another member is processing it
+   * @throws DedupeFailed if the store did not answer
+   */
+  public boolean claimUnlessProcessed(InFlightMessage inFlight) {
+    if (handledButUnrecordedMessages.contains(inFlight)) {
+      return false;
+    }
+    releaseClaims(inFlight); // of a call that was broken off
+    Answer answer = claimAllIdsOrNone(inFlight);
+    if (answer instanceof Answer.Mine) {
+      if (inFlight.attempts.lastFailureClass() == ClaimBusy.class
+          || inFlight.attempts.lastFailureClass() == DedupeFailed.class) {
+        // The wait for the claim is over; other back-offs keep growing.
+        inFlight.attempts.resetDeferralCount();
+      }
+      return true;
+    }
+    if (answer instanceof Answer.Busy busy) {
+      meters.claimedByOthers().increment();
+      throw new ClaimBusy(busy.left());
+    }
+    meters.alreadyProcessed().increment();
+    log.debug("{} was processed before, and is not handled again", inFlight.message);
+    return false;
+  }
+
+  /** Returns the first answer that grants no claim, or else the last one. */
+  private Answer claimAllIdsOrNone(InFlightMessage inFlight) {
+    Received message = inFlight.message;
+    List<Claim> granted = new ArrayList<>(1);
+    try {
+      Answer answer = null;
+      for (String id : identity.allDedupeIdsOf(message)) {
+        MissingIdWarning.checkId(message, id);
+        DedupeKey key = new DedupeKey(message.topic(), group, id);
+        answer = Objects.requireNonNull(store.claim(key), "it answered nothing");
+        if (!(answer instanceof Answer.Mine mine)) {
+          granted.forEach(claim -> releaseClaim(inFlight, claim));
+          return answer;
+        }
+        granted.add(mine.claim());
+      }
+      claimsByMessage.put(inFlight, granted);
+      return Objects.requireNonNull(answer);
+    } catch (RuntimeException | Error failure) { // the store may be user code
+      granted.forEach(claim -> releaseClaim(inFlight, claim));
+      throw DedupeFailed.claimFailure(failure);
+    }
+  }
+
+  /**
+   * Records a claimed message as processed, or releases its claim after a failure.
+   *
+   * @return why the message must not be acknowledged yet; null if it may be
+   */
+  public @Nullable Throwable completeClaim(InFlightMessage inFlight, @Nullable Throwable failure) {
+    List<Claim> claims = claimsByMessage.get(inFlight);
+    if (claims == null) {
+      return failure;
+    }
+    if (failure != null || handlersStopped.getAsBoolean()) {
+      releaseClaims(inFlight);
+      return failure;
+    }
+    handledButUnrecordedMessages.add(inFlight);
+    boolean ours = true;
+    try {
+      for (Claim claim : claims) {
+        ours &= store.done(claim);
+      }
+    } catch (RuntimeException | Error unknown) { // the store may be user code
+      return DedupeFailed.completionFailure(unknown);
+    }
+    handledButUnrecordedMessages.remove(inFlight);
+    claimsByMessage.remove(inFlight);
+    if (!ours) {
+      meters.possiblyProcessedTwice().increment();
+      logPossibleDuplicate(inFlight);
+    }
+    return null;
+  }
+
+  private void logPossibleDuplicate(InFlightMessage inFlight) {
+    throttledLog.warn(
+        "{} may have been processed twice: its claim in {} expired before its handler finished,"
+            + " and another member may have claimed it. Look for long pauses of this process and"
+            + " failures of the store, or increase the lease of {}. Logged at most once a minute",
+        inFlight.describeForLog(),
+        store.memory(),
+        store.lease());
+  }
+
+  private void releaseClaims(InFlightMessage inFlight) {
+    List<Claim> claims = claimsByMessage.remove(inFlight);
+    if (claims != null) {
+      claims.forEach(claim -> releaseClaim(inFlight, claim));
+    }
+  }
+
+  private void releaseClaim(InFlightMessage inFlight, Claim claim) {
+    try {
+      Threads.runDespiteInterrupt(() -> store.release(claim));
+    } catch (RuntimeException | Error failure) { // user code; the claim ends by itself
+      throttledLog.warn(
+          "The claim of {} could not be released in {}: the message waits until the claim"
+              + " expires, within {}. Logged at most once a minute",
+          inFlight.describeForLog(),
+          store.memory(),
+          store.lease(),
+          failure);
+    }
+  }
+
+  /**
+   * Extends claims that already existed at the last call: so each is extended at least twice within
+   * a lease, and quick handlers need no extension.
+   */
+  public void extendClaims() {
+    Set<Claim> now = new HashSet<>();
+    List<Claim> lasting = new ArrayList<>();
+    claimsByMessage.forEach(
+        (inFlight, claims) -> {
+          if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
+            handledButUnrecordedMessages.remove(inFlight);
+            claimsByMessage.remove(inFlight, claims); // no handler here will continue with it
+            return;
+          }
+          for (Claim claim : claims) {
+            if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
+              lasting.add(claim);
+            }
+          }
+        });
+    claimsAtLastExtension = now;
+    if (lasting.isEmpty()) {
+      return;
+    }
+    try {
+      store.extend(lasting);
+    } catch (RuntimeException | Error failure) { // the store may be user code
+      throttledLog.warn(
+          "{} claims of group {} could not be extended in {}: messages whose handlers run longer"
+              + " than the lease of {} may be processed twice. Logged at most once a minute",
+          lasting.size(),
+          group,
+          store.memory(),
+          store.lease(),
+          failure);
+    }
+  }
+}

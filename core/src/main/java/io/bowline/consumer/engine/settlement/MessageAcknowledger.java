@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.settlement;
+
+import io.bowline.consumer.engine.arrival.PollTimeoutPolicy;
+import io.bowline.consumer.engine.arrival.SubscriptionState;
+import io.bowline.consumer.engine.gap.GapTracker;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
+import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
+import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.engine.MemoryBudget;
+import io.bowline.machine.Machine;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.engine.CommitPostponing;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The last stage of a message: acknowledges it once it is finished. With a gap store, its number is
+ * saved first, because a number that is acknowledged but not saved looks like a loss to the lane's
+ * next owner. Confined to the polling thread, except {@link #onMessageFinished}.
+ *
+ * <p>To acknowledge means to pass one message to the subscription's {@code accept}. The transport
+ * decides when that reaches the broker, and together with which others.
+ */
+public final class MessageAcknowledger {
+  private static final Logger log = LoggerFactory.getLogger(MessageAcknowledger.class);
+
+  /**
+   * From this many messages in memory on, progress is saved in the gap store in the background, so
+   * that polls do not wait for it.
+   */
+  private static final int BACKGROUND_SAVE_MIN_MESSAGES = 1_000;
+
+  private static final Duration MAX_COMMIT_INTERVAL_WITH_INBOX = Duration.ofMillis(250);
+
+  /** The outcomes after which a redelivery repeats nothing, if the handler is an inbox. */
+  private static final Set<ProcessingOutcome> HARMLESS_TO_REDELIVER =
+      EnumSet.of(ProcessingOutcome.HANDLED, ProcessingOutcome.FILTERED);
+
+  private final SubscriptionSpec spec;
+  private final Machine machine;
+  private final MemoryBudget.MemoryQuota memoryShare;
+  private final ConsumerMeters meters;
+  private final RedeliveryTracker earlierDeliveries;
+  private final SubscriptionState subscriptionState;
+  private final ConsumerMessageBuffer heldMessages;
+  private final GapTracker gapTracker;
+  private final @Nullable CommitPostponing postponedCommits;
+  private final FinishedMessageQueue finishedMessages = new FinishedMessageQueue();
+
+  private long settledCount;
+
+  /**
+   * Whether a message that was not filtered out has been acknowledged since {@link
+   * #getAndResetProgress}.
+   */
+  private boolean hasProgressed;
+
+  private boolean isSubscriptionAbandoned;
+
+  /** When finished messages are saved in the gap store, and so acknowledged. */
+  private enum GapSaveMode {
+    /** The polling thread saves the progress in the gap store at once, and waits for the store. */
+    NOW,
+    /**
+     * Another thread saves the progress in the gap store while polls go on, and a later call
+     * acknowledges the messages.
+     */
+    IN_BACKGROUND,
+    /**
+     * Nothing is saved in the gap store yet, because the last save was recent and more messages can
+     * share the next.
+     */
+    LATER
+  }
+
+  public MessageAcknowledger(
+      ConsumerSettings settings,
+      Machine machine,
+      MemoryBudget.MemoryQuota memoryShare,
+      ConsumerMeters meters,
+      RedeliveryTracker earlierDeliveries,
+      SubscriptionState subscriptionState) {
+    this.spec = settings.subscription();
+    this.machine = machine;
+    this.memoryShare = memoryShare;
+    this.meters = meters;
+    this.earlierDeliveries = earlierDeliveries;
+    this.subscriptionState = subscriptionState;
+    this.heldMessages = subscriptionState.heldMessages();
+    this.gapTracker = subscriptionState.gapTracker();
+    this.postponedCommits =
+        settings.postponesCommits()
+            ? subscriptionState.subscription().capability(CommitPostponing.class).orElse(null)
+            : null;
+    if (postponedCommits != null) {
+      postponedCommits.postponeCommitsUpTo(MAX_COMMIT_INTERVAL_WITH_INBOX);
+    }
+  }
+
+  /** Queues a finished message for acknowledgement. Any thread may call this. */
+  public void onMessageFinished(InFlightMessage message) {
+    finishedMessages.add(message);
+  }
+
+  /**
+   * Acknowledges the finished messages, unless they can wait to be saved in the gap store together
+   * with later ones.
+   */
+  public void settleBeforePoll() {
+    settleFinishedMessages(finishedMessages.takeAll(), chooseGapSaveMode());
+  }
+
+  /** Settles all finished messages. */
+  public void settleAll() {
+    settleFinishedMessages(finishedMessages.takeAll(), GapSaveMode.NOW);
+  }
+
+  /** Waits a moment for so many messages to finish, and settles all that have. */
+  public void awaitAndSettleAll(int awaitedCount) {
+    settleFinishedMessages(
+        finishedMessages.awaitAndTakeAll(machine, awaitedCount, PollTimeoutPolicy.BUSY_WAIT),
+        GapSaveMode.NOW);
+  }
+
+  /** Waits for so many messages to finish, and settles; false if the time ran out before that. */
+  public boolean awaitFinishedAndSettle(int awaitedCount, Duration timeout) {
+    int before = heldMessages.unfinishedCount();
+    GapSaveMode saving = chooseGapSaveMode();
+    if (saving == GapSaveMode.IN_BACKGROUND && before == 0) {
+      int unsaved = heldMessages.messageCount();
+      settleFinishedMessages(null, GapSaveMode.NOW); // only a save can make room
+      if (heldMessages.messageCount() < unsaved) {
+        return true;
+      }
+    }
+    settleFinishedMessages(
+        finishedMessages.awaitAndTakeAll(machine, awaitedCount, timeout), saving);
+    return before - heldMessages.unfinishedCount() >= awaitedCount;
+  }
+
+  private GapSaveMode chooseGapSaveMode() {
+    if (canDelayGapSave()) {
+      return GapSaveMode.LATER;
+    }
+    return !subscriptionState.isPrefetching()
+            && heldMessages.messageCount() >= BACKGROUND_SAVE_MIN_MESSAGES
+        ? GapSaveMode.IN_BACKGROUND
+        : GapSaveMode.NOW;
+  }
+
+  /**
+   * Whether finished messages may wait to be saved in the gap store together with later ones. They
+   * wait only while they keep no other message from arriving.
+   */
+  private boolean canDelayGapSave() {
+    return gapTracker.isCollectingForNextSave()
+        && !subscriptionState.isPrefetching()
+        && heldMessages.messageCount() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
+        && heldMessages.bytes() < memoryShare.currentLimitBytes() / 4;
+  }
+
+  private void settleFinishedMessages(@Nullable InFlightMessage firstFinished, GapSaveMode saving) {
+    gapTracker.processDismissals();
+    for (InFlightMessage inFlight = firstFinished;
+        inFlight != null;
+        inFlight = inFlight.takeNextFinished()) {
+      if (gapTracker.savesBeforeAcknowledging()) {
+        gapTracker.onMessageProcessed(inFlight);
+        heldMessages.countAsAwaitingGapStore(inFlight);
+      } else {
+        acknowledgeAndRelease(inFlight);
+      }
+    }
+    if (gapTracker.savesBeforeAcknowledging()) {
+      List<InFlightMessage> saved = gapTracker.takeSavedInBackground(saving == GapSaveMode.NOW);
+      saved.forEach(this::acknowledgeAndRelease);
+      if (saving == GapSaveMode.NOW
+          || (saving == GapSaveMode.IN_BACKGROUND
+              && saved.isEmpty()
+              && !gapTracker.saveInBackground())) {
+        gapTracker.saveAndTakeMessages().forEach(this::acknowledgeAndRelease);
+      }
+    }
+  }
+
+  private void acknowledgeAndRelease(InFlightMessage inFlight) {
+    if (inFlight.isControlRecord()) {
+      // If the lane has moved to another member, that member skips the control record.
+      tryAcknowledge(inFlight);
+    } else if (tryAcknowledge(inFlight)) {
+      inFlight.acknowledged = true;
+      settledCount++;
+      hasProgressed |= inFlight.processingOutcome() != ProcessingOutcome.FILTERED;
+      meters.countSettledMessage(inFlight);
+    } else {
+      meters.countLostAcknowledgement();
+      if (inFlight.processingOutcome() == ProcessingOutcome.HANDLED) {
+        earlierDeliveries.rememberHandled(inFlight.delivery);
+      }
+      log.debug(
+          "{} was processed, but its lane is no longer ours: it will be redelivered",
+          inFlight.message);
+    }
+    heldMessages.removeSettled(inFlight);
+  }
+
+  /**
+   * Acknowledges a message, and returns whether the subscription accepted that. With a gap store,
+   * an abandoned subscription acknowledges nothing: it can no longer save sequence numbers, and one
+   * that is acknowledged unsaved becomes a false gap.
+   */
+  private boolean tryAcknowledge(InFlightMessage inFlight) {
+    boolean accepted =
+        !(isSubscriptionAbandoned && gapTracker.savesBeforeAcknowledging())
+            && subscriptionState.subscription().accept(inFlight.delivery);
+    if (accepted
+        && postponedCommits != null
+        && !HARMLESS_TO_REDELIVER.contains(inFlight.processingOutcome())) {
+      // A redelivered dead letter, for example, could take effect after later messages of its key.
+      postponedCommits.commitLastAcceptedPromptly();
+    }
+    return accepted;
+  }
+
+  /**
+   * Records that the subscription is given up, so that it can no longer save the progress of its
+   * lanes in the gap store.
+   */
+  public void markAbandoned() {
+    isSubscriptionAbandoned = true;
+  }
+
+  /** Whether a message that was not filtered out has been acknowledged since the last call. */
+  public boolean getAndResetProgress() {
+    boolean any = hasProgressed;
+    hasProgressed = false;
+    return any;
+  }
+
+  /** How many messages this subscription has acknowledged. */
+  public long settledCount() {
+    return settledCount;
+  }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.startup;
+
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.engine.admission.Bulkheads;
+import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.engine.store.DeduplicatingHandler;
+import io.bowline.transport.TagFilter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs one line when a consumer starts, with its topic, group and delivery guarantees. */
+public final class ConsumerStartLogger {
+  private static final Logger log = LoggerFactory.getLogger(ReliableConsumer.class);
+
+  private ConsumerStartLogger() {}
+
+  public static void logConsumerStarted(
+      ConsumerSettings settings, Object handler, boolean locksQueues) {
+    TagFilter tags = settings.subscription().tags();
+    log.info(
+        "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}{}",
+        settings.group(),
+        settings.topic(),
+        tags.passesAll() ? "" : ", for the tags " + tags,
+        handler instanceof DeduplicatingHandler || settings.bulkheads() != null
+            ? " with effects once"
+            : "",
+        describeOrdering(settings),
+        describeConcurrency(settings),
+        describeDeadLetters(settings),
+        locksQueues && settings.gapSettings().store() == null
+            ? ", no detection of lost numbers (this broker needs a gap store for that)"
+            : "");
+  }
+
+  public static void logStoresReplaced(String topic, String group) {
+    log.info(
+        "The stores of group {} of {} belong to a real broker, so this test keeps retries and gaps"
+            + " in memory",
+        group,
+        topic);
+  }
+
+  private static String describeConcurrency(ConsumerSettings settings) {
+    Bulkheads.BulkheadSettings bulkheads = settings.bulkheads();
+    return bulkheads == null
+        ? String.valueOf(settings.concurrency())
+        : settings.concurrency() + " for each database";
+  }
+
+  private static String describeDeadLetters(ConsumerSettings settings) {
+    if (settings.deadLetterTopic() != null) {
+      return "dead letters to " + settings.deadLetterTopic();
+    }
+    return settings.failureClasses().hasDeadLetterRoutePredicate()
+        ? "dead letters to the dead-letter exchange of its queue, if that has one"
+        : "no dead-letter topic";
+  }
+
+  private static String describeOrdering(ConsumerSettings settings) {
+    if (!settings.orderPerLane()) {
+      return "per key";
+    }
+    return settings.needsExclusiveLanes() ? "per lane" : "per lane as received";
+  }
+}

@@ -1,0 +1,362 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.startup;
+
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.engine.framework.FailedInBatch;
+import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
+import io.bowline.consumer.engine.scheduling.HandlerInvocation;
+import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settings.RedeliveryWindow;
+import io.bowline.consumer.engine.settings.ReplayRestriction;
+import io.bowline.dedupe.Remembers;
+import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.AtRisk;
+import io.bowline.engine.store.DeduplicatingHandler;
+import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.engine.store.Purging;
+import io.bowline.engine.store.RequiredStore;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.transport.Connected;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks that an inbox, a version guard or a dedupe store suits its consumer. What the builder can
+ * see is checked at the start. One that is hidden inside the user's handler is checked when it is
+ * first called. Thread-safe.
+ */
+public final class HandlerCompatibilityCheck {
+  private static final Logger log = LoggerFactory.getLogger(HandlerCompatibilityCheck.class);
+  private static final Logger retentionLog =
+      LoggerFactory.getLogger("io.bowline.warnings.long-retention");
+
+  /**
+   * The most inboxes and version guards inside the user's handler that are checked; a handler might
+   * open one for each message.
+   */
+  private static final int MAX_NESTED_HANDLERS = 1_000;
+
+  private final Connected broker;
+  private final ConsumerSettings settings;
+  private final Object handler;
+
+  /**
+   * For each inbox or version guard that this consumer has registered with, the action that
+   * deregisters it.
+   */
+  private final Map<Object, Runnable> deregistrationsByOwner = new ConcurrentHashMap<>();
+
+  /** The stores of this consumer, as far as they are known. */
+  private final Set<Object> stores = new CopyOnWriteArraySet<>();
+
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
+  private final AtomicBoolean hasWarnedOfSeparateTransaction = new AtomicBoolean();
+  private Consumer<RequiredStore> databaseListener = store -> {};
+  private boolean closed;
+  private volatile boolean hasVersionGuard;
+  private volatile @Nullable String versionGuardWarning;
+
+  /**
+   * Checks the handler and registers the consumer with it. Must be followed by {@link #close}.
+   *
+   * @throws IllegalStateException if the consumer must not start
+   */
+  public HandlerCompatibilityCheck(Connected broker, ConsumerSettings settings, Object handler) {
+    this.broker = broker;
+    this.settings = settings;
+    this.handler = handler;
+    Optional<String> refusal =
+        findRefusalReason(handler)
+            .or(() -> findRefusalReason(settings.dedupeStore()))
+            .or(this::describeUnusedIdHeader);
+    if (refusal.isPresent()) {
+      throw new IllegalStateException(describeConsumer() + " is not started: " + refusal.get());
+    }
+    if (handler instanceof DeduplicatingHandler bound) {
+      bound.database().checkAtStart();
+      stores.addAll(List.of(bound, bound.database()));
+      deregistrationsByOwner.put(
+          handler, bound.registerConsumer(settings.topic(), settings.group()));
+    }
+    recordIfVersionGuard(handler);
+    warnOfAuditedRetention(handler);
+    warnOfAuditedRetention(settings.dedupeStore());
+    RetryStoreSettings retries = settings.retryStore();
+    Stream.of(
+            settings.dedupeStore(),
+            settings.attemptStore(),
+            settings.sentLog(),
+            settings.gapSettings().store(),
+            retries == null ? null : retries.store())
+        .filter(Objects::nonNull)
+        .forEach(stores::add);
+  }
+
+  public Optional<PlacementStore> placementStore() {
+    return PlacementStore.of(handler);
+  }
+
+  /** Reports the database of each inbox or version guard, as soon as it is known. */
+  public synchronized void registerDatabaseListener(Consumer<RequiredStore> listener) {
+    databaseListener = listener;
+    if (handler instanceof DeduplicatingHandler bound) {
+      listener.accept(bound.database());
+    }
+  }
+
+  private String describeConsumer() {
+    return "Consumer " + settings.group() + " of " + settings.topic();
+  }
+
+  private Optional<String> findRefusalReason(@Nullable Object handlerOrStore) {
+    return describeVersionGuardConflict(handlerOrStore)
+        .or(
+            () ->
+                handlerOrStore instanceof Remembers memory
+                    ? describeTooShortRetention(
+                        memory, broker.retentions().isEnforced(settings.topic()))
+                    : Optional.empty());
+  }
+
+  private Optional<String> describeUnusedIdHeader() {
+    boolean used = handler instanceof Remembers || settings.dedupeStore() != null;
+    return used || settings.identity().idHeader() == null
+        ? Optional.empty()
+        : Optional.of(
+            "idHeader is set, but it has no inbox or dedupe store. Pass the inbox's handler to"
+                + " start directly, add a dedupe store, or remove idHeader");
+  }
+
+  private static boolean isVersionGuard(@Nullable Object handlerOrStore) {
+    return handlerOrStore instanceof DeduplicatingHandler bound && bound.canReorder();
+  }
+
+  /** Why a version guard would wait in vain for messages that the consumer keeps from it. */
+  private Optional<String> describeVersionGuardConflict(@Nullable Object handlerOrStore) {
+    if (!isVersionGuard(handlerOrStore)) {
+      return Optional.empty();
+    }
+    if (settings.hasMessageFilter()) {
+      return Optional.of(
+          "a version guard waits for every version of a key, also for those that a filter drops."
+              + " Return early from the guard's handler instead");
+    }
+    if (!settings.subscription().tags().passesAll()) {
+      return Optional.of(
+          "a version guard waits for every version of a key, also for those whose tags are filtered"
+              + " out. Check Received.tag() in the guard's handler instead, or use an inbox");
+    }
+    if (settings.retryStore() != null) {
+      return Optional.of(
+          "a version guard defers a message until an earlier version has arrived, which the retry"
+              + " store would queue behind it. Use an inbox with the retry store, or the guard"
+              + " without it");
+    }
+    return Optional.empty();
+  }
+
+  private void recordIfVersionGuard(Object part) {
+    if (!isVersionGuard(part) || hasVersionGuard) {
+      return;
+    }
+    hasVersionGuard = true;
+    if (settings.shedding() != null) {
+      log.warn(
+          "{} sheds only messages without a number of their key: its version guard waits for every"
+              + " version, so a shed one would stop its key",
+          describeConsumer());
+    }
+    versionGuardWarning = describeVersionGuardConflict(part).orElse(null);
+    if (versionGuardWarning == null && settings.dedupeStore() != null) {
+      versionGuardWarning =
+          "a version guard waits for every version of a key, also for one that the dedupe store"
+              + " skips because its id was used before. Remove the dedupe store, since the guard"
+              + " skips duplicates itself";
+      log.warn("{} is DEGRADED: {}", describeConsumer(), versionGuardWarning);
+    }
+  }
+
+  /**
+   * Whether the message may be shed, which takes it out of the order of its key. The group's own
+   * replay has waited already, and no replay could return a dead letter to this group.
+   */
+  public boolean mayShed(Received message) {
+    if (ReplayRestriction.isReplayOf(settings.group(), message)
+        || message.headers().containsKey(DeadLetterHeaders.TOPIC)) {
+      return false;
+    }
+    return !hasVersionGuard || message.stamp().flatMap(Stamp::keyNumber).isEmpty();
+  }
+
+  /** Whether the handler is known to run in the transaction of an inbox or version guard. */
+  public boolean holdsConnectionDuringCalls() {
+    return stores.stream().anyMatch(DeduplicatingHandler.class::isInstance);
+  }
+
+  /** What may stop keys or lose data although the consumer runs, for its health. */
+  public List<String> healthRisks() {
+    return Stream.concat(
+            Stream.ofNullable(versionGuardWarning),
+            stores.stream().flatMap(store -> AtRisk.of(store).stream()))
+        .distinct()
+        .toList();
+  }
+
+  /** The greatest lag of the purges of this consumer's stores, in seconds. */
+  public double purgeLagSeconds() {
+    return stores.stream().mapToDouble(Purging::lagSeconds).max().orElse(0);
+  }
+
+  /**
+   * A refusal would stop the service just when an operator extends the retention to save a backlog.
+   */
+  private void warnOfAuditedRetention(@Nullable Object handlerOrStore) {
+    if (handlerOrStore instanceof Remembers memory && findRefusalReason(memory).isEmpty()) {
+      describeTooShortRetention(memory, true)
+          .filter(throttledLog::allows)
+          .ifPresent(
+              why -> retentionLog.warn("{} risks doubled effects: {}", describeConsumer(), why));
+    }
+  }
+
+  private Optional<String> describeTooShortRetention(Remembers memory, boolean countsAudit) {
+    boolean copies =
+        settings.deadLetterTopic() != null
+            || settings.shedding() != null
+            || settings.retryStore() != null;
+    RedeliveryWindow window =
+        settings
+            .redeliveryWindow()
+            .extendedToRetention(
+                broker.retentions().of(settings.topic()).filter(any -> countsAudit));
+    return new RedeliveryWindowCheck(settings.retry(), settings.stuckAfter(), window, copies)
+        .findRefusalReason(memory);
+  }
+
+  /**
+   * Checks an inbox or version guard that the user's handler calls. If it serves another group,
+   * messages would be lost, so they are postponed. Other mismatches are only risks.
+   */
+  private synchronized void checkNestedHandler(DeduplicatingHandler nestedHandler, Object owner) {
+    if (closed
+        || deregistrationsByOwner.containsKey(owner)
+        || deregistrationsByOwner.size() >= MAX_NESTED_HANDLERS) {
+      return;
+    }
+    try {
+      deregistrationsByOwner.put(
+          owner, nestedHandler.registerConsumer(settings.topic(), settings.group()));
+    } catch (IllegalStateException shared) {
+      throw new Postponed(
+          describeConsumer()
+              + " keeps its messages, since its handler calls an inbox or version guard of"
+              + " another group",
+          shared);
+    }
+    // A member must not leave its group because one of several resources is away.
+    if (settings.bulkheads() == null) {
+      databaseListener.accept(nestedHandler.database());
+    }
+    stores.addAll(List.of(nestedHandler, nestedHandler.database()));
+    recordIfVersionGuard(nestedHandler);
+    warnOfAuditedRetention(nestedHandler);
+    findRefusalReason(nestedHandler)
+        .filter(why -> throttledLog.allows("hidden"))
+        .ifPresent(
+            why ->
+                log.warn(
+                    "{} calls an inbox or version guard that does not suit it: {}",
+                    describeConsumer(),
+                    why));
+  }
+
+  public HandlerCallContext.CallingConsumer checksForCall(HandlerInvocation call) {
+    return new HandlerCallContext.CallingConsumer() {
+      private boolean isDeduplicated = settings.dedupeStore() != null;
+      private @Nullable DeduplicatingHandler inboxOrGuard;
+
+      @Override
+      public void registerDeduplicatingHandler(DeduplicatingHandler called, Object owner) {
+        inboxOrGuard = called;
+        isDeduplicated |= called instanceof Remembers;
+        if (!called.equals(handler) && !deregistrationsByOwner.containsKey(owner)) {
+          checkNestedHandler(called, owner);
+        }
+      }
+
+      @Override
+      public void recordHandlerSkipped() {
+        call.handlerSkipped = true;
+      }
+
+      @Override
+      public void warnOfSeparateTransaction(
+          String outbox, boolean joinsManagedTransaction, String remedy) {
+        if (inboxOrGuard != null
+            && !(joinsManagedTransaction && inboxOrGuard.database().hasTransactionManager())
+            && hasWarnedOfSeparateTransaction.compareAndSet(false, true)) {
+          log.warn(
+              "{} has an inbox or version guard, and its handler calls inTransaction of outbox {}."
+                  + " That commits separately from the handler's transaction, so its changes and"
+                  + " messages are repeated whenever the message is retried. Unless you intend"
+                  + " that, call {}. Logged once",
+              describeConsumer(),
+              outbox,
+              remedy);
+        }
+      }
+
+      @Override
+      public @Nullable Class<?> fatalClassOf(Throwable failure) {
+        return settings
+            .failureClasses()
+            .fatalClassOf(failure instanceof FailedInBatch named ? named.failure() : failure);
+      }
+
+      @Override
+      public boolean readsFromBroker(String address) {
+        return broker.config().address().toString().equals(address);
+      }
+
+      @Override
+      public @Nullable String dedupeIdHeader() {
+        return settings.identity().idHeader();
+      }
+
+      @Override
+      public boolean wouldSkipAsDuplicate(
+          String topic, String id, Map<String, String> headers, @Nullable String tag) {
+        return isDeduplicated
+            && topic.equals(settings.topic())
+            && settings.subscription().tags().passes(tag)
+            && call.messages().stream()
+                .map(one -> settings.identity().dedupeIdOf(one.message.id(), one.message.headers()))
+                .anyMatch(settings.identity().dedupeIdOf(id, headers)::equals);
+      }
+    };
+  }
+
+  /**
+   * Deregisters the consumer from its inboxes and version guards, after it has ended or failed to
+   * start.
+   */
+  public synchronized void close() {
+    closed = true;
+    deregistrationsByOwner.values().forEach(Runnable::run);
+    deregistrationsByOwner.clear();
+  }
+}

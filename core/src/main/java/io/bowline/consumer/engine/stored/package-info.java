@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/** Moves keys that wait for long into a retry store, and runs the stored ones that are due. */
-@NullMarked
-package io.bowline.consumer.engine.stored;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.scheduling;
+
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.ConsumerFixture;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.transport.Await;
+import io.bowline.transport.ScriptedSubscription;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests virtual threads: behaviour common to all JVMs, and that of this JVM. */
+class VirtualThreadsTest {
+  private static final int JAVA = Runtime.version().feature();
+
+  private final ConsumerFixture fixture = new ConsumerFixture();
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  private static boolean isVirtual(Thread thread) {
+    try {
+      return JAVA >= 21 && (boolean) Thread.class.getMethod("isVirtual").invoke(thread);
+    } catch (ReflectiveOperationException impossible) {
+      throw new LinkageError("cannot be: made by the test", impossible);
+    }
+  }
+
+  @SuppressWarnings("try") // a consumer runs while the block does
+  private Thread handlersThread() throws InterruptedException {
+    AtomicReference<Thread> thread = new AtomicReference<>();
+    try (ReliableConsumer consumer =
+        fixture.builder.start(message -> thread.set(Thread.currentThread()))) {
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      member.deliver("k", "a");
+      awaitAccepted(member, "a");
+    }
+    return java.util.Objects.requireNonNull(thread.get());
+  }
+
+  @Test
+  void byDefaultTheyAreUsedWhereTheyDoNotPin() throws InterruptedException {
+    Thread thread = handlersThread();
+    assertEquals(JAVA >= 24, isVirtual(thread));
+    assertEquals("bowline-handler-billing", thread.getName());
+  }
+
+  @Test
+  void virtualThreadsAreUsedWhenSet() throws InterruptedException {
+    if (JAVA >= 21) {
+      fixture.builder.virtualThreads(true);
+      assertTrue(isVirtual(handlersThread()));
+    } else {
+      IllegalStateException error =
+          assertThrows(IllegalStateException.class, () -> fixture.builder.virtualThreads(true));
+      assertTrue(String.valueOf(error.getMessage()).contains("JDK 21"));
+    }
+  }
+
+  @Test
+  void theyAreNotUsedWhereRefused() throws InterruptedException {
+    fixture.builder.virtualThreads(false);
+    assertFalse(isVirtual(handlersThread()));
+  }
+
+  @Test
+  void concurrencyBoundsThemToo() throws InterruptedException {
+    fixture.builder.concurrency(3);
+    List<String> keys = List.of("a", "b", "c", "d", "e");
+    keys.forEach(fixture::hold);
+    ScriptedSubscription member = fixture.start();
+    keys.forEach(key -> member.deliver(key, key));
+    Await.until("three are at work", () -> fixture.running.get() == 3);
+    ConsumerFixture.turns(member, 3);
+    assertEquals(3, fixture.running.get());
+    keys.forEach(fixture::release);
+    Await.until("all are accepted", () -> member.accepted().size() == keys.size());
+    assertEquals(3, fixture.mostRunning.get());
+  }
+
+  @Test
+  void aHungOneIsInterruptedAtTheClosing() throws InterruptedException {
+    fixture.hold("a");
+    ScriptedSubscription member = fixture.start();
+    member.deliver("k", "a");
+    fixture.awaitBegun("a");
+    ConsumerFixture.assertLeft(0, 1, 1, fixture.consumer().close(Duration.ofMillis(20)));
+    fixture.interrupted.await();
+  }
+}
