@@ -28,9 +28,9 @@ public final class ConsumerFixture implements AutoCloseable {
           .leaveWithin(Await.limit());
 
   /** The texts of the messages that handlers began with, in that order; a retry begins again. */
-  final List<String> begun = new CopyOnWriteArrayList<>();
+  public final List<String> begun = new CopyOnWriteArrayList<>();
 
-  final List<Received> seen = new CopyOnWriteArrayList<>();
+  public final List<Received> seen = new CopyOnWriteArrayList<>();
   public final AtomicInteger running = new AtomicInteger();
   public final AtomicInteger mostRunning = new AtomicInteger();
   public final CountDownLatch interrupted = new CountDownLatch(1);
@@ -44,14 +44,14 @@ public final class ConsumerFixture implements AutoCloseable {
   }
 
   /** Starts with a bulkhead for each first letter of the texts. */
-  ScriptedSubscription startWithBulkheads(int count) throws InterruptedException {
+  public ScriptedSubscription startWithBulkheads(int count) throws InterruptedException {
     consumer =
         builder.startWithBulkheads(this::handle, message -> message.text().substring(0, 1), count);
     return broker.nextSubscription();
   }
 
   /** Starts it; the handler of a1 is held at work, and a2 of the same key waits behind. */
-  ScriptedSubscription startWithOneBehind() throws InterruptedException {
+  public ScriptedSubscription startWithOneBehind() throws InterruptedException {
     hold("a1");
     ScriptedSubscription member = start();
     member.deliver("a", "a1");
@@ -75,7 +75,7 @@ public final class ConsumerFixture implements AutoCloseable {
   }
 
   /** The handler of this message will throw these, one at each call, before it returns. */
-  void fail(String text, Throwable... thrown) {
+  public void fail(String text, Throwable... thrown) {
     failures.put(text, new CopyOnWriteArrayList<>(thrown));
   }
 
@@ -108,7 +108,7 @@ public final class ConsumerFixture implements AutoCloseable {
   }
 
   /** Throws it, whatever it is. */
-  static void raise(Throwable any) {
+  public static void raise(Throwable any) {
     ConsumerFixture.<RuntimeException>undeclared(any);
   }
 

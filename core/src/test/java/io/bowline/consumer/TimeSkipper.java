@@ -20,27 +20,27 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Provides a machine whose running clock the test puts forward, and whose timers' tasks it runs.
  */
-final class TimeSkipper {
+public final class TimeSkipper {
   private final AtomicLong skippedNanos = new AtomicLong();
   private final List<Runnable> periodicTasks = new CopyOnWriteArrayList<>();
   private final Queue<DelayedTask> delayedTasks = new ConcurrentLinkedQueue<>();
 
   private record DelayedTask(Runnable task, Duration delay) {}
 
-  void skip(Duration time) {
+  public void skip(Duration time) {
     skippedNanos.addAndGet(time.toNanos());
   }
 
-  void runPeriodicTasks() {
+  public void runPeriodicTasks() {
     periodicTasks.forEach(Runnable::run);
   }
 
   /** Runs the tasks that were scheduled with this delay, which must be longer than any test. */
-  void runTasksDelayedBy(Duration delay) {
+  public void runTasksDelayedBy(Duration delay) {
     delayedTasks.stream().filter(one -> one.delay.equals(delay)).forEach(one -> one.task.run());
   }
 
-  Machine machine() {
+  public Machine machine() {
     return createProxy(
         Machine.class,
         (proxy, method, arguments) ->

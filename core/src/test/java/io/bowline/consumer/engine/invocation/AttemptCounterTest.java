@@ -3,13 +3,13 @@ package io.bowline.consumer.engine.invocation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.consumer.ConsumerAttemptsTest;
-import io.bowline.consumer.MemoryAttempts;
 import io.bowline.consumer.engine.failure.AttemptNotRecorded;
 import io.bowline.consumer.engine.failure.ClaimBusy;
 import io.bowline.consumer.engine.scheduling.Arrivals;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
+import io.bowline.consumer.retries.ConsumerAttemptsTest;
+import io.bowline.consumer.retries.MemoryAttempts;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.Map;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.MemoryDedupe;
+import io.bowline.consumer.dedupe.MemoryDedupe;
 import io.bowline.consumer.engine.failure.ClaimBusy;
 import io.bowline.consumer.engine.failure.DedupeFailed;
 import io.bowline.consumer.engine.health.DedupeMeters;

@@ -11,8 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.TroubledRetryStore;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
+import io.bowline.consumer.retrystore.TroubledRetryStore;
 import io.bowline.message.Lanes;
 import io.bowline.retrystore.RetryQueues.Limits;
 import java.time.Duration;

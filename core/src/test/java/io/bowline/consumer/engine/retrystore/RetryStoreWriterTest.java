@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.TroubledRetryStore;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.KeyQueue;
+import io.bowline.consumer.retrystore.TroubledRetryStore;
 import io.bowline.retrystore.RetryQueues.Append;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.transport.Await;

@@ -3,7 +3,6 @@ package io.bowline.consumer.engine.retrystore;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.consumer.TroubledRetryStore;
 import io.bowline.consumer.engine.admission.CallAdmissionGate;
 import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
@@ -13,6 +12,7 @@ import io.bowline.consumer.engine.scheduling.KeyQueue;
 import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import io.bowline.consumer.engine.scheduling.KeyScheduler;
 import io.bowline.consumer.engine.scheduling.ReadyKeyDispatcher;
+import io.bowline.consumer.retrystore.TroubledRetryStore;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues;

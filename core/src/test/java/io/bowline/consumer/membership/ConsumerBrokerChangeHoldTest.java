@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.membership;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ConsumerFixture;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.retrystore.RetryStoreFixture;
+import io.bowline.consumer.retrystore.TroubledRetryStore;
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.retrystore.RetryQueues;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKeys;
+import io.bowline.transport.Cluster;
+import io.bowline.transport.ManualMachine;
+import io.bowline.transport.ScriptedSubscription;
+import io.bowline.transport.ScriptedTransport;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** A consumer handles nothing while its store says that its topic is on another broker. */
+class ConsumerBrokerChangeHoldTest {
+  private static final BrokerIdentity OTHER =
+      new BrokerIdentity("other", Set.of("other:0"), new Cluster("", Set.of("other"), Set.of("1")));
+
+  private final ScriptedTransport broker = new ScriptedTransport().topic("orders", 2).identified();
+  private final ManualMachine machine = new ManualMachine();
+  private final TroubledRetryStore retries = new TroubledRetryStore();
+  private final Records records = new Records();
+  private final AtomicInteger joins = new AtomicInteger();
+
+  /** A retry store that records the broker of its group. */
+  private final class Records implements RetryStore, PlacementStore, PlacementStore.Source {
+    final AtomicInteger reads = new AtomicInteger();
+    volatile List<TopicBrokerPlacement> here = List.of();
+    volatile boolean elsewhere;
+
+    @Override
+    public List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner) {
+      reads.incrementAndGet();
+      return elsewhere
+          ? List.of(
+              new TopicBrokerPlacement(
+                  owner,
+                  "orders",
+                  TopicBrokerPlacement.MoveState.SETTLED,
+                  OTHER,
+                  2,
+                  null,
+                  Set.of()))
+          : here;
+    }
+
+    @Override
+    public List<TopicBrokerPlacement> readAll() {
+      return here;
+    }
+
+    @Override
+    public boolean compareAndSet(
+        @Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next) {
+      here = List.of(next);
+      return true;
+    }
+
+    @Override
+    public Optional<PlacementStore> placements() {
+      return Optional.of(this);
+    }
+
+    @Override
+    public StoredKeys keys(String topic, String group) {
+      return retries.keys(topic, group);
+    }
+
+    @Override
+    public RetryQueues queues(String topic, String group) {
+      return retries.queues(topic, group);
+    }
+
+    @Override
+    public Set<String> groups(String topic) {
+      return retries.groups(topic);
+    }
+  }
+
+  private ReliableConsumer start() {
+    broker.subscribing(joins::incrementAndGet);
+    return new ConsumerBuilder(broker.connected().machine(machine), "orders", "billing")
+        .retry(RetryStoreFixture.attempts(3))
+        .retryStore(records, Duration.ofSeconds(5))
+        .start(message -> {});
+  }
+
+  private void awaitFurtherChecks() {
+    int reads = records.reads.get();
+    machine.runUntil("it has read the record again", () -> records.reads.get() > reads + 3);
+  }
+
+  @Test
+  void aMemberLeavesWhenItsTopicHasMovedAndReturnsWithIt() throws InterruptedException {
+    ReliableConsumer consumer = start();
+    try {
+      ScriptedSubscription first = broker.nextSubscription();
+      first.deliver("a", "a1");
+      ConsumerFixture.awaitAccepted(first, "a1");
+
+      records.elsewhere = true;
+      machine.runUntil("it has left", first::isClosed);
+      awaitFurtherChecks();
+      assertEquals(1, joins.get());
+
+      records.elsewhere = false;
+      machine.runUntil("it has joined again", () -> joins.get() > 1);
+      ScriptedSubscription second = broker.nextSubscription();
+      second.deliver("a", "a2");
+      ConsumerFixture.awaitAccepted(second, "a2");
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  @Test
+  void aConsumerThatStartsOnTheWrongBrokerLeasesNoStoredMessage() {
+    records.elsewhere = true;
+    ReliableConsumer consumer = start();
+    try {
+      awaitFurtherChecks();
+      assertEquals(0, joins.get());
+      assertEquals(0, retries.calls("lease"));
+
+      records.elsewhere = false;
+      machine.runUntil("it looks for stored messages", () -> retries.calls("lease") > 0);
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.startup;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.store.DeduplicatingHandler;
+import io.bowline.engine.store.RequiredStore;
+import io.bowline.gap.InMemoryGapStore;
+import io.bowline.message.Received;
+import io.bowline.retry.Retry;
+import io.bowline.retrystore.InMemoryRetryStore;
+import io.bowline.transport.ScriptedTransport;
+import java.time.Duration;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** What a consumer says at its start about a broker whose batches lock their queues. */
+final class SharedLanesStartLogTest {
+  private static final String WARNING = "other keys wait too";
+  private static final String NO_DETECTION = "no detection of lost numbers";
+  private static final Retry LONG_RETRIES =
+      Retry.attempts(8).backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
+
+  @Test
+  void longRetriesGetAWarningThatNamesDrainingAsTheFirstStep() {
+    String log = logOfStart(sharing());
+    assertTrue(log.contains("for up to 91 s") && log.contains(WARNING), log);
+    assertTrue(log.contains("the logger io.bowline.warnings.blocking-retries"), log);
+    assertTrue(log.contains("first retry-store.mode=drain"), log);
+    assertTrue(logOfStart(sharing().retry(Retry.forever())).contains("without a limit"));
+  }
+
+  @Test
+  void onlyTheBackOffsBeforeTheStoreCount() {
+    assertNoWarning(sharing().retryStore(new InMemoryRetryStore(), Duration.ofMillis(100)));
+    assertNoWarning(sharing().retryStore(new InMemoryRetryStore(), Duration.ofSeconds(5)));
+    String log = logOfStart(sharing().retryStore(new InMemoryRetryStore(), Duration.ofSeconds(10)));
+    assertTrue(log.contains("for up to 15 s") && log.contains("take them sooner"), log);
+  }
+
+  @Test
+  void defaultRetriesADrainingStoreAndOtherBrokersGetNoWarning() {
+    assertNoWarning(sharing().retry(Retry.attempts(Retry.DEFAULT_ATTEMPTS)));
+    assertNoWarning(sharing().drainRetryStore(new InMemoryRetryStore()));
+    assertNoWarning(builderFor(new ScriptedTransport()));
+  }
+
+  @Test
+  void aConsumerThatCanHaveNoStoreGetsNoWarning() {
+    assertFalse(logOfStart(sharing(), new VersionGuard()).contains(WARNING));
+    assertNoWarning(sharing().orderAsReceived());
+    ConsumerBuilder withoutDatabase = sharing();
+    withoutDatabase.suppressRetryStoreAdvice();
+    assertNoWarning(withoutDatabase);
+  }
+
+  @Test
+  void theStartLineSaysIfLostNumbersNeedAGapStore() {
+    assertTrue(logOfStart(sharing()).contains(NO_DETECTION));
+    assertFalse(logOfStart(sharing().gapStore(new InMemoryGapStore())).contains(NO_DETECTION));
+    assertFalse(logOfStart(builderFor(new ScriptedTransport())).contains(NO_DETECTION));
+  }
+
+  private static ConsumerBuilder sharing() {
+    ScriptedTransport broker = new ScriptedTransport();
+    broker.lockQueues();
+    return builderFor(broker);
+  }
+
+  private static ConsumerBuilder builderFor(ScriptedTransport broker) {
+    return new ConsumerBuilder(broker.topic("orders", 2).connected(), "orders", "starting")
+        .retry(LONG_RETRIES);
+  }
+
+  private static void assertNoWarning(ConsumerBuilder builder) {
+    String log = logOfStart(builder);
+    assertFalse(log.contains(WARNING), log);
+  }
+
+  private static String logOfStart(ConsumerBuilder builder) {
+    return logOfStart(builder, message -> {});
+  }
+
+  private static synchronized String logOfStart(ConsumerBuilder builder, Handler handler) {
+    Logger allLines = (Logger) LoggerFactory.getLogger("io.bowline");
+    Logger startLines = (Logger) LoggerFactory.getLogger(ReliableConsumer.class);
+    Level before = startLines.getLevel();
+    ListAppender<ILoggingEvent> appender = new ListAppender<>();
+    appender.list = new CopyOnWriteArrayList<>();
+    appender.start();
+    allLines.addAppender(appender);
+    startLines.setLevel(Level.INFO);
+    try {
+      builder.start(handler).close();
+    } finally {
+      startLines.setLevel(before);
+      allLines.detachAppender(appender);
+    }
+    return appender.list.stream()
+        .map(ILoggingEvent::getFormattedMessage)
+        .filter(line -> line.startsWith("Consumer starting of"))
+        .collect(Collectors.joining("\n"));
+  }
+
+  private static final class VersionGuard implements Handler, DeduplicatingHandler, RequiredStore {
+    @Override
+    public void handle(Received message) {}
+
+    @Override
+    public boolean canReorder() {
+      return true;
+    }
+
+    @Override
+    public Runnable registerConsumer(String topic, String group) {
+      return () -> {};
+    }
+
+    @Override
+    public RequiredStore database() {
+      return this;
+    }
+
+    @Override
+    public String name() {
+      return "database";
+    }
+
+    @Override
+    public void probe() {}
+
+    @Override
+    public boolean couldOutageExplainStall(StalledConsumerState stall) {
+      return false;
+    }
+  }
+}
