@@ -3,6 +3,7 @@ package io.bowline.conventions;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,11 +25,15 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Internal;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -282,6 +287,16 @@ final class ArchitectureTest {
   private static final String CLI = "io.bowline.cli..";
   private static final String TESTKIT = "io.bowline.testkit..";
 
+  private static final String CONSUMER_ENGINE = "io.bowline.consumer.engine.";
+
+  /** A stage, or a row of the table, that describes a package of the consumer. */
+  private static final Pattern PACKAGE_ENTRY =
+      Pattern.compile("(?m)^(?:\\d\\. \\*\\*\\w+\\*\\* \\(|\\| )`([a-z]+)`.*");
+
+  private static final Pattern CLASS_WITHOUT_PACKAGE = Pattern.compile("`(\\p{Lu}\\w+)");
+  private static final Pattern CLASS_WITH_PACKAGE =
+      Pattern.compile("`([a-z]+\\.\\p{Lu}\\p{Ll}\\w+)");
+
   @Test
   void theClassesOfEveryModuleAreSeen() {
     Stream.of(
@@ -419,6 +434,62 @@ final class ArchitectureTest {
 
   private static String topLevel(JavaClass type) {
     return type.getName().replaceFirst("\\$.*", "");
+  }
+
+  @Test
+  void theArchitectureNamesEachPackageOfTheConsumerWithItsClasses() {
+    assertEquals(List.of(), findMistakesInMapOfConsumer(readArchitecture()));
+  }
+
+  @Test
+  void aWrongMapOfTheConsumerIsCaught() {
+    String wrongPage =
+        readArchitecture()
+            .replace("| `batch` |", "| batches |")
+            .replace("`CallAdmissionGate` applies", "`KeyScheduler` applies")
+            .replace("`disposition.FailurePolicy`", "`failure.FailurePolicy`");
+    assertEquals(
+        List.of(
+            "The package batch is not described",
+            "There is no class admission.KeyScheduler",
+            "There is no class failure.FailurePolicy"),
+        findMistakesInMapOfConsumer(wrongPage));
+  }
+
+  private static String readArchitecture() {
+    return Repository.files().stream()
+        .filter(file -> file.path().equals("docs/internals/architecture.md"))
+        .findFirst()
+        .orElseThrow()
+        .text();
+  }
+
+  private static List<String> findMistakesInMapOfConsumer(String page) {
+    String section =
+        page.substring(page.indexOf("## From `poll`"), page.indexOf("### After the handler"));
+    Set<String> undescribed = new TreeSet<>();
+    ALL.stream()
+        .map(JavaClass::getPackageName)
+        .filter(name -> name.startsWith(CONSUMER_ENGINE))
+        .forEach(name -> undescribed.add(name.substring(CONSUMER_ENGINE.length())));
+    List<String> namedClasses = new ArrayList<>();
+    for (MatchResult entry : PACKAGE_ENTRY.matcher(section).results().toList()) {
+      String folder = entry.group(1);
+      undescribed.remove(folder);
+      findNames(CLASS_WITHOUT_PACKAGE, entry.group())
+          .forEach(name -> namedClasses.add(folder + "." + name));
+    }
+    namedClasses.addAll(findNames(CLASS_WITH_PACKAGE, page));
+    return Stream.concat(
+            undescribed.stream().map("The package %s is not described"::formatted),
+            namedClasses.stream()
+                .filter(name -> ALL.stream().noneMatch(type -> type.getName().endsWith("." + name)))
+                .map("There is no class %s"::formatted))
+        .toList();
+  }
+
+  private static List<String> findNames(Pattern pattern, String text) {
+    return pattern.matcher(text).results().map(found -> found.group(1)).toList();
   }
 
   @Test
