@@ -15,7 +15,7 @@ import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.lease.DedupeRows;
+import io.bowline.jdbc.engine.dedupe.DedupeRows;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.RowKey;

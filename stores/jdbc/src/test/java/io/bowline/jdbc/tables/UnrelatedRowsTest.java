@@ -18,7 +18,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.jdbc.OutboxKeys;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.lease.DedupeRows;
+import io.bowline.jdbc.engine.dedupe.DedupeRows;
 import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
 import io.bowline.jdbc.engine.outbox.ParkedMessageRows;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The rows of leases: worker ids and claims of messages. */
+/** The rows of leased worker ids, and how the owner of any lease is stored. */
 @NullMarked
 package io.bowline.jdbc.engine.lease;
 

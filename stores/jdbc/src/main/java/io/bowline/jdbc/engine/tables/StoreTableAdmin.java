@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.tables;
 
 import io.bowline.jdbc.JdbcStoreException;
-import io.bowline.jdbc.engine.lease.DedupeRows;
+import io.bowline.jdbc.engine.dedupe.DedupeRows;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.InboxTimeIndex;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.lease;
+package io.bowline.jdbc.engine.dedupe;
 
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
+import io.bowline.jdbc.engine.lease.LeaseOwnerCodec;
 import io.bowline.jdbc.engine.sql.PurgeableRows;
 import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
 import io.bowline.jdbc.engine.sql.RequiredTable;
