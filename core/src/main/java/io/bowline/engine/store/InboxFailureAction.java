@@ -37,11 +37,11 @@ public enum InboxFailureAction {
 
   /** The kind of database failure. */
   public enum DatabaseFailureKind {
-    /** The transaction lost a conflict with another one. */
+    /** The transaction lost against another one: serialization failure, deadlock, lock timeout. */
     CONFLICT,
-    /** The connection has failed. */
+    /** The connection is broken, or the server is shutting down. */
     CONNECTION_BROKEN,
-    /** The database can write nothing. */
+    /** The database cannot write at all: disk full, read-only. */
     UNABLE_TO_WRITE,
     /** Anything else, including failures that are not those of this database. */
     OTHER

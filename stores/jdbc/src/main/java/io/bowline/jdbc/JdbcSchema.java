@@ -9,7 +9,7 @@ import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcMiddlewareDetector;
 import io.bowline.jdbc.engine.sql.SchemaScript;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -167,7 +167,7 @@ public final class JdbcSchema {
       throw new JdbcStoreException(
           "Cannot create Bowline's tables: "
               + failure.getMessage()
-              + SqlFailureKind.adviceFor(failure),
+              + SqlFailureClassifier.adviceFor(failure),
           failure,
           false);
     }

@@ -11,6 +11,7 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcInboxBuilder;
@@ -20,7 +21,7 @@ import io.bowline.jdbc.Warnings;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.PurgeScheduler;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.message.Codec;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
@@ -189,7 +190,8 @@ final class JdbcInboxTest {
       try {
         fixture.pay("user-8", connection);
       } catch (SQLException ignored) {
-        assertEquals(SqlFailureKind.CONFLICT, SqlFailureKind.classify(Dialects.H2, ignored));
+        assertEquals(
+            DatabaseFailureKind.CONFLICT, SqlFailureClassifier.classify(Dialects.H2, ignored));
       }
       other.rollback();
     }

@@ -4,7 +4,7 @@ package io.bowline.spring.engine.transaction.append;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxFull;
 import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.message.Message;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
@@ -144,7 +144,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
       throw refusal;
     } catch (SQLException failure) {
       forbidCommit(failure);
-      String advice = SqlFailureKind.isDeadlock(failure) ? DEADLOCK_ADVICE : "";
+      String advice = SqlFailureClassifier.isDeadlock(failure) ? DEADLOCK_ADVICE : "";
       throw SpringTransactionConnections.translateException(
           operation + " outbox " + name + advice, failure);
     } finally {

@@ -6,7 +6,7 @@ import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -177,7 +177,7 @@ public final class SpringTransactionConnections {
   /** Converts a failure to Spring's type for it. */
   public static DataAccessException translateException(String task, SQLException failure) {
     String advised =
-        SqlFailureKind.isTableNewerThanSnapshot(failure) ? task + NEW_TABLE_ADVICE : task;
+        SqlFailureClassifier.isTableNewerThanSnapshot(failure) ? task + NEW_TABLE_ADVICE : task;
     DataAccessException known =
         new SQLExceptionSubclassTranslator().translate(advised, null, failure);
     return known == null ? new UncategorizedSQLException(advised, null, failure) : known;

@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.deferred;
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
@@ -130,8 +130,8 @@ public final class DeferringOutboxAppender {
             rows.number(transaction);
           } catch (SQLException failure) {
             boolean isOutOfReach =
-                SqlFailureKind.isMissingTable(failure)
-                    || SqlFailureKind.isAccessDenied(failure)
+                SqlFailureClassifier.isMissingTable(failure)
+                    || SqlFailureClassifier.isAccessDenied(failure)
                     || UnnumberedRows.UNREACHABLE_ROW_STATE.equals(failure.getSQLState());
             throw isOutOfReach
                 ? stopDeferring(

@@ -3,7 +3,7 @@ package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
@@ -66,10 +66,10 @@ final class RowsNumberedByCopy implements UnnumberedRows {
       transaction.execute(selectMessagesSql(transaction) + " where 1 = 0");
       return Optional.empty();
     } catch (SQLException failure) {
-      if (SqlFailureKind.isAccessDenied(failure)) {
+      if (SqlFailureClassifier.isAccessDenied(failure)) {
         return Optional.of("the account may not read or delete it");
       }
-      if (SqlFailureKind.isMissingIndex(failure)) {
+      if (SqlFailureClassifier.isMissingIndex(failure)) {
         return Optional.of("it is a view, or has no primary key");
       }
       throw failure;

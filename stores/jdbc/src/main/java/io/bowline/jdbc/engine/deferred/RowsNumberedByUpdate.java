@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.deferred;
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
@@ -104,14 +104,14 @@ final class RowsNumberedByUpdate implements UnnumberedRows {
         obstacle = Optional.of(REDIRECTED);
       }
     } catch (SQLException failure) {
-      if (SqlFailureKind.isMissingTable(failure)
+      if (SqlFailureClassifier.isMissingTable(failure)
           || !String.valueOf(failure.getSQLState()).matches(LASTING_REFUSALS)) {
         throw failure;
       }
       // The database's text may quote the row, and so the body.
       obstacle =
           Optional.of(
-              SqlFailureKind.isAccessDenied(failure)
+              SqlFailureClassifier.isAccessDenied(failure)
                   ? "the account may not update it"
                   : "the database refuses that with SQLState " + failure.getSQLState());
     }

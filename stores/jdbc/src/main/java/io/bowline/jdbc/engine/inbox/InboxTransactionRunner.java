@@ -6,6 +6,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.store.AtRisk;
 import io.bowline.engine.store.HandlerCallContext;
 import io.bowline.engine.store.InboxFailureAction;
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.engine.store.SerializationFailure;
@@ -20,7 +21,7 @@ import io.bowline.jdbc.engine.sql.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.ManagedTransactionGuard;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
@@ -106,14 +107,14 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
    */
   private record AttemptFailure(
       TransactionPhase phase,
-      SqlFailureKind kind,
+      DatabaseFailureKind kind,
       Throwable thrown,
       @Nullable DatabaseInfo databaseInfo,
       boolean handlerTimedOut,
       @Nullable SQLException observedFailure) {
     AttemptFailure(
         TransactionPhase phase,
-        SqlFailureKind kind,
+        DatabaseFailureKind kind,
         Throwable thrown,
         @Nullable DatabaseInfo databaseInfo) {
       this(phase, kind, thrown, databaseInfo, false, null);
@@ -228,7 +229,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         conflicts.recordSuccess(messages, attempt - 1, System.nanoTime());
         return;
       }
-      if (failure.handlerTimedOut && failure.kind == SqlFailureKind.CONNECTION_BROKEN) {
+      if (failure.handlerTimedOut && failure.kind == DatabaseFailureKind.CONNECTION_BROKEN) {
         failTimedOutCallUnlessRecorded(task, failure, attempt);
         return;
       }
@@ -237,7 +238,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         pauseBeforeRetryOrThrow(messages, failure, attempt, since);
         continue;
       }
-      switch (InboxFailureAction.of(failure.phase, failure.kind.toVerdictCause(), attempt, since)) {
+      switch (InboxFailureAction.of(failure.phase, failure.kind, attempt, since)) {
         case REPEAT ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
         case POSTPONE -> throw toPostponed(failure, attempt);
@@ -252,8 +253,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
    */
   private static boolean isConflict(AttemptFailure failure) {
     return (failure.phase == TransactionPhase.HANDLER || failure.phase == TransactionPhase.COMMIT)
-        && (failure.kind == SqlFailureKind.CONFLICT
-            || (failure.kind == SqlFailureKind.OTHER
+        && (failure.kind == DatabaseFailureKind.CONFLICT
+            || (failure.kind == DatabaseFailureKind.OTHER
                 && TransactionConflictTracker.isFrameworkConflict(failure.thrown)))
         && !(failure.thrown instanceof TransactionIntegrityCheck.Ended)
         && !TransactionConflictTracker.isOutcomeChosenByHandler(failure.thrown);
@@ -265,7 +266,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       throws Exception {
     long now = System.nanoTime();
     if (TransactionConflictTracker.isConfiguredAsFatal(
-        conflict.thrown, conflict.kind == SqlFailureKind.CONFLICT)) {
+        conflict.thrown, conflict.kind == DatabaseFailureKind.CONFLICT)) {
       rethrow(conflict.thrown);
     } else if (attempt < conflicts.maxTransactionAttempts(messages, now)
         && sinceFirstAttempt.compareTo(InboxFailureAction.RETRY_WINDOW) < 0) {
@@ -284,8 +285,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     } else if (conflicts.tryPostpone(messages, now)) {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
-                  + " s. If that is frequent, key the messages by the contested row, or lock it first."
-                  + " If the message is outdated, throw Unprocessable: %s")
+               + " s. If that is frequent, key the messages by the contested row, or lock it first."
+               + " If the message is outdated, throw Unprocessable: %s")
               .formatted(
                   descriptionInErrors,
                   TransactionConflictTracker.MAX_POSTPONEMENT.toSeconds(),
@@ -317,8 +318,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     SQLTimeoutException late =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
-                    + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
-                    + " timeout")
+                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                 + " timeout")
                 .formatted(
                     descriptionInErrors,
                     describeMessages(task.messages),
@@ -337,7 +338,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     boolean locked =
         timeoutFailure.phase == TransactionPhase.HANDLER
             && check.phase == TransactionPhase.BEFORE_HANDLER
-            && (check.kind == SqlFailureKind.CONFLICT
+            && (check.kind == DatabaseFailureKind.CONFLICT
                 || check.thrown instanceof SQLTimeoutException);
     if (check.phase == TransactionPhase.HANDLER || locked) {
       throw late;
@@ -363,7 +364,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
                 what,
                 attempt,
                 InboxFailureAction.MAX_ATTEMPTS,
-                failure.thrown.getMessage() + SqlFailureKind.adviceFor(failure.thrown)),
+                failure.thrown.getMessage() + SqlFailureClassifier.adviceFor(failure.thrown)),
         failure.thrown);
   }
 
@@ -381,7 +382,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     } catch (SQLException | RuntimeException failure) {
       return new AttemptFailure(
           TransactionPhase.CONNECT,
-          SqlFailureKind.CONNECTION_BROKEN,
+          DatabaseFailureKind.CONNECTION_BROKEN,
           failure,
           transactions.cachedDatabaseInfo());
     }
@@ -437,8 +438,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     try {
       connection.commit();
     } catch (SQLException uncertain) {
-      SqlFailureKind meaning =
-          SqlFailureKind.classifyCommitFailure(databaseInfo.dialect(), uncertain);
+      DatabaseFailureKind meaning =
+          SqlFailureClassifier.classifyCommitFailure(databaseInfo.dialect(), uncertain);
       return new AttemptFailure(TransactionPhase.COMMIT, meaning, uncertain, databaseInfo);
     }
     duplicateCount.add(skippedDuplicates);
@@ -646,12 +647,12 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         return failure;
       }
       if (phase == TransactionPhase.CONNECT) {
-        return new AttemptFailure(phase, SqlFailureKind.CONNECTION_BROKEN, thrown, kind);
+        return new AttemptFailure(phase, DatabaseFailureKind.CONNECTION_BROKEN, thrown, kind);
       }
-      SQLException sql = SqlFailureKind.findSqlException(thrown).orElse(null);
+      SQLException sql = SqlFailureClassifier.findSqlException(thrown).orElse(null);
       return phase == TransactionPhase.COMMIT && kind != null && sql != null
           ? new AttemptFailure(
-              phase, SqlFailureKind.classifyCommitFailure(kind.dialect(), sql), thrown, kind)
+              phase, SqlFailureClassifier.classifyCommitFailure(kind.dialect(), sql), thrown, kind)
           : classifyFailure(phase, thrown, kind);
     }
   }
@@ -754,29 +755,31 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       if (fatal != null) {
         return new AttemptFailure(
             TransactionPhase.HANDLER,
-            SqlFailureKind.classify(databaseInfo.dialect(), fatal),
+            SqlFailureClassifier.classify(databaseInfo.dialect(), fatal),
             thrown,
             databaseInfo);
       }
       boolean ours =
           manager != null
-              || SqlFailureKind.findSqlException(thrown)
+              || SqlFailureClassifier.findSqlException(thrown)
                   .filter(guardedConnection::isLastFailure)
                   .isPresent();
       AttemptFailure failure =
           ours
               ? classifyFailure(TransactionPhase.HANDLER, thrown, databaseInfo)
               : new AttemptFailure(
-                  TransactionPhase.HANDLER, SqlFailureKind.OTHER, thrown, databaseInfo);
+                  TransactionPhase.HANDLER, DatabaseFailureKind.OTHER, thrown, databaseInfo);
       // An SQL state shows that the database has answered. A pool may close an intact
       // connection after such an error.
       boolean answered =
           ours
-              && SqlFailureKind.findSqlException(thrown).map(SQLException::getSQLState).isPresent();
-      return failure.kind == SqlFailureKind.OTHER && !answered && isConnectionBroken()
+              && SqlFailureClassifier.findSqlException(thrown)
+                  .map(SQLException::getSQLState)
+                  .isPresent();
+      return failure.kind == DatabaseFailureKind.OTHER && !answered && isConnectionBroken()
           ? new AttemptFailure(
               TransactionPhase.HANDLER,
-              SqlFailureKind.CONNECTION_BROKEN,
+              DatabaseFailureKind.CONNECTION_BROKEN,
               brokenConnectionError(thrown),
               databaseInfo)
           : failure;
@@ -814,8 +817,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       } catch (TransactionIntegrityCheck.Ended ended) {
         // The transaction may have ended by a commit, which a retry would not notice without a
         // row for the message.
-        SqlFailureKind meaning =
-            hasMessageRecordRow ? SqlFailureKind.CONFLICT : SqlFailureKind.OTHER;
+        DatabaseFailureKind meaning =
+            hasMessageRecordRow ? DatabaseFailureKind.CONFLICT : DatabaseFailureKind.OTHER;
         return new AttemptFailure(TransactionPhase.HANDLER, meaning, ended, databaseInfo);
       } catch (SQLException | RuntimeException failure) {
         return classifyFailure(TransactionPhase.HANDLER, failure, databaseInfo);
@@ -825,12 +828,12 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
 
   private static AttemptFailure classifyFailure(
       TransactionPhase phase, Throwable failure, @Nullable DatabaseInfo databaseInfo) {
-    SqlFailureKind meaning =
+    DatabaseFailureKind meaning =
         databaseInfo == null
-            ? SqlFailureKind.OTHER
-            : SqlFailureKind.findSqlException(failure)
-                .map(sql -> SqlFailureKind.classify(databaseInfo.dialect(), sql))
-                .orElse(SqlFailureKind.OTHER);
+            ? DatabaseFailureKind.OTHER
+            : SqlFailureClassifier.findSqlException(failure)
+                .map(sql -> SqlFailureClassifier.classify(databaseInfo.dialect(), sql))
+                .orElse(DatabaseFailureKind.OTHER);
     return new AttemptFailure(phase, meaning, failure, databaseInfo);
   }
 }

@@ -10,7 +10,7 @@ import io.bowline.engine.store.HandlerCallContext;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
@@ -90,8 +90,8 @@ final class TransactionConflictTracker {
   static boolean isSerializationFailure(Dialect dialect, Throwable failure) {
     return CauseChain.of(failure).stream()
         .flatMap(TransactionConflictTracker::withXaBranchFailures)
-        .flatMap(one -> SqlFailureKind.findSqlException(one).stream())
-        .flatMap(sql -> SqlFailureKind.chainedFailures(sql).stream())
+        .flatMap(one -> SqlFailureClassifier.findSqlException(one).stream())
+        .flatMap(sql -> SqlFailureClassifier.chainedFailures(sql).stream())
         .anyMatch(dialect::isSerializationFailure);
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.jta;
 
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -30,7 +30,7 @@ public final class JtaEnlistmentCheck {
       connection.rollback();
       return false;
     } catch (SQLException refused) {
-      if (SqlFailureKind.isConnectionBroken(refused)) {
+      if (SqlFailureClassifier.isConnectionBroken(refused)) {
         throw refused;
       }
       poolIsKnownToEnlist = true;

@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.jta;
 
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import jakarta.transaction.HeuristicMixedException;
 import jakarta.transaction.RollbackException;
 import jakarta.transaction.Status;
@@ -197,9 +197,9 @@ public final class JtaTransactions implements ManagedTransactions {
   private static Exception exposeSuppressedSqlFailure(RollbackException failure) {
     Optional<SQLException> suppressed =
         Arrays.stream(failure.getSuppressed())
-            .flatMap(one -> SqlFailureKind.findSqlException(one).stream())
+            .flatMap(one -> SqlFailureClassifier.findSqlException(one).stream())
             .findFirst();
-    if (suppressed.isEmpty() || SqlFailureKind.findSqlException(failure).isPresent()) {
+    if (suppressed.isEmpty() || SqlFailureClassifier.findSqlException(failure).isPresent()) {
       return failure;
     }
     SQLException sql = suppressed.get();

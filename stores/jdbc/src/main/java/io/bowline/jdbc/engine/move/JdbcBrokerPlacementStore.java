@@ -7,7 +7,7 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.jdbc.engine.tables.JdbcDatabaseInspector;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
@@ -125,8 +125,8 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
     try {
       return transactions.run(description, work);
     } catch (JdbcStoreException failure) {
-      if (SqlFailureKind.findSqlException(failure)
-          .filter(SqlFailureKind::isAccessDenied)
+      if (SqlFailureClassifier.findSqlException(failure)
+          .filter(SqlFailureClassifier::isAccessDenied)
           .isEmpty()) {
         throw failure;
       }

@@ -13,7 +13,7 @@ import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.ManagedTransactionGuard;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
 import io.bowline.message.Message;
@@ -124,13 +124,13 @@ public final class OutboxTransactionRunner {
     }
 
     boolean canRetry(Exception failure, boolean withinRetryWindow) {
-      if (SqlFailureKind.findSqlException(failure)
+      if (SqlFailureClassifier.findSqlException(failure)
           .filter(LockWaitTimeout.Exceeded.class::isInstance)
           .isPresent()) {
         return false;
       }
       return Optional.ofNullable(transactionCheck.fatalFailure())
-          .or(() -> SqlFailureKind.findSqlException(failure))
+          .or(() -> SqlFailureClassifier.findSqlException(failure))
           .filter(
               cause ->
                   dialect.isConflict(cause)
@@ -221,7 +221,7 @@ public final class OutboxTransactionRunner {
     try {
       return new OutboxRowInserter(transaction, outbox).exists(message);
     } catch (SQLException failure) {
-      if (settings.schedulingEnabled() && SqlFailureKind.isAccessDenied(failure)) {
+      if (settings.schedulingEnabled() && SqlFailureClassifier.isAccessDenied(failure)) {
         return false; // the account may have the right to schedule, but not to read the outbox
       }
       throw failure;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -84,7 +85,7 @@ public final class CallerTransactionGuard {
       connection.commit();
       return false;
     } catch (SQLException refused) {
-      if (SqlFailureKind.classify(dialect, refused) != SqlFailureKind.OTHER) {
+      if (SqlFailureClassifier.classify(dialect, refused) != DatabaseFailureKind.OTHER) {
         throw refused;
       }
       throw new IllegalStateException(

@@ -180,7 +180,7 @@ public final class JdbcTransactionRunner {
         + " (SQLState "
         + failure.getSQLState()
         + ")"
-        + SqlFailureKind.adviceFor(failure);
+        + SqlFailureClassifier.adviceFor(failure);
   }
 
   private <T> T runAttempt(
@@ -239,7 +239,7 @@ public final class JdbcTransactionRunner {
   }
 
   private static boolean isReadOnly(Dialect dialect, Throwable failure) {
-    return SqlFailureKind.findSqlException(failure).filter(dialect::isReadOnly).isPresent();
+    return SqlFailureClassifier.findSqlException(failure).filter(dialect::isReadOnly).isPresent();
   }
 
   private boolean tryAcquireConnectionDiscardPermit() {

@@ -37,7 +37,7 @@ public record RequiredTable(String name, String columns, SchemaScript script) {
           || dialect.isUnableToWrite(failure)) {
         throw failure; // the failure is not about the table
       }
-      boolean denied = SqlFailureKind.isAccessDenied(failure);
+      boolean denied = SqlFailureClassifier.isAccessDenied(failure);
       String advice =
           denied
               ? "grant the rights that docs/operation/stores.md lists"
@@ -50,7 +50,7 @@ public record RequiredTable(String name, String columns, SchemaScript script) {
           denied ? message : message + SCRIPT_LOCATION_ADVICE,
           name,
           advice,
-          SqlFailureKind.isMissingTable(failure),
+          SqlFailureClassifier.isMissingTable(failure),
           failure);
     }
   }

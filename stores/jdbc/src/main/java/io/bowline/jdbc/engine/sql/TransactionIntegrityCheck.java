@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -140,10 +141,11 @@ public final class TransactionIntegrityCheck {
       observedFailure = thrown;
     }
     mustCheckForRollback |= !dialect.failureEndsTransaction();
-    for (SQLException one : SqlFailureKind.chainedFailures(thrown)) {
-      SqlFailureKind kind = SqlFailureKind.classify(dialect, one);
+    for (SQLException one : SqlFailureClassifier.chainedFailures(thrown)) {
+      DatabaseFailureKind kind = SqlFailureClassifier.classify(dialect, one);
       if (fatalFailure == null
-          && (kind == SqlFailureKind.CONFLICT || kind == SqlFailureKind.CONNECTION_BROKEN)) {
+          && (kind == DatabaseFailureKind.CONFLICT
+              || kind == DatabaseFailureKind.CONNECTION_BROKEN)) {
         fatalFailure = one;
         hasSavepointSinceFatalFailure = false;
       }
@@ -187,7 +189,8 @@ public final class TransactionIntegrityCheck {
             + " exception and continued"
             + CAUGHT_FAILURE_ADVICE
             + describeCause(cause);
-    return cause == null || SqlFailureKind.classify(dialect, cause) == SqlFailureKind.OTHER
+    return cause == null
+            || SqlFailureClassifier.classify(dialect, cause) == DatabaseFailureKind.OTHER
         ? new SQLTransactionRollbackException(message, ROLLED_BACK_SQL_STATE, cause)
         : new SQLTransactionRollbackException(
             message, cause.getSQLState(), cause.getErrorCode(), cause);

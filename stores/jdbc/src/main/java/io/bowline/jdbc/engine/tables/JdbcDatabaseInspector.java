@@ -10,7 +10,7 @@ import io.bowline.jdbc.engine.retry.JdbcRetryKeyAdmin;
 import io.bowline.jdbc.engine.retry.RetryQueueRows;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -101,8 +101,8 @@ public final class JdbcDatabaseInspector implements DatabaseInspector {
     try {
       return transactions.run(description, query);
     } catch (JdbcStoreException failure) {
-      if (SqlFailureKind.findSqlException(failure)
-          .filter(SqlFailureKind::isMissingTable)
+      if (SqlFailureClassifier.findSqlException(failure)
+          .filter(SqlFailureClassifier::isMissingTable)
           .isPresent()) {
         return List.of();
       }

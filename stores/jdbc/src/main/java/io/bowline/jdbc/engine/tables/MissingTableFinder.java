@@ -5,7 +5,7 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.SchemaScript;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
@@ -32,8 +32,8 @@ public final class MissingTableFinder {
         transactions.run(
             "Finding " + table, t -> t.queryLong("select 1 from " + table + " where 1 = 0"));
       } catch (JdbcStoreException failure) {
-        if (SqlFailureKind.findSqlException(failure)
-            .filter(SqlFailureKind::isMissingTable)
+        if (SqlFailureClassifier.findSqlException(failure)
+            .filter(SqlFailureClassifier::isMissingTable)
             .isEmpty()) {
           throw failure;
         }

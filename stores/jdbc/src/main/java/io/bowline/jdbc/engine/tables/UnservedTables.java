@@ -7,7 +7,7 @@ import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.tables.OutboxTableLocator.TableLocation;
 import java.sql.SQLException;
@@ -128,7 +128,7 @@ public final class UnservedTables {
           : RelayPresence.NONE;
     } catch (SQLException failure) {
       if (transaction.dialect().failureEndsTransaction()
-          || !SqlFailureKind.isAccessDenied(failure)) {
+          || !SqlFailureClassifier.isAccessDenied(failure)) {
         throw failure;
       }
       return RelayPresence.UNKNOWN;

@@ -8,9 +8,10 @@ import static io.bowline.engine.store.InboxFailureAction.THROW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.engine.store.InboxFailureAction;
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.time.Duration;
@@ -23,26 +24,26 @@ final class InboxFailureActionTest {
   private static final Duration SOON = Duration.ofMillis(5);
   private static final Duration LATE = InboxFailureAction.RETRY_WINDOW;
 
-  private static InboxFailureAction first(TransactionPhase phase, SqlFailureKind kind) {
-    return InboxFailureAction.of(phase, kind.toVerdictCause(), 1, SOON);
+  private static InboxFailureAction first(TransactionPhase phase, DatabaseFailureKind kind) {
+    return InboxFailureAction.of(phase, kind, 1, SOON);
   }
 
   @ParameterizedTest
   @EnumSource
-  void withoutAConnectionTheMessageWaits(SqlFailureKind kind) {
+  void withoutAConnectionTheMessageWaits(DatabaseFailureKind kind) {
     assertEquals(POSTPONE, first(TransactionPhase.CONNECT, kind));
   }
 
   /** No message fares better then, and none must die of it. */
   @ParameterizedTest
   @EnumSource
-  void aFailureBeforeTheHandlerUsesNoAttempt(SqlFailureKind kind) {
+  void aFailureBeforeTheHandlerUsesNoAttempt(DatabaseFailureKind kind) {
     for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
       InboxFailureAction verdict =
-          InboxFailureAction.of(
-              TransactionPhase.BEFORE_HANDLER, kind.toVerdictCause(), attempt, LATE);
+          InboxFailureAction.of(TransactionPhase.BEFORE_HANDLER, kind, attempt, LATE);
       assertEquals(
-          attempt == 1 && kind == SqlFailureKind.CONNECTION_BROKEN ? REPEAT : POSTPONE, verdict);
+          attempt == 1 && kind == DatabaseFailureKind.CONNECTION_BROKEN ? REPEAT : POSTPONE,
+          verdict);
     }
   }
 
@@ -51,14 +52,10 @@ final class InboxFailureActionTest {
   void aLostConflictIsRetriedABoundedNumberOfTimes(TransactionPhase phase) {
     InboxFailureAction end = phase == TransactionPhase.BEFORE_HANDLER ? POSTPONE : THROW;
     assertEquals(
-        REPEAT,
-        InboxFailureAction.of(
-            phase, SqlFailureKind.CONFLICT.toVerdictCause(), MAX_ATTEMPTS - 1, SOON));
+        REPEAT, InboxFailureAction.of(phase, DatabaseFailureKind.CONFLICT, MAX_ATTEMPTS - 1, SOON));
     assertEquals(
-        end,
-        InboxFailureAction.of(phase, SqlFailureKind.CONFLICT.toVerdictCause(), MAX_ATTEMPTS, SOON));
-    assertEquals(
-        end, InboxFailureAction.of(phase, SqlFailureKind.CONFLICT.toVerdictCause(), 2, LATE));
+        end, InboxFailureAction.of(phase, DatabaseFailureKind.CONFLICT, MAX_ATTEMPTS, SOON));
+    assertEquals(end, InboxFailureAction.of(phase, DatabaseFailureKind.CONFLICT, 2, LATE));
   }
 
   @ParameterizedTest
@@ -68,30 +65,27 @@ final class InboxFailureActionTest {
     assertEquals(
         REPEAT,
         InboxFailureAction.of(
-            phase, SqlFailureKind.CONNECTION_BROKEN.toVerdictCause(), 1, Duration.ofHours(1)));
+            phase, DatabaseFailureKind.CONNECTION_BROKEN, 1, Duration.ofHours(1)));
     assertEquals(
         REPEAT,
         InboxFailureAction.of(
-            phase, SqlFailureKind.CONNECTION_BROKEN.toVerdictCause(), MAX_ATTEMPTS - 1, SOON));
+            phase, DatabaseFailureKind.CONNECTION_BROKEN, MAX_ATTEMPTS - 1, SOON));
+    assertEquals(end, InboxFailureAction.of(phase, DatabaseFailureKind.CONNECTION_BROKEN, 2, LATE));
     assertEquals(
         end,
-        InboxFailureAction.of(phase, SqlFailureKind.CONNECTION_BROKEN.toVerdictCause(), 2, LATE));
-    assertEquals(
-        end,
-        InboxFailureAction.of(
-            phase, SqlFailureKind.CONNECTION_BROKEN.toVerdictCause(), MAX_ATTEMPTS, SOON));
+        InboxFailureAction.of(phase, DatabaseFailureKind.CONNECTION_BROKEN, MAX_ATTEMPTS, SOON));
   }
 
   @Test
   void aDatabaseThatCannotWritePostpones() {
-    assertEquals(POSTPONE, first(TransactionPhase.HANDLER, SqlFailureKind.UNABLE_TO_WRITE));
-    assertEquals(POSTPONE, first(TransactionPhase.COMMIT, SqlFailureKind.UNABLE_TO_WRITE));
+    assertEquals(POSTPONE, first(TransactionPhase.HANDLER, DatabaseFailureKind.UNABLE_TO_WRITE));
+    assertEquals(POSTPONE, first(TransactionPhase.COMMIT, DatabaseFailureKind.UNABLE_TO_WRITE));
   }
 
   @Test
   void aHandlersOwnFailureIsThrown() {
-    assertEquals(THROW, first(TransactionPhase.HANDLER, SqlFailureKind.OTHER));
-    assertEquals(THROW, first(TransactionPhase.COMMIT, SqlFailureKind.OTHER));
+    assertEquals(THROW, first(TransactionPhase.HANDLER, DatabaseFailureKind.OTHER));
+    assertEquals(THROW, first(TransactionPhase.COMMIT, DatabaseFailureKind.OTHER));
   }
 
   /** A deferred constraint, a transaction that had failed: not done, and the handler's doing. */
@@ -103,9 +97,9 @@ final class InboxFailureActionTest {
     "53100, UNABLE_TO_WRITE",
     "08006, CONNECTION_BROKEN"
   })
-  void aCommitThatWasRefusedWasNotDone(String state, SqlFailureKind kind) {
+  void aCommitThatWasRefusedWasNotDone(String state, DatabaseFailureKind kind) {
     SQLException failure = new SQLException("a test", state);
-    assertEquals(kind, SqlFailureKind.classifyCommitFailure(Dialects.POSTGRESQL, failure));
+    assertEquals(kind, SqlFailureClassifier.classifyCommitFailure(Dialects.POSTGRESQL, failure));
   }
 
   /** A deferred trigger, or a statement that a transaction manager runs at the commit. */
@@ -114,7 +108,8 @@ final class InboxFailureActionTest {
   void aStatementThatFailsInTheCommitIsTheHandlers(String state) {
     SQLException failure = new SQLException("a test", state);
     assertEquals(
-        SqlFailureKind.OTHER, SqlFailureKind.classifyCommitFailure(Dialects.POSTGRESQL, failure));
+        DatabaseFailureKind.OTHER,
+        SqlFailureClassifier.classifyCommitFailure(Dialects.POSTGRESQL, failure));
   }
 
   @Test
@@ -122,11 +117,12 @@ final class InboxFailureActionTest {
     for (String state : new String[] {"HY000", "57014", "XX000", ""}) {
       SQLException failure = new SQLException("a test", state);
       assertEquals(
-          SqlFailureKind.CONNECTION_BROKEN,
-          SqlFailureKind.classifyCommitFailure(Dialects.POSTGRESQL, failure));
+          DatabaseFailureKind.CONNECTION_BROKEN,
+          SqlFailureClassifier.classifyCommitFailure(Dialects.POSTGRESQL, failure));
     }
     assertEquals(
-        SqlFailureKind.CONNECTION_BROKEN,
-        SqlFailureKind.classifyCommitFailure(Dialects.H2, new SQLRecoverableException("a test")));
+        DatabaseFailureKind.CONNECTION_BROKEN,
+        SqlFailureClassifier.classifyCommitFailure(
+            Dialects.H2, new SQLRecoverableException("a test")));
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.sql;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.util.Optional;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class SqlFailureKindTest {
+final class SqlFailureClassifierTest {
 
   @ParameterizedTest
   @CsvSource({
@@ -43,25 +44,28 @@ final class SqlFailureKindTest {
     "postgresql, '', 0, OTHER"
   })
   void aFailureSaysWhatBecameOfItsTransaction(
-      String dialect, String state, int code, SqlFailureKind kind) {
+      String dialect, String state, int code, DatabaseFailureKind kind) {
     Dialect of =
         Dialects.all().stream().filter(one -> one.name().equals(dialect)).findFirst().orElseThrow();
-    assertEquals(kind, SqlFailureKind.classify(of, new SQLException("a test", state, code)));
+    assertEquals(kind, SqlFailureClassifier.classify(of, new SQLException("a test", state, code)));
   }
 
   @Test
   void aFailureWithoutStateIsReadByItsClass() {
     SQLException broken = new SQLNonTransientConnectionException("a test");
-    assertEquals(SqlFailureKind.CONNECTION_BROKEN, SqlFailureKind.classify(Dialects.MYSQL, broken));
+    assertEquals(
+        DatabaseFailureKind.CONNECTION_BROKEN,
+        SqlFailureClassifier.classify(Dialects.MYSQL, broken));
   }
 
   @Test
   void itIsFoundAmongCauses() {
     SQLException failure = new SQLException("a test");
     Exception wrapped = new IllegalStateException(new RuntimeException(failure));
-    assertSame(failure, SqlFailureKind.findSqlException(wrapped).orElseThrow());
+    assertSame(failure, SqlFailureClassifier.findSqlException(wrapped).orElseThrow());
     assertEquals(
-        Optional.empty(), SqlFailureKind.findSqlException(new IllegalStateException("a test")));
+        Optional.empty(),
+        SqlFailureClassifier.findSqlException(new IllegalStateException("a test")));
   }
 
   @Test
@@ -69,6 +73,6 @@ final class SqlFailureKindTest {
     RuntimeException one = new RuntimeException("a test");
     RuntimeException other = new RuntimeException(one);
     one.initCause(other);
-    assertEquals(Optional.empty(), SqlFailureKind.findSqlException(one));
+    assertEquals(Optional.empty(), SqlFailureClassifier.findSqlException(one));
   }
 }

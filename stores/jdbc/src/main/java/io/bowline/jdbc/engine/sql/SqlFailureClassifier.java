@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.sql;
 
 import io.bowline.engine.CauseChain;
-import io.bowline.engine.store.InboxFailureAction;
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
@@ -13,17 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What a database failure means for its transaction. Pure. */
-public enum SqlFailureKind {
-  /** The transaction lost against another one: serialization failure, deadlock, lock timeout. */
-  CONFLICT,
-  /** The connection is broken, or the server is shutting down. */
-  CONNECTION_BROKEN,
-  /** The database cannot write at all: disk full, read-only. */
-  UNABLE_TO_WRITE,
-  /** Anything else: the statement itself failed. */
-  OTHER;
-
+/** Finds out what a failure of a database means, such as for its transaction. Pure. */
+public final class SqlFailureClassifier {
   /**
    * Classes of SQL states that leave the result of a commit open: general errors, interruptions,
    * and faults of the server. Any other names what is wrong with the handler's changes, as found by
@@ -40,15 +31,19 @@ public enum SqlFailureKind {
   /** The codes of a missing right: two of MariaDB and MySQL, and that of H2. */
   private static final Set<Integer> ACCESS_DENIED_CODES = Set.of(1142, 1143, 90_096);
 
+  private SqlFailureClassifier() {}
+
   /** Classifies a failure of a database. */
-  public static SqlFailureKind classify(Dialect dialect, SQLException failure) {
+  public static DatabaseFailureKind classify(Dialect dialect, SQLException failure) {
     if (dialect.isConflict(failure)) {
-      return CONFLICT;
+      return DatabaseFailureKind.CONFLICT;
     }
     if (dialect.isConnectionBroken(failure) || isStandardConnectionFailure(failure)) {
-      return CONNECTION_BROKEN;
+      return DatabaseFailureKind.CONNECTION_BROKEN;
     }
-    return dialect.isUnableToWrite(failure) ? UNABLE_TO_WRITE : OTHER;
+    return dialect.isUnableToWrite(failure)
+        ? DatabaseFailureKind.UNABLE_TO_WRITE
+        : DatabaseFailureKind.OTHER;
   }
 
   /** Whether a connection has failed, to a database of any kind. */
@@ -118,7 +113,7 @@ public enum SqlFailureKind {
    */
   public static String adviceFor(Throwable failure) {
     return findSqlException(failure).stream()
-        .flatMap(sql -> Dialects.all().stream().map(dialect -> dialect.adviceFor(sql)))
+        .flatMap(cause -> Dialects.all().stream().map(dialect -> dialect.adviceFor(cause)))
         .collect(Collectors.joining());
   }
 
@@ -126,18 +121,15 @@ public enum SqlFailureKind {
    * Classifies a failed commit. Unless the database refused it because of the handler's changes, it
    * may have succeeded, as after a broken connection.
    */
-  public static SqlFailureKind classifyCommitFailure(Dialect dialect, SQLException failure) {
-    SqlFailureKind kind = classify(dialect, failure);
+  public static DatabaseFailureKind classifyCommitFailure(Dialect dialect, SQLException failure) {
+    DatabaseFailureKind kind = classify(dialect, failure);
     String state = failure.getSQLState();
     boolean refused =
         state != null
             && state.length() > 1
             && !UNCERTAIN_COMMIT_STATE_CLASSES.contains(state.substring(0, 2));
-    return kind == OTHER && !refused ? CONNECTION_BROKEN : kind;
-  }
-
-  /** Names this failure in the terms that the inboxes of all databases share. */
-  public InboxFailureAction.DatabaseFailureKind toVerdictCause() {
-    return InboxFailureAction.DatabaseFailureKind.valueOf(name());
+    return kind == DatabaseFailureKind.OTHER && !refused
+        ? DatabaseFailureKind.CONNECTION_BROKEN
+        : kind;
   }
 }
