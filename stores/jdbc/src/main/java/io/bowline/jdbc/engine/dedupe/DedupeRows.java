@@ -84,7 +84,6 @@ public final class DedupeRows {
    */
   private boolean insertIfAbsent(Claim claim, int state, long offsetFromNowMillis)
       throws SQLException {
-
     String insert =
         "insert into %s (%s) values (?, ?, ?, ?, ?, ?, %s + ?)"
             .formatted(TABLE_NAME, COLUMNS, nowMillisSql);
@@ -121,8 +120,8 @@ public final class DedupeRows {
         select,
         row -> {
           boolean done = row.getInt(1) == STATE_DONE;
-          long until = done ? row.getLong(4) % TIME_COLUMN_RANGE_PER_GROUP : row.getLong(4);
-          return new DedupeRow(done, row.getLong(2), row.getString(3), until);
+          long timeMillis = done ? row.getLong(4) % TIME_COLUMN_RANGE_PER_GROUP : row.getLong(4);
+          return new DedupeRow(done, row.getLong(2), row.getString(3), timeMillis);
         },
         rowKey(message));
   }
@@ -139,9 +138,10 @@ public final class DedupeRows {
    * describes.
    */
   public void shortenOverlongLease(DedupeKey message, DedupeRow found) throws SQLException {
-    long longest = LeaseOwnerCodec.latestEndMillis(found.claimToken, found.leaseLeftMillis, 0);
-    if (!found.done && longest < found.leaseLeftMillis) {
-      transaction.update(setLeaseSql(), longest, rowKey(message), found.claimToken);
+    long maxLeaseLeftMillis =
+        LeaseOwnerCodec.latestEndMillis(found.claimToken, found.leaseLeftMillis, 0);
+    if (!found.done && maxLeaseLeftMillis < found.leaseLeftMillis) {
+      transaction.update(setLeaseSql(), maxLeaseLeftMillis, rowKey(message), found.claimToken);
     }
   }
 
@@ -162,12 +162,13 @@ public final class DedupeRows {
     String update =
         "update %s set done = 1, until_at = %s + ? where message_key = ? and token = ?"
             .formatted(TABLE_NAME, nowMillisSql);
-    long range = timeColumnOffsetOfGroup(claim.message().topic(), claim.message().group());
-    boolean ours = transaction.update(update, range, rowKey(claim.message()), claim.token()) == 1;
-    if (!ours) {
-      insertIfAbsent(claim, STATE_DONE, range);
+    long groupOffset = timeColumnOffsetOfGroup(claim.message().topic(), claim.message().group());
+    boolean ownsClaim =
+        transaction.update(update, groupOffset, rowKey(claim.message()), claim.token()) == 1;
+    if (!ownsClaim) {
+      insertIfAbsent(claim, STATE_DONE, groupOffset);
     }
-    return ours;
+    return ownsClaim;
   }
 
   public void release(Claim claim) throws SQLException {

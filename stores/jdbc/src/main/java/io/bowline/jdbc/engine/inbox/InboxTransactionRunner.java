@@ -59,7 +59,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   private final JdbcTransactionRunner transactions;
   private final String descriptionInErrors;
   private final Duration handlerTimeout;
-  private final TransactionTimeouts timeLimits;
+  private final TransactionTimeouts timeouts;
   private final @Nullable ManagedTransactions manager;
   private final TransactionConflictTracker conflicts = new TransactionConflictTracker();
   private final LongAdder duplicateCount = new LongAdder();
@@ -142,7 +142,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     this.descriptionInErrors = descriptionInErrors;
     this.manager = manager;
     this.handlerTimeout = handlerTimeout;
-    this.timeLimits = TransactionTimeouts.ofHandler(handlerTimeout);
+    this.timeouts = TransactionTimeouts.ofHandler(handlerTimeout);
   }
 
   @Override
@@ -189,7 +189,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       probe();
       if (manager instanceof JakartaTransactions) {
         // An empty transaction refuses a pool that is not enlisted.
-        manager.run(timeLimits.networkTimeout(), connection -> {});
+        manager.run(timeouts.networkTimeout(), connection -> {});
       }
       return Optional.empty();
     } catch (UnsafeDatabase | UnsupportedDatabase unsafe) {
@@ -203,7 +203,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
    * but not here.
    */
   @Override
-  public boolean couldOutageExplainStall(StalledConsumerState standstill) {
+  public boolean couldOutageExplainStall(StalledConsumerState stall) {
     return runningHandlers.get() == 0;
   }
 
@@ -222,7 +222,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       List<Received> messages, MessageRecorder messageRecorder, NewMessageHandler work)
       throws Exception {
     ProcessingTask task = new ProcessingTask(messages, messageRecorder, work);
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
       AttemptFailure failure = runAttempt(task);
       if (failure == null) {
@@ -233,12 +233,12 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         failTimedOutCallUnlessRecorded(task, failure, attempt);
         return;
       }
-      Duration since = Duration.ofNanos(System.nanoTime() - begun);
+      Duration sinceFirstAttempt = Duration.ofNanos(System.nanoTime() - startNanos);
       if (isConflict(failure)) {
-        pauseBeforeRetryOrThrow(messages, failure, attempt, since);
+        pauseBeforeRetryOrThrow(messages, failure, attempt, sinceFirstAttempt);
         continue;
       }
-      switch (InboxFailureAction.of(failure.phase, failure.kind, attempt, since)) {
+      switch (InboxFailureAction.of(failure.phase, failure.kind, attempt, sinceFirstAttempt)) {
         case REPEAT ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
         case POSTPONE -> throw toPostponed(failure, attempt);
@@ -315,7 +315,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
    */
   private void failTimedOutCallUnlessRecorded(
       ProcessingTask task, AttemptFailure timeoutFailure, int attempt) throws SQLTimeoutException {
-    SQLTimeoutException late =
+    SQLTimeoutException timeoutError =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
                  + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
@@ -325,43 +325,43 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
                     describeMessages(task.messages),
                     handlerTimeout.toMillis()),
             timeoutFailure.thrown);
-    NewMessageHandler unrecorded =
-        (fresh, connection) -> {
-          throw late;
+    NewMessageHandler failIfNotRecorded =
+        (newMessages, connection) -> {
+          throw timeoutError;
         };
-    AttemptFailure check =
-        runAttempt(new ProcessingTask(task.messages, task.messageRecorder, unrecorded));
-    if (check == null) {
+    AttemptFailure checkFailure =
+        runAttempt(new ProcessingTask(task.messages, task.messageRecorder, failIfNotRecorded));
+    if (checkFailure == null) {
       return;
     }
     // A statement that was cut off may still run in the server, and keep the record locked.
-    boolean locked =
+    boolean recordStillLocked =
         timeoutFailure.phase == TransactionPhase.HANDLER
-            && check.phase == TransactionPhase.BEFORE_HANDLER
-            && (check.kind == DatabaseFailureKind.CONFLICT
-                || check.thrown instanceof SQLTimeoutException);
-    if (check.phase == TransactionPhase.HANDLER || locked) {
-      throw late;
+            && checkFailure.phase == TransactionPhase.BEFORE_HANDLER
+            && (checkFailure.kind == DatabaseFailureKind.CONFLICT
+                || checkFailure.thrown instanceof SQLTimeoutException);
+    if (checkFailure.phase == TransactionPhase.HANDLER || recordStillLocked) {
+      throw timeoutError;
     }
-    throw toPostponed(check, attempt + 1);
+    throw toPostponed(checkFailure, attempt + 1);
   }
 
   private Postponed toPostponed(AttemptFailure failure, int attempt) {
-    String what =
+    String problem =
         switch (failure.phase) {
           case CONNECT -> "the data source returned no connection";
           case BEFORE_HANDLER -> "the message could not be recorded";
           case HANDLER -> "the database failed during the handler";
           case COMMIT -> "the commit failed, or its answer did not arrive";
         };
-    String place =
+    String address =
         failure.databaseInfo == null ? "the database" : failure.databaseInfo.redactedAddress();
     return new Postponed(
         "%s at %s: %s, attempt %d of at most %d: %s"
             .formatted(
                 descriptionInErrors,
-                place,
-                what,
+                address,
+                problem,
                 attempt,
                 InboxFailureAction.MAX_ATTEMPTS,
                 failure.thrown.getMessage() + SqlFailureClassifier.adviceFor(failure.thrown)),
@@ -388,15 +388,15 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     }
     BorrowedConnection borrowed;
     try {
-      borrowed = transactions.beginOn(connection, timeLimits);
+      borrowed = transactions.beginOn(connection, timeouts);
     } catch (SQLException | RuntimeException failure) {
       return classifyFailure(
           TransactionPhase.BEFORE_HANDLER, failure, transactions.cachedDatabaseInfo());
     }
-    DatabaseInfo kind = Objects.requireNonNull(transactions.cachedDatabaseInfo());
+    DatabaseInfo databaseInfo = Objects.requireNonNull(transactions.cachedDatabaseInfo());
     try {
       AttemptFailure failure =
-          recordHandleAndCommit(connection, borrowed.transaction(), kind, task);
+          recordHandleAndCommit(connection, borrowed.transaction(), databaseInfo, task);
       if (failure != null) {
         transactions.rollBackAfterFailure(borrowed, failure.thrown);
       }
@@ -414,19 +414,19 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       Transaction transaction,
       DatabaseInfo databaseInfo,
       ProcessingTask task) {
-    List<Received> fresh;
+    List<Received> newMessages;
     try {
-      fresh = recordMessages(transaction, task);
+      newMessages = recordMessages(transaction, task);
     } catch (SQLException | RuntimeException failure) {
       return classifyFailure(TransactionPhase.BEFORE_HANDLER, failure, databaseInfo);
     }
-    int skipped = task.messages.size() - fresh.size();
-    if (fresh.isEmpty()) {
+    int skipped = task.messages.size() - newMessages.size();
+    if (newMessages.isEmpty()) {
       HandlerCallContext.recordHandlerSkipped();
       return commit(connection, databaseInfo, skipped);
     }
     HandlerInvocation call =
-        new HandlerInvocation(connection, databaseInfo, fresh, task, NoRollbackEvidence.NONE);
+        new HandlerInvocation(connection, databaseInfo, newMessages, task, NoRollbackEvidence.NONE);
     AttemptFailure failure = call.callHandler();
     failure = failure == null ? call.verifyTransaction() : failure;
     failure = failure == null ? commit(connection, databaseInfo, skipped) : failure;
@@ -437,10 +437,10 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       Connection connection, DatabaseInfo databaseInfo, int skippedDuplicates) {
     try {
       connection.commit();
-    } catch (SQLException uncertain) {
-      DatabaseFailureKind meaning =
-          SqlFailureClassifier.classifyCommitFailure(databaseInfo.dialect(), uncertain);
-      return new AttemptFailure(TransactionPhase.COMMIT, meaning, uncertain, databaseInfo);
+    } catch (SQLException failure) {
+      DatabaseFailureKind kind =
+          SqlFailureClassifier.classifyCommitFailure(databaseInfo.dialect(), failure);
+      return new AttemptFailure(TransactionPhase.COMMIT, kind, failure, databaseInfo);
     }
     duplicateCount.add(skippedDuplicates);
     return null;
@@ -449,17 +449,20 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   /** Records the messages. That waits for another transaction that has recorded one of them. */
   private static List<Received> recordMessages(Transaction transaction, ProcessingTask task)
       throws SQLException {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     try {
       transaction.requireDurableCommit(); // the message is acknowledged after this commit
-      List<Received> fresh =
+      List<Received> newMessages =
           task.messageRecorder.recordAndReturnNewMessages(transaction, task.messages);
       // Recording the messages may have needed no statement.
       transaction.flushDeferredStatements();
-      return fresh;
+      return newMessages;
     } catch (SQLException failure) {
       if (!LockWaitTimeout.isTimeout(
-          transaction.dialect(), failure, begun, JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS)) {
+          transaction.dialect(),
+          failure,
+          startNanos,
+          JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS)) {
         throw failure;
       }
       throw new SQLTimeoutException(
@@ -478,27 +481,31 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   private static String describeMessages(List<Received> messages) {
     return RowKey.summarizeNames(
         messages.stream()
-            .map(one -> "message " + one.id() + one.key().map(key -> " of key " + key).orElse(""))
+            .map(
+                message ->
+                    "message "
+                        + message.id()
+                        + message.key().map(key -> " of key " + key).orElse(""))
             .toList());
   }
 
   private @Nullable AttemptFailure runManagedTransaction(
       ManagedTransactions transactionManager, ProcessingTask task) {
-    ManagedAttempt work = new ManagedAttempt(transactionManager, task);
+    ManagedAttempt attempt = new ManagedAttempt(transactionManager, task);
     try {
       ManagedTransactionGuard.runInTransaction(
-          transactionManager, timeLimits.networkTimeout(), work);
+          transactionManager, timeouts.networkTimeout(), attempt);
       if (!transactionManager.isConformant()) {
-        work.requireCommitted();
+        attempt.requireCommitted();
       }
-      duplicateCount.add((long) task.messages.size() - work.newMessages.size());
-      if (work.newMessages.isEmpty()) {
+      duplicateCount.add((long) task.messages.size() - attempt.newMessages.size());
+      if (attempt.newMessages.isEmpty()) {
         HandlerCallContext.recordHandlerSkipped();
       }
       return null;
     } catch (Throwable thrown) { // the manager may throw whatever a handler throws
-      AttemptFailure failure = work.classifyThrown(thrown);
-      return work.handlerCall == null ? failure : work.handlerCall.withObservations(failure);
+      AttemptFailure failure = attempt.classifyThrown(thrown);
+      return attempt.handlerCall == null ? failure : attempt.handlerCall.withObservations(failure);
     }
   }
 
@@ -526,8 +533,9 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     public void in(Connection connection, String setIsolationLevelSql) throws Exception {
       // The kind of database is unknown at first. Detecting it runs a query, after which the
       // database refuses to set an isolation level.
-      DatabaseInfo kind = transactions.cachedDatabaseInfo();
-      if (kind != null && kind.dialect().canSendIsolationLevelWithQuery(connection)) {
+      DatabaseInfo databaseInfo = transactions.cachedDatabaseInfo();
+      if (databaseInfo != null
+          && databaseInfo.dialect().canSendIsolationLevelWithQuery(connection)) {
         recordAndHandle(connection, List.of(setIsolationLevelSql));
       } else {
         Dialect.execute(connection, setIsolationLevelSql);
@@ -545,10 +553,10 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       phase = TransactionPhase.BEFORE_HANDLER;
       failure = null; // the manager may repeat its work
       boolean checksTables = transactions.cachedDatabaseInfo() == null;
-      DatabaseInfo kind = transactions.detectDatabaseInfo(connection);
+      DatabaseInfo databaseInfo = transactions.detectDatabaseInfo(connection);
       Transaction transaction =
           Transaction.joinManaged(
-              connection, kind.dialect(), setupStatements, timeLimits.idleTimeout());
+              connection, databaseInfo.dialect(), setupStatements, timeouts.idleTimeout());
       if (isolationLevel != null) {
         transaction.recordIsolationLevel(isolationLevel);
       }
@@ -556,23 +564,25 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         if (checksTables) {
           transaction.abortIfReadsStartedSnapshot();
         }
-        NoRollbackEvidence flag = transaction.raiseTransactionAliveFlag();
+        NoRollbackEvidence transactionAliveFlag = transaction.raiseTransactionAliveFlag();
         newMessages = recordMessages(transaction, task);
         if (newMessages.isEmpty()) {
           phase = TransactionPhase.COMMIT;
           return;
         }
         phase = TransactionPhase.HANDLER;
-        HandlerInvocation begun = new HandlerInvocation(connection, kind, newMessages, task, flag);
-        handlerCall = begun;
-        throwIfFailed(begun.callHandler());
-        transactionManager.beforeCommit(connection, same -> verifyBeforeCommit(begun));
+        HandlerInvocation invocation =
+            new HandlerInvocation(
+                connection, databaseInfo, newMessages, task, transactionAliveFlag);
+        handlerCall = invocation;
+        throwIfFailed(invocation.callHandler());
+        transactionManager.beforeCommit(connection, same -> verifyBeforeCommit(invocation));
       } catch (Throwable thrown) {
         if (!transactionManager.isConformant()) {
           rollBack(connection);
         }
         transactions.discardConnectionIfServerReadOnly(
-            transactionManager, connection, kind.dialect(), thrown);
+            transactionManager, connection, databaseInfo.dialect(), thrown);
         throw thrown;
       } finally {
         transactionManager.afterCompletion(transaction::restoreSessionSettingsOrAbort);
@@ -602,15 +612,15 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       }
       phase = TransactionPhase.COMMIT;
       ManagedTransactionGuard.runInTransaction(
-          transactionManager, timeLimits.networkTimeout(), this::requireMessagesRecorded);
+          transactionManager, timeouts.networkTimeout(), this::requireMessagesRecorded);
     }
 
     private void requireMessagesRecorded(Connection connection) throws SQLException {
       Transaction transaction =
           new Transaction(connection, transactions.detectDialectAndCheckTables(connection));
-      Optional<NoRollbackEvidence> row =
+      Optional<NoRollbackEvidence> recordEvidence =
           task.messageRecorder.recordExistenceCheck(transaction, newMessages);
-      if (row.isPresent() && !row.get().exists()) {
+      if (recordEvidence.isPresent() && !recordEvidence.get().exists()) {
         throw new IllegalStateException(
             ("%s returned normally, but has not committed the changes of %s. The handler may have"
                     + " caught an exception that marked the transaction for rollback%s")
@@ -642,18 +652,22 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
      * the kind of SQL failure.
      */
     AttemptFailure classifyThrown(Throwable thrown) {
-      DatabaseInfo kind = transactions.cachedDatabaseInfo();
+      DatabaseInfo databaseInfo = transactions.cachedDatabaseInfo();
       if (failure != null) {
         return failure;
       }
       if (phase == TransactionPhase.CONNECT) {
-        return new AttemptFailure(phase, DatabaseFailureKind.CONNECTION_BROKEN, thrown, kind);
+        return new AttemptFailure(
+            phase, DatabaseFailureKind.CONNECTION_BROKEN, thrown, databaseInfo);
       }
-      SQLException sql = SqlFailureClassifier.findSqlException(thrown).orElse(null);
-      return phase == TransactionPhase.COMMIT && kind != null && sql != null
+      SQLException sqlFailure = SqlFailureClassifier.findSqlException(thrown).orElse(null);
+      return phase == TransactionPhase.COMMIT && databaseInfo != null && sqlFailure != null
           ? new AttemptFailure(
-              phase, SqlFailureClassifier.classifyCommitFailure(kind.dialect(), sql), thrown, kind)
-          : classifyFailure(phase, thrown, kind);
+              phase,
+              SqlFailureClassifier.classifyCommitFailure(databaseInfo.dialect(), sqlFailure),
+              thrown,
+              databaseInfo)
+          : classifyFailure(phase, thrown, databaseInfo);
     }
   }
 
@@ -682,16 +696,17 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         ProcessingTask task,
         NoRollbackEvidence transactionAliveFlag) {
       Dialect dialect = databaseInfo.dialect();
-      Optional<NoRollbackEvidence> row =
+      Optional<NoRollbackEvidence> recordEvidence =
           task.messageRecorder.recordExistenceCheck(
               new Transaction(connection, dialect), newMessages);
       this.connection = connection;
       this.databaseInfo = databaseInfo;
       this.newMessages = newMessages;
       this.work = task.work;
-      this.hasMessageRecordRow = row.isPresent();
+      this.hasMessageRecordRow = recordEvidence.isPresent();
       this.transactionCheck =
-          row.map(
+          recordEvidence
+              .map(
                   evidence ->
                       TransactionIntegrityCheck.withRowEvidence(
                           connection, dialect, transactionAliveFlag.or(evidence)))
@@ -734,14 +749,14 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
      * timeout, and which failure its connection has shown.
      */
     AttemptFailure withObservations(AttemptFailure failure) {
-      boolean overdue =
+      boolean handlerTimedOut =
           (handlerDuration == null ? elapsed() : handlerDuration).compareTo(handlerTimeout) >= 0;
       return new AttemptFailure(
           failure.phase,
           failure.kind,
           failure.thrown,
           failure.databaseInfo,
-          overdue,
+          handlerTimedOut,
           transactionCheck.fatalFailure());
     }
 
@@ -759,24 +774,24 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
             thrown,
             databaseInfo);
       }
-      boolean ours =
+      boolean isOfInboxDatabase =
           manager != null
               || SqlFailureClassifier.findSqlException(thrown)
                   .filter(guardedConnection::isLastFailure)
                   .isPresent();
       AttemptFailure failure =
-          ours
+          isOfInboxDatabase
               ? classifyFailure(TransactionPhase.HANDLER, thrown, databaseInfo)
               : new AttemptFailure(
                   TransactionPhase.HANDLER, DatabaseFailureKind.OTHER, thrown, databaseInfo);
       // An SQL state shows that the database has answered. A pool may close an intact
       // connection after such an error.
-      boolean answered =
-          ours
+      boolean databaseAnswered =
+          isOfInboxDatabase
               && SqlFailureClassifier.findSqlException(thrown)
                   .map(SQLException::getSQLState)
                   .isPresent();
-      return failure.kind == DatabaseFailureKind.OTHER && !answered && isConnectionBroken()
+      return failure.kind == DatabaseFailureKind.OTHER && !databaseAnswered && isConnectionBroken()
           ? new AttemptFailure(
               TransactionPhase.HANDLER,
               DatabaseFailureKind.CONNECTION_BROKEN,
@@ -817,9 +832,9 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       } catch (TransactionIntegrityCheck.Ended ended) {
         // The transaction may have ended by a commit, which a retry would not notice without a
         // row for the message.
-        DatabaseFailureKind meaning =
+        DatabaseFailureKind kind =
             hasMessageRecordRow ? DatabaseFailureKind.CONFLICT : DatabaseFailureKind.OTHER;
-        return new AttemptFailure(TransactionPhase.HANDLER, meaning, ended, databaseInfo);
+        return new AttemptFailure(TransactionPhase.HANDLER, kind, ended, databaseInfo);
       } catch (SQLException | RuntimeException failure) {
         return classifyFailure(TransactionPhase.HANDLER, failure, databaseInfo);
       }
@@ -828,12 +843,13 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
 
   private static AttemptFailure classifyFailure(
       TransactionPhase phase, Throwable failure, @Nullable DatabaseInfo databaseInfo) {
-    DatabaseFailureKind meaning =
+    DatabaseFailureKind kind =
         databaseInfo == null
             ? DatabaseFailureKind.OTHER
             : SqlFailureClassifier.findSqlException(failure)
-                .map(sql -> SqlFailureClassifier.classify(databaseInfo.dialect(), sql))
+                .map(
+                    sqlFailure -> SqlFailureClassifier.classify(databaseInfo.dialect(), sqlFailure))
                 .orElse(DatabaseFailureKind.OTHER);
-    return new AttemptFailure(phase, meaning, failure, databaseInfo);
+    return new AttemptFailure(phase, kind, failure, databaseInfo);
   }
 }

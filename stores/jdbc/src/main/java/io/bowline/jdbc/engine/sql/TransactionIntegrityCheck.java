@@ -141,12 +141,12 @@ public final class TransactionIntegrityCheck {
       observedFailure = thrown;
     }
     mustCheckForRollback |= !dialect.failureEndsTransaction();
-    for (SQLException one : SqlFailureClassifier.chainedFailures(thrown)) {
-      DatabaseFailureKind kind = SqlFailureClassifier.classify(dialect, one);
+    for (SQLException failure : SqlFailureClassifier.chainedFailures(thrown)) {
+      DatabaseFailureKind kind = SqlFailureClassifier.classify(dialect, failure);
       if (fatalFailure == null
           && (kind == DatabaseFailureKind.CONFLICT
               || kind == DatabaseFailureKind.CONNECTION_BROKEN)) {
-        fatalFailure = one;
+        fatalFailure = failure;
         hasSavepointSinceFatalFailure = false;
       }
     }

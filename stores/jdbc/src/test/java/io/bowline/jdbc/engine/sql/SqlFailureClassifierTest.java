@@ -44,10 +44,14 @@ final class SqlFailureClassifierTest {
     "postgresql, '', 0, OTHER"
   })
   void aFailureSaysWhatBecameOfItsTransaction(
-      String dialect, String state, int code, DatabaseFailureKind kind) {
-    Dialect of =
-        Dialects.all().stream().filter(one -> one.name().equals(dialect)).findFirst().orElseThrow();
-    assertEquals(kind, SqlFailureClassifier.classify(of, new SQLException("a test", state, code)));
+      String dialectName, String state, int code, DatabaseFailureKind kind) {
+    Dialect dialect =
+        Dialects.all().stream()
+            .filter(one -> one.name().equals(dialectName))
+            .findFirst()
+            .orElseThrow();
+    assertEquals(
+        kind, SqlFailureClassifier.classify(dialect, new SQLException("a test", state, code)));
   }
 
   @Test
