@@ -349,10 +349,12 @@ public final class ProducerBuilder {
     Duration confirmTimeout = broker.config().confirmTimeout();
     // The default deadline must allow for two attempts that time out, and the wait between
     // them.
-    Duration withRetry = confirmTimeout.multipliedBy(3);
-    Duration effective =
-        deadlineSetByUser || deadline.compareTo(withRetry) >= 0 ? deadline : withRetry;
-    if (effective.compareTo(confirmTimeout) < 0) {
+    Duration timeForTwoAttempts = confirmTimeout.multipliedBy(3);
+    Duration effectiveDeadline =
+        deadlineSetByUser || deadline.compareTo(timeForTwoAttempts) >= 0
+            ? deadline
+            : timeForTwoAttempts;
+    if (effectiveDeadline.compareTo(confirmTimeout) < 0) {
       throw new IllegalArgumentException(
           "The deadline of a send, "
               + deadline
@@ -362,24 +364,15 @@ public final class ProducerBuilder {
     }
     ReliableProducer producer =
         openEngine(
-            new ProducerSettings(
-                source,
-                ids,
-                retry,
-                effective,
-                deadlineSetByUser,
-                confirmTimeout,
-                maxBlock,
-                window,
-                windowBytesSetByUser,
-                order,
-                orderPerLane,
-                watermarkInterval,
-                sentLogSettings,
-                sequences,
-                false,
-                false,
-                logsFailures));
+            commonSettings()
+                .retry(retry)
+                .deadline(effectiveDeadline)
+                .deadlineSetByUser(deadlineSetByUser)
+                .order(order)
+                .orderPerLane(orderPerLane)
+                .sequences(sequences)
+                .logsFailures(logsFailures)
+                .build());
     broker.opened().accept(producer);
     return producer;
   }
@@ -393,26 +386,29 @@ public final class ProducerBuilder {
    */
   @Internal
   @SuppressWarnings("exports")
-  public RelayProducer openForRelay(Retry retries, boolean outboxAssignsKeyNumbers) {
+  public RelayProducer openForRelay(Retry relayRetry, boolean outboxAssignsKeyNumbers) {
     return openEngine(
-        new ProducerSettings(
-            source,
-            ids,
-            retries,
-            NO_DEADLINE,
-            true,
-            broker.config().confirmTimeout(),
-            maxBlock,
-            window,
-            windowBytesSetByUser,
-            Order.STRICT,
-            false,
-            watermarkInterval,
-            sentLogSettings,
-            outboxAssignsKeyNumbers ? null : sequences,
-            outboxAssignsKeyNumbers,
-            true,
-            false));
+        commonSettings()
+            .retry(relayRetry)
+            .deadline(NO_DEADLINE)
+            .deadlineSetByUser(true)
+            .order(Order.STRICT)
+            .sequences(outboxAssignsKeyNumbers ? null : sequences)
+            .messagesComeNumbered(outboxAssignsKeyNumbers)
+            .belongsToRelay(true)
+            .logsFailures(false)
+            .build());
+  }
+
+  /** The settings that apply to the producer of a relay as to any other. */
+  private ProducerSettings.Builder commonSettings() {
+    return new ProducerSettings.Builder(source, ids)
+        .confirmTimeout(broker.config().confirmTimeout())
+        .maxBlock(maxBlock)
+        .window(window)
+        .windowBytesSetByUser(windowBytesSetByUser)
+        .watermarkInterval(watermarkInterval)
+        .sentLogSettings(sentLogSettings);
   }
 
   private SendEngine openEngine(ProducerSettings settings) {
