@@ -12,20 +12,20 @@ import org.junit.jupiter.api.TestFactory;
  * healthy, {@code InMemoryAttemptStoreTest} shows.
  */
 final class BrokenAttemptStoresTest {
-  private static BrokenOnes all;
+  private static BrokenKitResults results;
 
   @BeforeAll
   static void runTheKitOnAll() {
-    all = BrokenOnes.of(AttemptStoreConformance.class, BrokenAttemptStores.class);
+    results = BrokenKitResults.run(AttemptStoreConformance.class, BrokenAttemptStores.class);
   }
 
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
-    return all.eachIsCaught();
+    return results.eachFailsItsNamedTests();
   }
 
   @Test
   void everyBehaviourCatchesSomething() {
-    all.assertEveryBehaviourCatchesSomething();
+    results.assertEachTestFailedAtLeastOnce();
   }
 }

@@ -12,22 +12,22 @@ import org.junit.jupiter.api.TestFactory;
  * healthy, {@code InMemoryDedupeStoreTest} shows.
  */
 final class BrokenDedupeStoresTest {
-  private static BrokenOnes all;
+  private static BrokenKitResults results;
 
   @BeforeAll
   static void runTheKitOnAll() {
-    all =
-        BrokenOnes.of(
+    results =
+        BrokenKitResults.run(
             DedupeStoreConformance.class, BrokenDedupeStores.class, CarelessDedupeStores.class);
   }
 
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
-    return all.eachIsCaught();
+    return results.eachFailsItsNamedTests();
   }
 
   @Test
   void everyBehaviourCatchesSomething() {
-    all.assertEveryBehaviourCatchesSomething();
+    results.assertEachTestFailedAtLeastOnce();
   }
 }

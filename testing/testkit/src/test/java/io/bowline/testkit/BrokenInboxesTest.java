@@ -14,20 +14,20 @@ import org.junit.jupiter.api.TestFactory;
  */
 @Tag("long")
 final class BrokenInboxesTest {
-  private static BrokenOnes all;
+  private static BrokenKitResults results;
 
   @BeforeAll
   static void runTheKitOnAll() {
-    all = BrokenOnes.of(InboxConformance.class, BrokenInboxes.class);
+    results = BrokenKitResults.run(InboxConformance.class, BrokenInboxes.class);
   }
 
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
-    return all.eachIsCaught();
+    return results.eachFailsItsNamedTests();
   }
 
   @Test
   void everyBehaviourCatchesSomething() {
-    all.assertEveryBehaviourCatchesSomething();
+    results.assertEachTestFailedAtLeastOnce();
   }
 }

@@ -18,38 +18,39 @@ import java.util.function.Supplier;
 final class BrokenLockStores {
   private BrokenLockStores() {}
 
-  /** A healthy store, of which a defect overrides a part. */
-  static class Healthy implements LockLeases {
-    final InMemoryLockLeases behind = new InMemoryLockLeases();
+  /** A store without a defect. A broken one overrides some of its methods. */
+  static class CorrectStore implements LockLeases {
+    final InMemoryLockLeases delegate = new InMemoryLockLeases();
 
     @Override
     public Optional<LockLease> take(String name, String owner, Duration length) {
-      return behind.take(name, owner, length);
+      return delegate.take(name, owner, length);
     }
 
     @Override
     public boolean renew(LockLease lease, Duration length) {
-      return behind.renew(lease, length);
+      return delegate.renew(lease, length);
     }
 
     @Override
     public void giveBack(LockLease lease) {
-      behind.giveBack(lease);
+      delegate.giveBack(lease);
     }
   }
 
-  /** The kit on stores that outlive the processes which opened them. */
-  abstract static class Shared extends KeyLockConformance {
-    private final Map<String, LockLeases> stores = new ConcurrentHashMap<>();
-    private final Supplier<LockLeases> make;
+  /** Runs the kit with one store for each realm, which all processes of that realm share. */
+  abstract static class KitOnSharedStore extends KeyLockConformance {
+    private final Map<String, LockLeases> storesByRealm = new ConcurrentHashMap<>();
+    private final Supplier<LockLeases> storeFactory;
 
-    Shared(Supplier<LockLeases> make) {
-      this.make = make;
+    KitOnSharedStore(Supplier<LockLeases> storeFactory) {
+      this.storeFactory = storeFactory;
     }
 
     @Override
     protected Opened open(String realm, Duration lease) {
-      return SeverableLeases.process(stores.computeIfAbsent(realm, first -> make.get()), lease);
+      return SeverableLeases.process(
+          storesByRealm.computeIfAbsent(realm, absent -> storeFactory.get()), lease);
     }
 
     @Override
@@ -59,11 +60,11 @@ final class BrokenLockStores {
   }
 
   @CaughtBy("oneProcessHoldsANameAndTheOthersDoNot")
-  static final class GivesItToAll extends Shared {
-    GivesItToAll() {
+  static final class GrantsAHeldLock extends KitOnSharedStore {
+    GrantsAHeldLock() {
       super(
           () ->
-              new Healthy() {
+              new CorrectStore() {
                 @Override
                 public Optional<LockLease> take(String name, String owner, Duration length) {
                   return super.take(name, owner, length)
@@ -74,7 +75,7 @@ final class BrokenLockStores {
   }
 
   @CaughtBy("oneProcessHoldsANameAndTheOthersDoNot")
-  static final class KeepsItInItsProcess extends KeyLockConformance {
+  static final class LocksOnlyWithinOneProcess extends KeyLockConformance {
     @Override
     protected Opened open(String realm, Duration lease) {
       return SeverableLeases.process(new InMemoryLockLeases(), lease);
@@ -87,11 +88,11 @@ final class BrokenLockStores {
   }
 
   @CaughtBy("neverDoTwoHoldItAtOnce")
-  static final class LooksBeforeItTakes extends Shared {
-    LooksBeforeItTakes() {
+  static final class ChecksAndTakesInTwoSteps extends KitOnSharedStore {
+    ChecksAndTakesInTwoSteps() {
       super(
           () ->
-              new Healthy() {
+              new CorrectStore() {
                 private final Map<String, String> owners = new ConcurrentHashMap<>();
 
                 @Override
@@ -118,25 +119,26 @@ final class BrokenLockStores {
   }
 
   @CaughtBy("tokensOnlyGrowFromOneHolderToTheNext")
-  static final class RepeatsItsToken extends Shared {
+  static final class RepeatsItsToken extends KitOnSharedStore {
     RepeatsItsToken() {
       super(
           () ->
-              new Healthy() {
+              new CorrectStore() {
                 @Override
                 public Optional<LockLease> take(String name, String owner, Duration length) {
-                  return super.take(name, owner, length).map(each -> new LockLease(name, owner, 7));
+                  return super.take(name, owner, length)
+                      .map(lease -> new LockLease(name, owner, 7));
                 }
               });
     }
   }
 
   @CaughtBy("itIsHeldForLongerThanALeaseAsLongAsItsProcessLives")
-  static final class OnlySaysThatItRenews extends Shared {
-    OnlySaysThatItRenews() {
+  static final class PretendsToRenew extends KitOnSharedStore {
+    PretendsToRenew() {
       super(
           () ->
-              new Healthy() {
+              new CorrectStore() {
                 @Override
                 public boolean renew(LockLease lease, Duration length) {
                   return true;
@@ -146,11 +148,11 @@ final class BrokenLockStores {
   }
 
   @CaughtBy("aDisconnectedHolderNoticesBeforeAnotherHasTheLock")
-  static final class KnowsNoEnd extends Shared {
-    KnowsNoEnd() {
+  static final class NeverExpiresALease extends KitOnSharedStore {
+    NeverExpiresALease() {
       super(
           () ->
-              new Healthy() {
+              new CorrectStore() {
                 @Override
                 public Optional<LockLease> take(String name, String owner, Duration length) {
                   return super.take(name, owner, Duration.ofDays(1));
@@ -160,11 +162,11 @@ final class BrokenLockStores {
   }
 
   @CaughtBy("aDisconnectedHolderNoticesBeforeAnotherHasTheLock")
-  static final class EndsBeforeItSays extends Shared {
-    EndsBeforeItSays() {
+  static final class ExpiresLeasesEarly extends KitOnSharedStore {
+    ExpiresLeasesEarly() {
       super(
           () ->
-              new Healthy() {
+              new CorrectStore() {
                 @Override
                 public Optional<LockLease> take(String name, String owner, Duration length) {
                   return super.take(name, owner, length.dividedBy(4));
@@ -178,46 +180,46 @@ final class BrokenLockStores {
     }
   }
 
-  /** A store that takes names for alike that are not. */
-  private static final class Confuses extends Healthy {
-    private final Function<String, String> confused;
+  /** A store that keeps different names as the same one. */
+  private static final class NameMergingStore extends CorrectStore {
+    private final Function<String, String> toStoredName;
 
-    Confuses(Function<String, String> confused) {
-      this.confused = confused;
+    NameMergingStore(Function<String, String> toStoredName) {
+      this.toStoredName = toStoredName;
     }
 
-    private LockLease alike(LockLease lease) {
-      return new LockLease(confused.apply(lease.name()), lease.owner(), lease.token());
+    private LockLease withStoredName(LockLease lease) {
+      return new LockLease(toStoredName.apply(lease.name()), lease.owner(), lease.token());
     }
 
     @Override
     public Optional<LockLease> take(String name, String owner, Duration length) {
-      return super.take(confused.apply(name), owner, length)
+      return super.take(toStoredName.apply(name), owner, length)
           .map(lease -> new LockLease(name, owner, lease.token()));
     }
 
     @Override
     public boolean renew(LockLease lease, Duration length) {
-      return super.renew(alike(lease), length);
+      return super.renew(withStoredName(lease), length);
     }
 
     @Override
     public void giveBack(LockLease lease) {
-      super.giveBack(alike(lease));
+      super.giveBack(withStoredName(lease));
     }
   }
 
   @CaughtBy("similarNamesAreDifferentLocks")
-  static final class TakesCapitalsForSmallLetters extends Shared {
-    TakesCapitalsForSmallLetters() {
-      super(() -> new Confuses(name -> name.toLowerCase(Locale.ROOT)));
+  static final class IgnoresCase extends KitOnSharedStore {
+    IgnoresCase() {
+      super(() -> new NameMergingStore(name -> name.toLowerCase(Locale.ROOT)));
     }
   }
 
   @CaughtBy("similarNamesAreDifferentLocks")
-  static final class CutsLongNames extends Shared {
-    CutsLongNames() {
-      super(() -> new Confuses(name -> name.substring(0, Math.min(255, name.length()))));
+  static final class TruncatesLongNames extends KitOnSharedStore {
+    TruncatesLongNames() {
+      super(() -> new NameMergingStore(name -> name.substring(0, Math.min(255, name.length()))));
     }
   }
 }

@@ -14,84 +14,84 @@ import java.util.function.UnaryOperator;
 final class BrokenLocks {
   private BrokenLocks() {}
 
-  /** The kit on locks whose healthy store is behind a broken front. */
-  private abstract static class Fronted extends BrokenLockStores.Shared {
-    Fronted() {
-      super(BrokenLockStores.Healthy::new);
+  /** Runs the kit on correct locks, which a subclass wraps to add its defect. */
+  private abstract static class KitOnWrappedLock extends BrokenLockStores.KitOnSharedStore {
+    KitOnWrappedLock() {
+      super(BrokenLockStores.CorrectStore::new);
     }
 
-    abstract KeyLock broken(KeyLock healthy);
+    abstract KeyLock addDefect(KeyLock correct);
 
     @Override
     protected Opened open(String realm, Duration lease) {
-      Opened healthy = super.open(realm, lease);
-      return new Opened(broken(healthy.locks()), healthy.sever());
+      Opened correct = super.open(realm, lease);
+      return new Opened(addDefect(correct.locks()), correct.sever());
     }
   }
 
-  /** A front, of which a defect overrides a part. */
-  private static class Front implements KeyLock {
-    final KeyLock behind;
-    final UnaryOperator<HeldLock> held;
+  /** Forwards each call. A broken lock overrides some of its methods. */
+  private static class ForwardingKeyLock implements KeyLock {
+    final KeyLock delegate;
+    final UnaryOperator<HeldLock> wrapHeldLock;
 
-    Front(KeyLock behind, UnaryOperator<HeldLock> held) {
-      this.behind = behind;
-      this.held = held;
+    ForwardingKeyLock(KeyLock delegate, UnaryOperator<HeldLock> wrapHeldLock) {
+      this.delegate = delegate;
+      this.wrapHeldLock = wrapHeldLock;
     }
 
     @Override
-    public Optional<HeldLock> take(String name, Duration longest) throws InterruptedException {
-      return behind.take(name, longest).map(held);
+    public Optional<HeldLock> take(String name, Duration maxWait) throws InterruptedException {
+      return delegate.take(name, maxWait).map(wrapHeldLock);
     }
 
     @Override
     public void close() {
-      behind.close();
+      delegate.close();
     }
   }
 
-  /** A lock that is held, of which a defect overrides a part. */
-  private static class Holding implements HeldLock {
-    final HeldLock behind;
+  /** Forwards each call to a lock that is held. */
+  private static class ForwardingHeldLock implements HeldLock {
+    final HeldLock delegate;
 
-    Holding(HeldLock behind) {
-      this.behind = behind;
+    ForwardingHeldLock(HeldLock delegate) {
+      this.delegate = delegate;
     }
 
     @Override
     public String name() {
-      return behind.name();
+      return delegate.name();
     }
 
     @Override
     public long token() {
-      return behind.token();
+      return delegate.token();
     }
 
     @Override
     public boolean isHeld() {
-      return behind.isHeld();
+      return delegate.isHeld();
     }
 
     @Override
     public void onLost(Runnable listener) {
-      behind.onLost(listener);
+      delegate.onLost(listener);
     }
 
     @Override
     public void close() {
-      behind.close();
+      delegate.close();
     }
   }
 
   @CaughtBy("aDisconnectedHolderNoticesBeforeAnotherHasTheLock")
-  static final class ReportsNoLoss extends Fronted {
+  static final class ReportsNoLoss extends KitOnWrappedLock {
     @Override
-    KeyLock broken(KeyLock healthy) {
-      return new Front(
-          healthy,
+    KeyLock addDefect(KeyLock correct) {
+      return new ForwardingKeyLock(
+          correct,
           held ->
-              new Holding(held) {
+              new ForwardingHeldLock(held) {
                 @Override
                 public void onLost(Runnable listener) {}
               });
@@ -100,12 +100,13 @@ final class BrokenLocks {
 
   @CaughtBy("closingALockTwiceDoesNotFreeTheNextHolders")
   static final class FreesTheLockOfAnyHolder extends KeyLockConformance {
-    private final Map<String, Boolean> names = new ConcurrentHashMap<>();
+    private final Map<String, Boolean> heldNames = new ConcurrentHashMap<>();
 
-    private final class Carefree implements HeldLock {
+    /** Does not know who holds its name, so a second close frees the next holder's lock. */
+    private final class OwnerlessLock implements HeldLock {
       private final String name;
 
-      Carefree(String name) {
+      OwnerlessLock(String name) {
         this.name = name;
       }
 
@@ -121,7 +122,7 @@ final class BrokenLocks {
 
       @Override
       public boolean isHeld() {
-        return names.containsKey(name);
+        return heldNames.containsKey(name);
       }
 
       @Override
@@ -129,7 +130,7 @@ final class BrokenLocks {
 
       @Override
       public void close() {
-        names.remove(name);
+        heldNames.remove(name);
       }
     }
 
@@ -138,16 +139,16 @@ final class BrokenLocks {
       KeyLock locks =
           new KeyLock() {
             @Override
-            public Optional<HeldLock> take(String name, Duration longest) {
-              return names.putIfAbsent(name, true) == null
-                  ? Optional.of(new Carefree(name))
+            public Optional<HeldLock> take(String name, Duration maxWait) {
+              return heldNames.putIfAbsent(name, true) == null
+                  ? Optional.of(new OwnerlessLock(name))
                   : Optional.empty();
             }
 
             @Override
             public void close() {}
           };
-      return new Opened(locks, names::clear);
+      return new Opened(locks, heldNames::clear);
     }
 
     @Override
@@ -157,10 +158,10 @@ final class BrokenLocks {
   }
 
   @CaughtBy("closingTheLocksGivesAllBackAndIsNoLoss")
-  static final class KeepsAllWhenItIsClosed extends Fronted {
+  static final class ReleasesNothingOnClose extends KitOnWrappedLock {
     @Override
-    KeyLock broken(KeyLock healthy) {
-      return new Front(healthy, held -> held) {
+    KeyLock addDefect(KeyLock correct) {
+      return new ForwardingKeyLock(correct, held -> held) {
         @Override
         public void close() {}
       };
@@ -168,14 +169,14 @@ final class BrokenLocks {
   }
 
   @CaughtBy("anInterruptedWaiterHoldsNoLock")
-  static final class HearsNoInterrupt extends Fronted {
+  static final class IgnoresInterrupts extends KitOnWrappedLock {
     @Override
-    KeyLock broken(KeyLock healthy) {
-      return new Front(healthy, held -> held) {
+    KeyLock addDefect(KeyLock correct) {
+      return new ForwardingKeyLock(correct, held -> held) {
         @Override
-        public Optional<HeldLock> take(String name, Duration longest) throws InterruptedException {
+        public Optional<HeldLock> take(String name, Duration maxWait) throws InterruptedException {
           Thread.interrupted();
-          return super.take(name, longest);
+          return super.take(name, maxWait);
         }
       };
     }

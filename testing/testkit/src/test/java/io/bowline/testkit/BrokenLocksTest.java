@@ -9,25 +9,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * The kit of locks goes red on each that is broken; that it is green on what is healthy, {@code
- * InMemoryKeyLockTest} shows.
+ * Tests the tests of {@link KeyLockConformance}: they must fail on a lock that has a defect. Each
+ * class in {@link BrokenLocks} and {@link BrokenLockStores} has one defect, and names in {@link
+ * BrokenKit.CaughtBy} the test that must find it. {@code InMemoryKeyLockTest} shows that a correct
+ * lock passes.
  */
 @Tag("long")
 final class BrokenLocksTest {
-  private static BrokenOnes all;
+  private static BrokenKitResults results;
 
   @BeforeAll
-  static void runTheKitOnAll() {
-    all = BrokenOnes.of(KeyLockConformance.class, BrokenLocks.class, BrokenLockStores.class);
+  static void runTheKitOnEachBrokenLock() {
+    results =
+        BrokenKitResults.run(KeyLockConformance.class, BrokenLocks.class, BrokenLockStores.class);
   }
 
   @TestFactory
-  Stream<DynamicTest> eachBrokenOneIsCaught() {
-    return all.eachIsCaught();
+  Stream<DynamicTest> eachBrokenLockFailsTheTestThatItNames() {
+    return results.eachFailsItsNamedTests();
   }
 
   @Test
-  void everyBehaviourCatchesSomething() {
-    all.assertEveryBehaviourCatchesSomething();
+  void eachTestOfTheKitFailsOnSomeBrokenLock() {
+    results.assertEachTestFailedAtLeastOnce();
   }
 }

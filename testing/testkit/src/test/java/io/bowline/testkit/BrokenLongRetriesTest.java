@@ -11,6 +11,7 @@ import org.junit.jupiter.api.TestFactory;
 final class BrokenLongRetriesTest {
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
-    return BrokenOnes.of(LongRetryConformance.class, BrokenLongRetries.class).eachIsCaught();
+    return BrokenKitResults.run(LongRetryConformance.class, BrokenLongRetries.class)
+        .eachFailsItsNamedTests();
   }
 }

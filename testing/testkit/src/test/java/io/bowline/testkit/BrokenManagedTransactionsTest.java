@@ -12,20 +12,21 @@ import org.junit.jupiter.api.TestFactory;
  * is healthy, {@code JakartaTransactionsIT} of store-jdbc shows.
  */
 final class BrokenManagedTransactionsTest {
-  private static BrokenOnes all;
+  private static BrokenKitResults results;
 
   @BeforeAll
   static void runTheKitOnAll() {
-    all = BrokenOnes.of(ManagedTransactionsConformance.class, BrokenManagedTransactions.class);
+    results =
+        BrokenKitResults.run(ManagedTransactionsConformance.class, BrokenManagedTransactions.class);
   }
 
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
-    return all.eachIsCaught();
+    return results.eachFailsItsNamedTests();
   }
 
   @Test
   void everyBehaviourCatchesSomething() {
-    all.assertEveryBehaviourCatchesSomething();
+    results.assertEachTestFailedAtLeastOnce();
   }
 }

@@ -11,15 +11,15 @@ import org.junit.jupiter.api.TestFactory;
  * {@code InMemoryOutboxStoreTest} shows.
  */
 final class BrokenOutboxesTest {
-  private static BrokenOnes all;
+  private static BrokenKitResults results;
 
   @BeforeAll
   static void runTheKitOnAll() {
-    all = BrokenOnes.of(OutboxStoreConformance.class, BrokenOutboxes.class);
+    results = BrokenKitResults.run(OutboxStoreConformance.class, BrokenOutboxes.class);
   }
 
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
-    return all.eachIsCaught();
+    return results.eachFailsItsNamedTests();
   }
 }

@@ -12,20 +12,20 @@ import org.junit.jupiter.api.TestFactory;
  * passes a healthy one.
  */
 final class BrokenRetryStoresTest {
-  private static BrokenOnes all;
+  private static BrokenKitResults results;
 
   @BeforeAll
   static void runTheKitOnAll() {
-    all = BrokenOnes.of(RetryStoreConformance.class, BrokenRetryStores.class);
+    results = BrokenKitResults.run(RetryStoreConformance.class, BrokenRetryStores.class);
   }
 
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
-    return all.eachIsCaught();
+    return results.eachFailsItsNamedTests();
   }
 
   @Test
   void everyBehaviourCatchesSomething() {
-    all.assertEveryBehaviourCatchesSomething();
+    results.assertEachTestFailedAtLeastOnce();
   }
 }
