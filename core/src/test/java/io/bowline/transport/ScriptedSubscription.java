@@ -41,6 +41,7 @@ public final class ScriptedSubscription
   private final List<Delivery> fetched = new ArrayList<>();
   private final Map<Integer, String> limits = new ConcurrentHashMap<>();
   private final Set<Integer> abandonedLanes = ConcurrentHashMap.newKeySet();
+  private volatile boolean fetchingSuspended;
   private volatile int pausable;
   private volatile @Nullable String readFailure;
   private volatile boolean inTurns;
@@ -272,6 +273,12 @@ public final class ScriptedSubscription
   @Override
   public void suspendFetching(Set<Integer> abandoned) {
     abandonedLanes.addAll(abandoned);
+    fetchingSuspended = true;
+  }
+
+  /** Whether its consumer is closing, and starts no further handler. */
+  public boolean isFetchingSuspended() {
+    return fetchingSuspended;
   }
 
   /** The lanes whose messages it was allowed to return before it closed. */

@@ -80,6 +80,7 @@ class AsyncBoundsTest {
     CompletableFuture<String> stage = fixture.stage("a");
     ReliableConsumer closing = fixture.consumer();
     var report = CompletableFuture.supplyAsync(() -> closing.close(Await.limit()));
+    Await.until("it drains", member::isFetchingSuspended);
     ConsumerFixture.turns(member, 3);
     assertFalse(report.isDone());
     stage.complete("");

@@ -45,6 +45,7 @@ class ConsumerCloseTest {
     Await.until("both arrived", () -> member.handedOut() == 3);
     fixture.awaitBegun("a1");
     var report = CompletableFuture.supplyAsync(() -> fixture.consumer().close(Await.limit()));
+    Await.until("it drains", member::isFetchingSuspended);
     ConsumerFixture.turns(member, 3);
     assertFalse(report.isDone());
     fixture.release("a1");
@@ -164,6 +165,7 @@ class ConsumerCloseTest {
     fixture.awaitBegun("a2");
     awaitAccepted(member, "a1");
     var report = CompletableFuture.supplyAsync(() -> fixture.consumer().close(Await.limit()));
+    Await.until("it drains", member::isFetchingSuspended);
     ConsumerFixture.turns(member, 3);
     var unused =
         member.inPoll(
@@ -181,6 +183,7 @@ class ConsumerCloseTest {
     member.deliver(0, "k", "a", Map.of());
     fixture.awaitBegun("a");
     var report = CompletableFuture.supplyAsync(() -> fixture.consumer().close(Await.limit()));
+    Await.until("it drains", member::isFetchingSuspended);
     ConsumerFixture.turns(member, 3);
     var revoked = member.inPoll(() -> member.listener().revoking(Set.of(0)));
     assertThrows(
