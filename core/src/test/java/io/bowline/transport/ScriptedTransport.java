@@ -173,6 +173,12 @@ public final class ScriptedTransport implements Transport {
     return new Connected(this, config, opened -> {});
   }
 
+  /** What builders are given if the address is that of the in-memory broker. */
+  public Connected connectedInMemory() {
+    return new Connected(
+        this, TransportConfig.of(BrokerAddress.parse("memory://test")), opened -> {});
+  }
+
   /** The next try of a send, in the order of their coming. */
   public Sent nextSend() throws InterruptedException {
     Sent next = sends.poll(Await.PATIENCE_SECONDS, TimeUnit.SECONDS);

@@ -15,6 +15,7 @@ import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.transport.Cluster;
+import io.bowline.transport.Connected;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport;
@@ -93,8 +94,12 @@ class ConsumerBrokerChangeHoldTest {
   }
 
   private ReliableConsumer start() {
+    return start(broker.connected());
+  }
+
+  private ReliableConsumer start(Connected connected) {
     broker.subscribing(joins::incrementAndGet);
-    return new ConsumerBuilder(broker.connected().machine(machine), "orders", "billing")
+    return new ConsumerBuilder(connected.machine(machine), "orders", "billing")
         .retry(RetryStoreFixture.attempts(3))
         .retryStore(records, Duration.ofSeconds(5))
         .start(message -> {});
@@ -123,6 +128,21 @@ class ConsumerBrokerChangeHoldTest {
       ScriptedSubscription second = broker.nextSubscription();
       second.deliver("a", "a2");
       ConsumerFixture.awaitAccepted(second, "a2");
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  @Test
+  void aConsumerInMemoryLeasesNoMessageOfARealBrokerEvenIfAChangeIsAccepted() {
+    records.elsewhere = true;
+    Connected memory = broker.connectedInMemory();
+    memory.state().acceptChange(true);
+    ReliableConsumer consumer = start(memory);
+    try {
+      awaitFurtherChecks();
+      assertEquals(0, joins.get());
+      assertEquals(0, retries.calls("lease"));
     } finally {
       machine.runUntilDone(consumer::close);
     }
