@@ -55,6 +55,22 @@
     <!-- true selects the long tier: also tests with the tag "long", and full counts. -->
     <bowline.long>false</bowline.long>
     <bowline.excluded>long</bowline.excluded>
+    <!--
+      Which of a module's tests a plain ./verify runs, as a tag expression. The profile "main" includes
+      what it matches and "added" excludes that, so each test runs once. The default matches nothing.
+    -->
+    <bowline.main-tests>any() &amp; none()</bowline.main-tests>
+    <bowline.main-integration-tests>contract &amp; (${bowline.main-tests})</bowline.main-integration-tests>
+    <!-- false in a module that has main tests. The profile "main" does not even compile those of the others. -->
+    <bowline.skip-in-main>true</bowline.skip-in-main>
+    <!-- The part to which a module's integration tests belong. The profile of a part skips all others. -->
+    <skipITs>${bowline.skip-tools}</skipITs>
+    <bowline.skip-parts>false</bowline.skip-parts>
+    <bowline.skip-kafka>${bowline.skip-parts}</bowline.skip-kafka>
+    <bowline.skip-rabbitmq>${bowline.skip-parts}</bowline.skip-rabbitmq>
+    <bowline.skip-rocketmq>${bowline.skip-parts}</bowline.skip-rocketmq>
+    <bowline.skip-stores>${bowline.skip-parts}</bowline.skip-stores>
+    <bowline.skip-tools>${bowline.skip-parts}</bowline.skip-tools>
     <!-- How many times the usual limit a test waits for what must happen; raise it on a slow machine. -->
     <bowline.patience>1</bowline.patience>
     <!-- With -am, a named test is missing in all modules but one. ./verify TEST fails if it did not run. -->
@@ -574,38 +590,33 @@
       </build>
     </profile>
     <profile>
-      <!-- For the full check after the lint and a plain ./verify: leaves out the tests that have run there. -->
-      <id>added</id>
+      <!-- The first stage of the full check: of the unit tests, only those of checks/conventions. -->
+      <id>conventions</id>
       <properties>
-        <bowline.excluded>long,contract</bowline.excluded>
-        <!-- Patterns of unit tests, which ./verify passes in this variable. -->
-        <bowline.tests-done>${env.UNIT_TESTS_DONE}</bowline.tests-done>
+        <skipTests>true</skipTests>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <excludes>
-                <exclude>**/*$*,${bowline.tests-done}</exclude>
-              </excludes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <profile>
-      <!-- For a plain ./verify: of the integration tests, only those with the tag "contract". -->
-      <id>contracts</id>
+      <!-- The second stage, a plain ./verify: the main tests. -->
+      <id>main</id>
+      <properties>
+        <maven.test.skip>${bowline.skip-in-main}</maven.test.skip>
+      </properties>
       <build>
         <pluginManagement>
           <plugins>
             <plugin>
               <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <groups>${bowline.main-tests}</groups>
+              </configuration>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-failsafe-plugin</artifactId>
               <configuration>
-                <groups>contract</groups>
+                <groups>${bowline.main-integration-tests}</groups>
                 <!-- Only classes with @Execution overlap their tests: the brokers' kits, which mostly wait. -->
                 <systemPropertyVariables>
                   <junit.jupiter.execution.parallel.enabled>true</junit.jupiter.execution.parallel.enabled>
@@ -621,6 +632,73 @@
           </plugins>
         </pluginManagement>
       </build>
+    </profile>
+    <profile>
+      <!-- The third stage: every test of the full check that the other two leave out. -->
+      <id>added</id>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <excludedGroups>long | (${bowline.main-tests})</excludedGroups>
+              </configuration>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-failsafe-plugin</artifactId>
+              <configuration>
+                <excludedGroups>long | (${bowline.main-integration-tests})</excludedGroups>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <!-- The parts: each runs the integration tests of its modules, and not of those that these need. -->
+    <profile>
+      <id>kafka</id>
+      <properties>
+        <bowline.skip-parts>true</bowline.skip-parts>
+        <bowline.skip-kafka>false</bowline.skip-kafka>
+      </properties>
+    </profile>
+    <profile>
+      <id>rabbitmq</id>
+      <properties>
+        <bowline.skip-parts>true</bowline.skip-parts>
+        <bowline.skip-rabbitmq>false</bowline.skip-rabbitmq>
+      </properties>
+    </profile>
+    <profile>
+      <id>rocketmq</id>
+      <properties>
+        <bowline.skip-parts>true</bowline.skip-parts>
+        <bowline.skip-rocketmq>false</bowline.skip-rocketmq>
+      </properties>
+    </profile>
+    <profile>
+      <id>stores</id>
+      <properties>
+        <bowline.skip-parts>true</bowline.skip-parts>
+        <bowline.skip-stores>false</bowline.skip-stores>
+      </properties>
+    </profile>
+    <profile>
+      <id>tools</id>
+      <properties>
+        <bowline.skip-parts>true</bowline.skip-parts>
+        <bowline.skip-tools>false</bowline.skip-tools>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Of the unit tests, only those of spring-boot/boot-4. -->
+      <id>boot-4</id>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
     </profile>
     <profile>
       <!-- Eclipse and VS Code would put a module's tests on the module path, where they cannot read their libraries. -->

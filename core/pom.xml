@@ -13,6 +13,11 @@
   <name>Bowline core</name>
   <description>The API, the transport SPI and every decision</description>
 
+  <properties>
+    <bowline.main-tests>!full</bowline.main-tests>
+    <bowline.skip-in-main>false</bowline.skip-in-main>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -21,6 +21,8 @@
     <spring-amqp-3.version>3.2.12</spring-amqp-3.version>
     <spring-data-mongodb.version>4.5.13</spring-data-mongodb.version>
     <hibernate.version>6.6.53.Final</hibernate.version>
+    <bowline.main-tests>contract</bowline.main-tests>
+    <bowline.skip-in-main>false</bowline.skip-in-main>
   </properties>
 
   <dependencies>

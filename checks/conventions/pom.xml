@@ -171,4 +171,28 @@
       </plugin>
     </plugins>
   </build>
+
+  <!-- The full check runs the unit tests of this module in its first stage, and not again. -->
+  <profiles>
+    <profile>
+      <id>conventions</id>
+      <properties>
+        <skipTests>false</skipTests>
+      </properties>
+    </profile>
+    <profile>
+      <id>added</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>true</skipTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

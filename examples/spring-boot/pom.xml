@@ -22,6 +22,8 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <bowline.main-tests>contract</bowline.main-tests>
+    <bowline.skip-in-main>false</bowline.skip-in-main>
   </properties>
 
   <dependencyManagement>

@@ -18,8 +18,6 @@
     <!-- The starter looks at the same files. -->
     <spotless.check.skip>true</spotless.check.skip>
     <bowline.errorprone>-XepDisableAllChecks</bowline.errorprone>
-    <!-- These tests have the names of those that ./verify runs on the other version of Boot. -->
-    <bowline.tests-done />
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Set for another version of Boot 4, with those that it brings: the long tier does. -->
@@ -238,6 +236,12 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>boot-4</id>
+      <properties>
+        <skipTests>false</skipTests>
+      </properties>
+    </profile>
     <profile>
       <!-- The full check runs these on Boot 3 only: they are slow, and the others use the same parts of Boot. -->
       <id>short</id>

@@ -15,6 +15,9 @@
 
   <properties>
     <bowline.forks>2</bowline.forks>
+    <bowline.main-tests>contract</bowline.main-tests>
+    <bowline.skip-in-main>false</bowline.skip-in-main>
+    <skipITs>${bowline.skip-stores}</skipITs>
   </properties>
 
   <dependencies>

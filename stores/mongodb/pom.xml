@@ -13,6 +13,10 @@
   <name>Bowline stores on MongoDB</name>
   <description>Outbox, inbox and gap store in MongoDB, on the synchronous driver</description>
 
+  <properties>
+    <skipITs>${bowline.skip-stores}</skipITs>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.bowline</groupId>

@@ -13,6 +13,10 @@
   <name>Bowline stores on Redis</name>
   <description>What Bowline keeps in Redis, on Lettuce</description>
 
+  <properties>
+    <skipITs>${bowline.skip-stores}</skipITs>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.bowline</groupId>

@@ -13,6 +13,10 @@
   <name>Bowline locks on ZooKeeper</name>
   <description>Locks that Bowline keeps in ZooKeeper, on Curator</description>
 
+  <properties>
+    <skipITs>${bowline.skip-stores}</skipITs>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.bowline</groupId>

@@ -64,16 +64,6 @@
     </dependency>
   </dependencies>
 
-  <profiles>
-    <profile>
-      <!-- Its tests, which include the simulations, are too slow for a plain ./verify. -->
-      <id>contracts</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-  </profiles>
-
   <build>
     <plugins>
       <plugin>

@@ -21,6 +21,9 @@
     <spotless.check.skip>true</spotless.check.skip>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <bowline.main-tests>!full</bowline.main-tests>
+    <bowline.skip-in-main>false</bowline.skip-in-main>
+    <skipITs>${bowline.skip-kafka}</skipITs>
   </properties>
 
   <dependencies>

@@ -27,8 +27,6 @@
     <!-- The module that owns these tests checks their sources. -->
     <spotless.check.skip>true</spotless.check.skip>
     <bowline.errorprone>-XepDisableAllChecks</bowline.errorprone>
-    <!-- These tests have the names of those that ./verify runs on the other version of Boot. -->
-    <bowline.tests-done />
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

@@ -81,7 +81,8 @@ final class ReferenceTest {
 
   @Test
   void versionsAreCurrent() throws IOException {
-    VersionsReference versions = new VersionsReference(file("pom.xml"), file("verify"));
+    VersionsReference versions =
+        new VersionsReference(file("pom.xml"), file("scripts/long-tier.sh"));
     assertCurrent(
         page("supported-versions"),
         part ->

@@ -8,9 +8,9 @@ import java.util.regex.Pattern;
  * The versions of libraries that Bowline is built and tested with.
  *
  * @param pom the parent POM
- * @param verify the script that also runs tests with other versions
+ * @param longTier the script that also runs tests with other versions
  */
-record VersionsReference(SourceFile pom, SourceFile verify) {
+record VersionsReference(SourceFile pom, SourceFile longTier) {
   /** The parent POM has only its version, so that Spring Boot chooses it in the example. */
   private static final String MONGODB = "org.mongodb:mongodb-driver-sync";
 
@@ -46,7 +46,7 @@ record VersionsReference(SourceFile pom, SourceFile verify) {
     return List.of(
         Markdown.code(library),
         property(pom, property),
-        found(verify, "with_client " + library + ":(\\S+)"));
+        found(longTier, "with_client " + library + ":(\\S+)"));
   }
 
   /** From the POM of the starter, and that of the module which runs its tests on Boot 4. */
@@ -54,7 +54,7 @@ record VersionsReference(SourceFile pom, SourceFile verify) {
     return "The starter is tested with Spring Boot %s, %s and %s.\n"
         .formatted(
             property(starter, "spring-boot.version"),
-            found(verify, "-Dboot-4.version=(\\S+)"),
+            found(longTier, "-Dboot-4.version=(\\S+)"),
             property(boot4, "boot-4.version"));
   }
 
