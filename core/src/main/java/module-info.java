@@ -60,6 +60,10 @@ module io.bowline.core {
       io.bowline.jdbc,
       io.bowline.mongodb,
       io.bowline.redis;
+  exports io.bowline.inbox.engine to
+      io.bowline.jdbc,
+      io.bowline.mongodb,
+      io.bowline.spring;
   exports io.bowline.message.engine to
       io.bowline.cli,
       io.bowline.codec.jackson,

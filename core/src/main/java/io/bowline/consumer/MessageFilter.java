@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Received;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

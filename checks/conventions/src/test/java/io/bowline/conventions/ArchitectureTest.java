@@ -72,6 +72,7 @@ final class ArchitectureTest {
               "io.bowline.message",
               List.of(
                   "io.bowline.cli..",
+                  "io.bowline.inbox..",
                   "io.bowline.replay..",
                   "io.bowline.gap..",
                   "io.bowline.report..",
@@ -98,6 +99,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.move",
               List.of(
+                  "io.bowline.inbox..",
                   "io.bowline.consumer..",
                   "io.bowline.spring..",
                   "io.bowline.outbox..",
@@ -130,6 +132,15 @@ final class ArchitectureTest {
                   "io.bowline.jdbc",
                   "io.bowline.mongodb..",
                   "io.bowline.redis")),
+          Map.entry(
+              "io.bowline.inbox",
+              List.of(
+                  "io.bowline.producer..",
+                  "io.bowline.consumer..",
+                  "io.bowline.outbox..",
+                  "io.bowline.jdbc..",
+                  "io.bowline.mongodb..",
+                  "io.bowline.spring..")),
           Map.entry("io.bowline.backlog", List.of("io.bowline.consumer..")),
           Map.entry(
               "io.bowline.retrystore",
@@ -181,12 +192,16 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.lock",
               List.of("io.bowline.message", "io.bowline.machine", "io.bowline.retry")),
+          Map.entry(
+              "io.bowline.inbox",
+              List.of("io.bowline.message", "io.bowline.dedupe", "io.bowline.move")),
           Map.entry("io.bowline.sequence", List.of("io.bowline.message")),
           Map.entry("io.bowline.retrystore", List.of("io.bowline.message", "io.bowline.transport")),
           Map.entry("io.bowline.backlog", List.of("io.bowline.transport")),
           Map.entry(
               "io.bowline.producer",
               List.of(
+                  "io.bowline.inbox",
                   "io.bowline.message",
                   "io.bowline.machine",
                   "io.bowline.retry",
@@ -199,6 +214,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.outbox",
               List.of(
+                  "io.bowline.inbox",
                   "io.bowline.id",
                   "io.bowline.report",
                   "io.bowline.message",
@@ -213,6 +229,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.consumer",
               List.of(
+                  "io.bowline.inbox",
                   "io.bowline.message",
                   "io.bowline.machine",
                   "io.bowline.retry",

@@ -16,7 +16,7 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.failure.DedupeFailed;
 import io.bowline.consumer.retries.MemoryAttempts;
-import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;
 import io.bowline.transport.Connected;

@@ -5,7 +5,7 @@ import io.bowline.consumer.AsyncHandler;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
-import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Received;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;

@@ -3,7 +3,7 @@ package io.bowline.consumer.engine.invocation;
 
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
-import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Received;
 import io.bowline.message.engine.MessageObservationScope;
 import io.bowline.telemetry.engine.Watched;

@@ -3,7 +3,7 @@ package io.bowline.consumer.engine.scheduling;
 
 import io.bowline.engine.InheritedThreadContext;
 import io.bowline.engine.Threads;
-import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.machine.Machine;
 import io.bowline.machine.TracingAgent;
 import io.bowline.retry.SteadyClock;

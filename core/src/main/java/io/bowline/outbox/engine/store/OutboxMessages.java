@@ -2,10 +2,10 @@
 package io.bowline.outbox.engine.store;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.engine.store.HandlerCallContext;
 import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.engine.MessageInterceptorChain;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
+import io.bowline.inbox.engine.InboxDedupeIds;
 import io.bowline.jdbc.engine.sql.InboxTimeIndex.RowLocator;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DerivedMessageId;
-import io.bowline.message.engine.InboxDedupeIds;
 import java.util.Optional;
 
 /**

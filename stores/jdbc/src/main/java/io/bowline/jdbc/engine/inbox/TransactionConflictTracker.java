@@ -6,7 +6,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.CauseChain;
-import io.bowline.engine.store.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.RowKey;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.inbox.engine.InboxDedupeIds;
 import io.bowline.message.Received;
-import io.bowline.message.engine.InboxDedupeIds;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

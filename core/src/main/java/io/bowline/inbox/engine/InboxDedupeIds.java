@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.message.engine;
+package io.bowline.inbox.engine;
 
-import io.bowline.engine.store.HandlerCallContext;
 import io.bowline.message.Received;
+import io.bowline.message.engine.CloudEventId;
+import io.bowline.message.engine.DedupeIdResolver;
+import io.bowline.message.engine.MissingIdWarning;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.engine.store;
+package io.bowline.inbox.engine;
 
+import io.bowline.engine.store.DeduplicatingHandler;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
