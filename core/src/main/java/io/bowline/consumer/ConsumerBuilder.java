@@ -6,9 +6,9 @@ import io.bowline.backlog.BacklogListener;
 import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.engine.ConsumerAssembler;
 import io.bowline.consumer.engine.ReceiveEngine;
-import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.failure.HandlerFailureClassifier;
 import io.bowline.consumer.engine.framework.CallLimits;
+import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.invocation.HandlerAdapter;
@@ -28,9 +28,9 @@ import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.GapStore;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
@@ -125,15 +125,12 @@ public final class ConsumerBuilder {
   private Duration replayedFor = DEFAULT_REPLAYED_FOR;
   private @Nullable GapListener gapListener;
   private @Nullable GapStore gapStore;
-  private EarlierReleaseCheck.@Nullable Service service;
-  private boolean advisesRetryStore = true;
+  private @Nullable ServiceDescription service;
   private @Nullable SentLog sentLog;
   private double maxCallsPerSecond = Double.POSITIVE_INFINITY;
   private @Nullable CircuitBreaker breaker;
   private @Nullable Duration breakerGiveUpAfter;
   private @Nullable SharedConcurrency sharedConcurrency;
-  private Bulkheads.@Nullable BulkheadSettings bulkheads;
-  private Function<Received, String> databaseOf = message -> "";
   private Duration stuckAfter = DEFAULT_STUCK_AFTER;
   private Duration lagCheckInterval = DEFAULT_LAG_EVERY;
   private ConsumerSettings.@Nullable BacklogAlarmSettings backlogAlarm;
@@ -701,15 +698,14 @@ public final class ConsumerBuilder {
    *
    * @throws IllegalStateException if two settings contradict each other, or the handler or dedupe
    *     store {@linkplain Remembers remembers} messages for less time than they may be delivered
-   *     again, or the handler already serves {@linkplain DeduplicatingHandler another group} of the
-   *     topic
+   *     again, or the handler already serves another group of the topic
    * @throws TransportException if the topic, the dead-letter topic or the parking topic does not
    *     exist, or the group cannot be joined
    */
   public ReliableConsumer start(Handler handler) {
     Objects.requireNonNull(handler);
     return startConsumer(
-        handler,
+        HandlerStores.of(handler),
         chain ->
             HandlerAdapter.ofBlockingHandler(
                 chain.wrapHandler(messageFilter.wrapHandler(handler))));
@@ -725,7 +721,7 @@ public final class ConsumerBuilder {
   public ReliableConsumer startAsync(AsyncHandler handler) {
     Objects.requireNonNull(handler);
     return startConsumer(
-        handler,
+        HandlerStores.of(handler),
         chain ->
             HandlerAdapter.ofAsyncHandler(
                 chain.wrapAsyncHandler(messageFilter.wrapAsyncHandler(handler))));
@@ -743,7 +739,7 @@ public final class ConsumerBuilder {
     int size = ConsumerSettingChecks.requirePositive("size of batches", maxBatchSize);
     Objects.requireNonNull(handler);
     return startConsumer(
-        handler,
+        HandlerStores.of(handler),
         chain ->
             HandlerAdapter.ofBatchHandler(
                 size, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler))));
@@ -768,7 +764,7 @@ public final class ConsumerBuilder {
     int size = ConsumerSettingChecks.requirePositive("size of batches", maxBatchSize);
     Objects.requireNonNull(handler);
     return startConsumer(
-        handler,
+        HandlerStores.of(handler),
         chain ->
             HandlerAdapter.ofBatchHandler(
                     size, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler)))
@@ -801,112 +797,66 @@ public final class ConsumerBuilder {
       }
     }
     return startConsumer(
-        inbox,
+        HandlerStores.of(inbox),
         chain -> SharedTransactionCall.of(maxBatchSize, chain, messageFilter.predicate(), inbox));
   }
 
   /**
-   * Keeps messages of different databases apart in the retry store and the attempt store, even if
-   * their ids are equal.
+   * Describes the consumer's service, for the warnings at its start and the stores of its tests.
    *
-   * @param databaseOf names the database of a message, or returns an empty text; it must not throw
-   * @hidden for Spring listeners whose messages belong to several databases
-   */
-  @Internal
-  public void scopeIdsByDatabase(Function<Received, String> databaseOf) {
-    this.databaseOf = databaseOf;
-  }
-
-  /**
-   * Describes the consumer's service, for the warnings about what its earlier releases have stored.
-   *
-   * @param hasGroup whether the service declares a group, running or not
-   * @param availableRetryStore the store that its consumers get if they ask for one
    * @hidden for Spring listeners
    */
   @Internal
-  public void describeService(
-      Predicate<String> hasGroup, @Nullable RetryStore availableRetryStore, boolean usesStores) {
-    this.service = new EarlierReleaseCheck.Service(hasGroup, availableRetryStore, usesStores);
-  }
-
-  /**
-   * Turns off the warning that advises a retry store.
-   *
-   * @hidden for Spring listeners that can have none
-   */
-  @Internal
-  public void suppressRetryStoreAdvice() {
-    this.advisesRetryStore = false;
-  }
-
-  /**
-   * With the in-memory broker, replaces the retry store and the gap store if they belong to a real
-   * broker.
-   *
-   * @hidden for the listeners of Spring's test contexts
-   */
-  @Internal
-  public void replaceStoresOfRealBroker(RetryStore otherRetryStore, GapStore otherGapStore) {
-    var owner = TopicBrokerPlacement.GroupOrOutbox.group(group, topic);
-    if (broker.isInMemory()
-        && (PlacementStore.recordsRealBroker(retryStore, owner)
-            || PlacementStore.recordsRealBroker(gapStore, owner))) {
-      retryStore = PlacementStore.of(retryStore).isPresent() ? otherRetryStore : retryStore;
-      gapStore = PlacementStore.of(gapStore).isPresent() ? otherGapStore : gapStore;
-      ConsumerStartLogger.logStoresReplaced(topic, group);
-    }
-  }
-
-  /**
-   * As {@link #start}, but the {@link #concurrency} applies to each of several resources. This must
-   * be the last call of the builder.
-   *
-   * @param resourceOf names the resource that a message needs; it must not throw
-   * @param maxResources how many resources can be busy at the same time
-   * @hidden for Spring listeners whose messages belong to several databases
-   */
-  @Internal
-  public ReliableConsumer startWithBulkheads(
-      Handler handler, Function<Received, String> resourceOf, int maxResources) {
-    if (breaker != null) {
-      throw new IllegalStateException(
-          "Consumer %s of %s is not started: its circuit breaker would stop the messages of all databases when one fails. Remove it, and throw Postponed while a dependency is down"
-              .formatted(group, topic));
-    }
-    bulkheads = new Bulkheads.BulkheadSettings(resourceOf, maxResources);
-    return start(handler);
+  @SuppressWarnings("exports")
+  public ConsumerBuilder withinService(ServiceDescription description) {
+    this.service = description;
+    return this;
   }
 
   private ReliableConsumer startConsumer(
-      Object handler, Function<InterceptorChain, HandlerAdapter> callFactory) {
-    ConsumerSettings settings = buildSettings(handler);
-    HandlerCompatibilityCheck checks = new HandlerCompatibilityCheck(broker, settings, handler);
-    EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(settings, handler, service);
+      HandlerStores handlerStores, Function<InterceptorChain, HandlerAdapter> adapterFactory) {
+    replaceStoresOfRealBrokerInTest();
+    ConsumerSettings settings = buildSettings(handlerStores);
+    HandlerCompatibilityCheck compatibility = new HandlerCompatibilityCheck(broker, settings);
+    EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(settings);
     Runnable closeChecks =
         () -> {
           earlierRelease.close();
-          checks.close();
+          compatibility.close();
         };
     ReceiveEngine consumer;
     try {
       consumer =
-          new ConsumerAssembler(broker, settings, earlierRelease).createEngine(callFactory, checks);
+          new ConsumerAssembler(broker, settings, compatibility, earlierRelease)
+              .createEngine(adapterFactory);
       consumer.start(closeChecks);
     } catch (RuntimeException | Error failure) {
       closeChecks.run();
       throw failure;
     }
     boolean locksQueues = QueueLocking.isKnownOf(broker.transport());
-    ConsumerStartLogger.logConsumerStarted(settings, handler, locksQueues);
-    if (locksQueues && (advisesRetryStore || retryStore != null)) {
-      BlockingRetryWarning.logIfRetriesWaitLong(settings, handler);
+    ConsumerStartLogger.logConsumerStarted(settings, locksQueues);
+    if (locksQueues) {
+      BlockingRetryWarning.logIfRetriesWaitLong(settings);
     }
     broker.opened().accept(consumer);
     return consumer;
   }
 
-  private @Nullable RetryStoreSettings buildRetryStoreSettings() {
+  private void replaceStoresOfRealBrokerInTest() {
+    ServiceDescription.TestStores testStores = service == null ? null : service.testStores();
+    var owner = TopicBrokerPlacement.GroupOrOutbox.group(group, topic);
+    if (testStores != null
+        && broker.isInMemory()
+        && (PlacementStore.recordsRealBroker(retryStore, owner)
+            || PlacementStore.recordsRealBroker(gapStore, owner))) {
+      retryStore = PlacementStore.of(retryStore).isPresent() ? testStores.retryStore() : retryStore;
+      gapStore = PlacementStore.of(gapStore).isPresent() ? testStores.gapStore() : gapStore;
+      ConsumerStartLogger.logStoresReplaced(topic, group);
+    }
+  }
+
+  private @Nullable RetryStoreSettings buildRetryStoreSettings(HandlerStores handlerStores) {
     if (retryStore == null && isMaxStoredConfigured) {
       throw new IllegalStateException(
           "Consumer %s of %s is not started: maxStored limits a retry store, but it has none"
@@ -927,16 +877,10 @@ public final class ConsumerBuilder {
             maxStoredMessages,
             maxParkedKeys,
             tooOld,
-            databaseOf);
+            handlerStores::databaseOf);
   }
 
-  /** A version guard is no inbox: it remembers no ids, and may let a redelivered message pass. */
-  private boolean isInbox(Object handler) {
-    return (handler instanceof DeduplicatingHandler && handler instanceof Remembers)
-        || bulkheads != null;
-  }
-
-  private ConsumerSettings buildSettings(Object handler) {
+  private ConsumerSettings buildSettings(HandlerStores handlerStores) {
     boolean needsAll = gapListener != null || gapStore != null || sentLog != null;
     TagFilter filter = needsAll ? tags.inConsumer() : tags;
     return new ConsumerSettings(
@@ -947,12 +891,13 @@ public final class ConsumerBuilder {
             maxMessagesPastOldestUnacknowledged,
             Objects.requireNonNullElse(commitInterval, SubscriptionSpec.DEFAULT_COMMIT_INTERVAL),
             filter),
-        commitInterval == null && isInbox(handler),
+        handlerStores,
+        service,
+        commitInterval == null && handlerStores.isInbox(),
         messageFilter.predicate() != null,
         groupStart,
         concurrency,
         sharedConcurrency,
-        bulkheads,
         virtualThreads,
         maxBytesInMemory,
         leaveWithin,
@@ -961,10 +906,9 @@ public final class ConsumerBuilder {
         deadLetterTopic,
         maxParkedKeys,
         attemptStore,
-        buildRetryStoreSettings(),
+        buildRetryStoreSettings(handlerStores),
         dedupeStore,
         dedupeIdentity,
-        databaseOf,
         new RedeliveryWindow(redeliveredFor, replayedFor),
         new GapSettings(topic, group, gapListener, gapStore),
         sentLog,

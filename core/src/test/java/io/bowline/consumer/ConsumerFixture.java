@@ -46,7 +46,8 @@ public final class ConsumerFixture implements AutoCloseable {
   /** Starts with a bulkhead for each first letter of the texts. */
   public ScriptedSubscription startWithBulkheads(int count) throws InterruptedException {
     consumer =
-        builder.startWithBulkheads(this::handle, message -> message.text().substring(0, 1), count);
+        builder.start(
+            FakeDatabase.routed(this::handle, message -> message.text().substring(0, 1), count));
     return broker.nextSubscription();
   }
 

@@ -3,9 +3,9 @@ package io.bowline.consumer;
 
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.store.DatabaseInspector;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.Received;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.PlacementStore;
@@ -16,7 +16,6 @@ import io.bowline.transport.Cluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -28,62 +27,46 @@ import org.jspecify.annotations.Nullable;
  * group, and has three stored retries for each. Thread-safe.
  */
 public final class FakeDatabase implements RequiredStore, PlacementStore, DatabaseInspector {
-  private static final Duration RETENTION = Duration.ofDays(30);
+  private static final Remembers RETENTION =
+      new HandlerStores.Retention(Duration.ofDays(30), "The inbox");
   private static final BrokerIdentity ANY_BROKER =
       new BrokerIdentity("any", Set.of("any:0"), new Cluster("", Set.of("any"), Set.of("1")));
 
   /** The groups whose stored retries were counted. */
   public final List<String> countedGroups = new CopyOnWriteArrayList<>();
 
-  /** Runs at each probe, and fails it by throwing. */
-  public volatile Runnable onProbe = () -> {};
-
   private final Map<GroupOrOutbox, TopicBrokerPlacement> placements = new ConcurrentHashMap<>();
 
   /** An inbox like that of JDBC. It takes batches too. */
   public StoreHandler inbox(Handler work) {
-    return new Inbox(work, true);
+    return new StoreHandler(HandlerStores.inbox(RETENTION, describe(true)), work);
   }
 
   /** An inbox like that of MongoDB. */
   public StoreHandler inboxWithoutRetryStore(Handler work) {
-    return new Inbox(work, false);
+    return new StoreHandler(HandlerStores.inbox(RETENTION, describe(false)), work);
+  }
+
+  private HandlerStores.Database describe(boolean allowsRetryStore) {
+    return new HandlerStores.Database(
+        this, this, HandlerStores.NO_PURGE, (topic, group) -> () -> {}, allowsRetryStore);
   }
 
   public StoreHandler versionGuard(Handler work) {
-    return new StoreHandler(work) {
-      @Override
-      public boolean canReorder() {
-        return true;
-      }
-    };
+    return new StoreHandler(HandlerStores.versionGuard(describe(false)), work);
   }
 
-  /** Starts a consumer whose messages belong to several databases. */
-  public static ReliableConsumer startRouted(
-      ConsumerBuilder builder,
-      Handler work,
-      Function<Received, String> bulkheadOf,
-      int maxDatabases) {
-    record Routed(Handler work, Duration remembers, String memory) implements Handler, Remembers {
-      @Override
-      public void handle(Received message) throws Exception {
-        work.handle(message);
-      }
-    }
-    return builder.startWithBulkheads(
-        new Routed(work, RETENTION, "Each inbox"), bulkheadOf, maxDatabases);
+  /** A handler whose messages belong to several databases. */
+  public static Handler routed(
+      Handler work, Function<Received, String> bulkheadOf, int maxDatabases) {
+    HandlerStores.Routing routing =
+        new HandlerStores.Routing(message -> "", bulkheadOf, maxDatabases);
+    return new StoreHandler(HandlerStores.routedInbox(RETENTION, routing), work);
   }
 
   /** The handler of an inbox or a version guard. */
-  public class StoreHandler
-      implements Handler, BatchHandler, DeduplicatingHandler, PlacementStore.Source {
-    private final Handler work;
-
-    StoreHandler(Handler work) {
-      this.work = work;
-    }
-
+  public record StoreHandler(HandlerStores stores, Handler work)
+      implements Handler, BatchHandler, HandlerStores.Source {
     @Override
     public void handle(Received message) throws Exception {
       handle(List.of(message));
@@ -91,49 +74,12 @@ public final class FakeDatabase implements RequiredStore, PlacementStore, Databa
 
     @Override
     public void handle(List<Received> messages) throws Exception {
-      HandlerCallContext.registerDeduplicatingHandler(this, this);
+      if (stores.database() != null) {
+        HandlerCallContext.registerStores(stores);
+      }
       for (Received message : messages) {
         work.handle(message);
       }
-    }
-
-    @Override
-    public Runnable registerConsumer(String topic, String group) {
-      return () -> {};
-    }
-
-    @Override
-    public RequiredStore database() {
-      return FakeDatabase.this;
-    }
-
-    @Override
-    public Optional<PlacementStore> placements() {
-      return Optional.of(FakeDatabase.this);
-    }
-  }
-
-  private final class Inbox extends StoreHandler implements Remembers {
-    private final boolean allowsRetryStore;
-
-    Inbox(Handler work, boolean allowsRetryStore) {
-      super(work);
-      this.allowsRetryStore = allowsRetryStore;
-    }
-
-    @Override
-    public boolean allowsRetryStore() {
-      return allowsRetryStore;
-    }
-
-    @Override
-    public Duration remembers() {
-      return RETENTION;
-    }
-
-    @Override
-    public String memory() {
-      return "The inbox";
     }
   }
 
@@ -151,13 +97,11 @@ public final class FakeDatabase implements RequiredStore, PlacementStore, Databa
   }
 
   @Override
-  public void probe() {
-    onProbe.run();
-  }
+  public void probe() {}
 
   @Override
   public boolean couldOutageExplainStall(StalledConsumerState stall) {
-    return !stall.handlerRunning();
+    return false;
   }
 
   @Override

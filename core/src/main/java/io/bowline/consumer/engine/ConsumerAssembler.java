@@ -54,6 +54,7 @@ import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.store.AtRisk;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.move.engine.ConsumerBrokerChangeHold;
 import io.bowline.move.engine.PlacementStore;
@@ -90,6 +91,7 @@ public final class ConsumerAssembler {
   private final ConsumerSettings settings;
   private final HandlerObservations observations;
   private final CallLimits limits;
+  private final HandlerCompatibilityCheck compatibility;
   private final EarlierReleaseCheck earlierRelease;
   private IntSupplier busyResourceCount = () -> 1;
 
@@ -97,15 +99,19 @@ public final class ConsumerAssembler {
   private final Deque<Runnable> cleanupActions = new ArrayDeque<>();
 
   public ConsumerAssembler(
-      Connected broker, ConsumerSettings settings, EarlierReleaseCheck earlierRelease) {
-    this.earlierRelease = earlierRelease;
+      Connected broker,
+      ConsumerSettings settings,
+      HandlerCompatibilityCheck compatibility,
+      EarlierReleaseCheck earlierRelease) {
     this.broker = broker;
     this.settings = settings;
-    Bulkheads.BulkheadSettings bulkheads = settings.bulkheads();
+    this.compatibility = compatibility;
+    this.earlierRelease = earlierRelease;
+    HandlerStores.Routing routing = settings.handlerStores().routing();
     this.limits =
         new CallLimits(
             settings.concurrency(),
-            bulkheads == null ? 1 : bulkheads.maxResources(),
+            routing == null ? 1 : routing.maxDatabases(),
             settings.maxCallsPerSecond());
     this.observations =
         new HandlerObservations(
@@ -113,25 +119,23 @@ public final class ConsumerAssembler {
   }
 
   /** Creates a consumer that has not joined its group yet. */
-  public ReceiveEngine createEngine(
-      Function<InterceptorChain, HandlerAdapter> callFactory, HandlerCompatibilityCheck checks) {
+  public ReceiveEngine createEngine(Function<InterceptorChain, HandlerAdapter> callFactory) {
     try {
-      return assembleEngine(callFactory, checks);
+      return assembleEngine(callFactory);
     } catch (RuntimeException | Error failure) {
       cleanupActions.forEach(Runnable::run);
       throw failure;
     }
   }
 
-  private ReceiveEngine assembleEngine(
-      Function<InterceptorChain, HandlerAdapter> callFactory, HandlerCompatibilityCheck checks) {
+  private ReceiveEngine assembleEngine(Function<InterceptorChain, HandlerAdapter> callFactory) {
     ParkedKeys parked = createParkedKeys();
     HandlerAdapter call =
         observations
             .observeCalls(
                 callFactory.apply(
                     new InterceptorChain(settings.group(), settings.interceptors(), observations)))
-            .withChecks(checks::checksForCall);
+            .withChecks(compatibility::checksForCall);
     requireNoBatchesWithDedupe(call);
     SteadyClock clock = broker.machine().clock();
     RetryStoreAssembler stored = createRetryStoreAssembler(clock);
@@ -143,14 +147,14 @@ public final class ConsumerAssembler {
             settings.retry(), settings.failureClasses(), settings.deadLetterTopic() != null);
     CallAdmissionGate gate = createAdmissionGate(clock, threads);
     cleanupActions.push(gate::close);
-    ConsumerBrokerChangeHold hold = createBrokerChangeHold(checks, threads);
+    ConsumerBrokerChangeHold hold = createBrokerChangeHold(threads);
     if (!broker.isInMemory()) {
       earlierRelease.checkUnreadRetries(threads);
     }
     StoreOutageDetector stores =
         new StoreOutageDetector(describeConsumer(), settings.group(), broker.machine());
     GroupMembershipGuard membership = new GroupMembershipGuard(stores, hold);
-    ConsumerHealthMonitor monitor = createHealthMonitor(clock, gate, stored, membership, checks);
+    ConsumerHealthMonitor monitor = createHealthMonitor(clock, gate, stored, membership);
     MemoryBudget.MemoryQuota memory = createMemoryShare();
     ConsumerMeters meters = createMeters(monitor, memory);
     cleanupActions.push(meters::close);
@@ -159,12 +163,12 @@ public final class ConsumerAssembler {
         "bowline.consumer.purge.lag",
         "seconds",
         "How far the purges of its stores are behind",
-        checks::purgeLagSeconds);
+        compatibility::purgeLagSeconds);
     meters.registerOnHoldGauge(hold::isOnHold);
     meters.registerFencedLanesGauge(monitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parked == null ? 0 : parked.size());
-    LoadShedder shed = createLoadShedder(threads, checks);
-    BacklogMonitor backlog = createBacklogMonitor(gate, shed, checks);
+    LoadShedder shed = createLoadShedder(threads);
+    BacklogMonitor backlog = createBacklogMonitor(gate, shed);
     meters.registerLagGauge(backlog::backlogMessages);
     registerReplayGauges(meters, backlog);
     meters.registerStoreUnreachableGauge(() -> stores.healthReason().isPresent());
@@ -195,7 +199,7 @@ public final class ConsumerAssembler {
                 gate,
                 meters,
                 monitor);
-    watchStoreDependencies(stores, retries, checks);
+    watchStoreDependencies(stores, retries);
     OutOfTurnResender early = new OutOfTurnResender(broker, settings.group(), steps);
     KeyQueueRunner worker =
         new KeyQueueRunner(
@@ -226,8 +230,7 @@ public final class ConsumerAssembler {
         broker.transport(), settings, parts, retries, membership, copies, early);
   }
 
-  private ConsumerBrokerChangeHold createBrokerChangeHold(
-      HandlerCompatibilityCheck checks, HandlerThreadPool threads) {
+  private ConsumerBrokerChangeHold createBrokerChangeHold(HandlerThreadPool threads) {
     RetryStoreSettings retries = settings.retryStore();
     ConsumerSettings.SheddingSettings shedding = settings.shedding();
     Optional<PlacementStore> ofLanes =
@@ -241,11 +244,11 @@ public final class ConsumerAssembler {
         broker,
         settings.subscription(),
         ofLanes,
-        checks.placementStore(),
+        settings.handlerStores().placements(),
         letterTopics,
         () ->
             earlierRelease.checkNewGroup(
-                ofLanes.or(checks::placementStore).orElseThrow(), threads));
+                ofLanes.or(settings.handlerStores()::placements).orElseThrow(), threads));
   }
 
   private @Nullable RetryStoreAssembler createRetryStoreAssembler(SteadyClock clock) {
@@ -310,13 +313,13 @@ public final class ConsumerAssembler {
 
   private @Nullable Bulkheads createBulkheads(
       HandlerThreadPool threads, @Nullable RetryStoreCoordinator retries) {
-    Bulkheads.BulkheadSettings rule = settings.bulkheads();
-    if (rule == null) {
+    HandlerStores.Routing routing = settings.handlerStores().routing();
+    if (routing == null) {
       return null;
     }
     Bulkheads bulkheads =
         new Bulkheads(
-            rule,
+            routing.bulkheadOf(),
             limits::concurrency,
             broker.machine().clock()::nanos,
             retries == null ? null : retries.asBulkheadOverflow());
@@ -326,14 +329,12 @@ public final class ConsumerAssembler {
   }
 
   private void watchStoreDependencies(
-      StoreOutageDetector watch,
-      @Nullable RetryStoreCoordinator retries,
-      HandlerCompatibilityCheck checks) {
+      StoreOutageDetector watch, @Nullable RetryStoreCoordinator retries) {
     GapStoreDependency.of(settings.gapSettings()).ifPresent(watch::add);
     if (retries != null) {
       watch.add(retries.asStoreDependency());
     }
-    checks.registerDatabaseListener(watch::add);
+    compatibility.registerDatabaseListener(watch::add);
   }
 
   private CallAdmissionGate createAdmissionGate(SteadyClock clock, HandlerThreadPool threads) {
@@ -360,15 +361,14 @@ public final class ConsumerAssembler {
       SteadyClock clock,
       CallAdmissionGate gate,
       @Nullable RetryStoreAssembler retryStoreAssembly,
-      GroupMembershipGuard membership,
-      HandlerCompatibilityCheck checks) {
+      GroupMembershipGuard membership) {
 
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =
         () -> {
           List<String> reasons = new ArrayList<>(describeLostConnections());
           reasons.addAll(membership.healthReasons());
-          reasons.addAll(checks.healthRisks());
+          reasons.addAll(compatibility.healthRisks());
           reasons.addAll(AtRisk.of(broker.transport()));
           if (retryStoreAssembly != null) {
             reasons.addAll(
@@ -433,7 +433,7 @@ public final class ConsumerAssembler {
   }
 
   private BacklogMonitor createBacklogMonitor(
-      CallAdmissionGate gate, @Nullable LoadShedder shedder, HandlerCompatibilityCheck checks) {
+      CallAdmissionGate gate, @Nullable LoadShedder shedder) {
     Supplier<Backlog> question =
         () -> broker.transport().admin().backlog(settings.topic(), settings.group());
     BacklogMonitor.BacklogQuery asked =
@@ -454,7 +454,7 @@ public final class ConsumerAssembler {
             maxBusyMembers ->
                 new ScalingConstraints(
                     broker.transport().capability(Growable.class).map(any -> settings.topic()),
-                    checks.holdsConnectionDuringCalls(),
+                    compatibility.holdsConnectionDuringCalls(),
                     maxBusyMembers,
                     Math.max(1, busyResourceCount.getAsInt())));
     return new BacklogMonitor(asked, broker.machine(), notifying, shedder);
@@ -481,14 +481,13 @@ public final class ConsumerAssembler {
         heldBack);
   }
 
-  private @Nullable LoadShedder createLoadShedder(
-      HandlerThreadPool threads, HandlerCompatibilityCheck checks) {
+  private @Nullable LoadShedder createLoadShedder(HandlerThreadPool threads) {
     ConsumerSettings.SheddingSettings said = settings.shedding();
     return said == null
         ? null
         : new LoadShedder(
             describeConsumer(),
-            message -> checks.mayShed(message) && said.shedPredicate().test(message),
+            message -> compatibility.mayShed(message) && said.shedPredicate().test(message),
             openDeadLetterOrParkingSender(
                 "parking", said.parkingTopic(), settings.group() + ".shed", threads),
             new BacklogLevel(said.policy()));
@@ -517,7 +516,8 @@ public final class ConsumerAssembler {
       return null;
     }
     requireDeadLetterTopic("A message whose counted attempts are used up goes to the dead letters");
-    return new AttemptCounter(store, settings.retry(), settings.group(), settings.databaseOf());
+    return new AttemptCounter(
+        store, settings.retry(), settings.group(), settings.handlerStores()::databaseOf);
   }
 
   private @Nullable DedupeClaimTracker createDedupeClaims(

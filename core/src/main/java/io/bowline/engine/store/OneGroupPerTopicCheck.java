@@ -42,15 +42,17 @@ public final class OneGroupPerTopicCheck {
 
   /**
    * Registers a starting consumer, and refuses it if another group of its topic uses the same inbox
-   * or guard; see {@link DeduplicatingHandler#registerConsumer}.
+   * or guard.
+   *
+   * @return the action that deregisters it
    */
   public synchronized Runnable registerConsumer(String topic, String group) {
     for (RunningConsumer other : runningConsumers) {
       if (other.topic.equals(topic) && !other.group.equals(group)) {
         throw new IllegalStateException(
             ("Consumer %s of %s is not started. %s, opened for group %s, already serves group %s of"
-                    + " that topic, and each group would skip the messages of the other. Open one for"
-                    + " each group, under the group's name")
+                 + " that topic, and each group would skip the messages of the other. Open one for"
+                 + " each group, under the group's name")
                 .formatted(group, topic, storeDescription, configuredGroup, other.group));
       }
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.inbox.engine;
 
-import io.bowline.engine.store.DeduplicatingHandler;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +17,7 @@ public final class HandlerCallContext {
    * class delegate to it.
    */
   public interface CallingConsumer {
-    void registerDeduplicatingHandler(DeduplicatingHandler handler, Object inboxOrGuard);
+    void registerStores(HandlerStores stores);
 
     void recordHandlerSkipped();
 
@@ -42,16 +41,15 @@ public final class HandlerCallContext {
   }
 
   /**
-   * Notifies the calling consumer that a handler that skips processed messages is about to run.
+   * Notifies the calling consumer that an inbox or version guard is about to run. The consumer
+   * checks each once.
    *
-   * @param inboxOrGuard its inbox or version guard, which is checked once for each consumer
    * @throws RuntimeException if it must not run for this consumer
    */
-  public static void registerDeduplicatingHandler(
-      DeduplicatingHandler handler, Object inboxOrGuard) {
-    CallingConsumer checks = CURRENT_CONSUMER.get();
-    if (checks != null) {
-      checks.registerDeduplicatingHandler(handler, inboxOrGuard);
+  public static void registerStores(HandlerStores stores) {
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    if (consumer != null) {
+      consumer.registerStores(stores);
     }
   }
 
@@ -60,9 +58,9 @@ public final class HandlerCallContext {
    * success does not count as the end of an outage.
    */
   public static void recordHandlerSkipped() {
-    CallingConsumer checks = CURRENT_CONSUMER.get();
-    if (checks != null) {
-      checks.recordHandlerSkipped();
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    if (consumer != null) {
+      consumer.recordHandlerSkipped();
     }
   }
 
@@ -75,9 +73,9 @@ public final class HandlerCallContext {
    */
   public static void warnOfSeparateTransaction(
       String outbox, boolean joinsManagedTransaction, String remedy) {
-    CallingConsumer checks = CURRENT_CONSUMER.get();
-    if (checks != null) {
-      checks.warnOfSeparateTransaction(outbox, joinsManagedTransaction, remedy);
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    if (consumer != null) {
+      consumer.warnOfSeparateTransaction(outbox, joinsManagedTransaction, remedy);
     }
   }
 
@@ -85,8 +83,8 @@ public final class HandlerCallContext {
    * The header by which the consumer recognises duplicates; null for none, and outside a handler.
    */
   public static @Nullable String dedupeIdHeader() {
-    CallingConsumer checks = CURRENT_CONSUMER.get();
-    return checks == null ? null : checks.dedupeIdHeader();
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    return consumer == null ? null : consumer.dedupeIdHeader();
   }
 
   /**
@@ -96,20 +94,20 @@ public final class HandlerCallContext {
    */
   public static boolean wouldSkipAsDuplicate(
       String topic, String id, Map<String, String> headers, @Nullable String tag) {
-    CallingConsumer checks = CURRENT_CONSUMER.get();
-    return checks != null && checks.wouldSkipAsDuplicate(topic, id, headers, tag);
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    return consumer != null && consumer.wouldSkipAsDuplicate(topic, id, headers, tag);
   }
 
   /** Whether the consumer is connected to the broker at this address. */
   public static boolean readsFromBroker(String address) {
-    CallingConsumer checks = CURRENT_CONSUMER.get();
-    return checks != null && checks.readsFromBroker(address);
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    return consumer != null && consumer.readsFromBroker(address);
   }
 
   /** The class by which the consumer's settings make a failure fatal; null if none does. */
   public static @Nullable Class<?> fatalClassOf(Throwable failure) {
-    CallingConsumer checks = CURRENT_CONSUMER.get();
-    return checks == null ? null : checks.fatalClassOf(failure);
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    return consumer == null ? null : consumer.fatalClassOf(failure);
   }
 
   /** Whether this thread runs a call of a handler. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * retry is useless. Thread-safe.
  */
 public interface PlacementStore {
-  /** A store or a handler that also keeps the records of which broker has each topic. */
+  /** A store that also keeps the records of which broker has each topic. */
   interface Source {
     /**
      * Returns the store that records which broker has each topic, without a request to its server.
@@ -21,11 +21,10 @@ public interface PlacementStore {
   }
 
   /**
-   * Returns where a store or a handler records which broker has each topic; empty if it keeps no
-   * such records.
+   * Returns where a store records which broker has each topic; empty if it keeps no such records.
    */
-  static Optional<PlacementStore> of(@Nullable Object storeOrHandler) {
-    return storeOrHandler instanceof Source source ? source.placements() : Optional.empty();
+  static Optional<PlacementStore> of(@Nullable Object store) {
+    return store instanceof Source source ? source.placements() : Optional.empty();
   }
 
   /**

@@ -14,6 +14,7 @@ import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TimeSkipper;
+import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.dedupe.Remembers;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
@@ -126,7 +127,7 @@ final class HandlerKindsTest {
       case INBOX_OF_SHARED_TRANSACTIONS ->
           builder.startSharingTransactions(2, database.inbox(work), IllegalStateException::new);
       case INBOX_WITHOUT_RETRY_STORE -> builder.start(database.inboxWithoutRetryStore(work));
-      case ROUTED_INBOX -> FakeDatabase.startRouted(builder, inbox, message -> "north", 1);
+      case ROUTED_INBOX -> builder.start(FakeDatabase.routed(inbox, message -> "north", 1));
       case WRAPPED_INBOX -> builder.start(message -> inbox.handle(message));
       case VERSION_GUARD, VERSION_GUARD_WITH_DEDUPE_STORE -> builder.start(guard);
       case WRAPPED_VERSION_GUARD -> builder.start(message -> guard.handle(message));
@@ -183,8 +184,7 @@ final class HandlerKindsTest {
 
   /** In a service that declares its groups, the check does not wait for them to start. */
   private static ConsumerBuilder withinService(ConsumerBuilder builder) {
-    builder.describeService(group -> false, null, true);
-    return builder;
+    return builder.withinService(new ServiceDescription(group -> false, null, true, false, null));
   }
 
   private GapStore gapStoreInDatabase() {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.TimeSkipper;
 import io.bowline.consumer.retrystore.RetryStoreFixture;
 import io.bowline.consumer.retrystore.RetryStoreFixture.Member;
@@ -53,10 +54,12 @@ final class BulkheadOverflowFailuresTest {
     fixture.held.put("a0", hangingCall);
     Member member =
         fixture.joined(
-            builder.startWithBulkheads(
-                message -> fixture.handle(message.withBody(message.text().strip().getBytes(UTF_8))),
-                this::recordPermitRequest,
-                handlerThreads));
+            builder.start(
+                FakeDatabase.routed(
+                    message ->
+                        fixture.handle(message.withBody(message.text().strip().getBytes(UTF_8))),
+                    this::recordPermitRequest,
+                    handlerThreads)));
     member.broker().limit(0, "the lane is full");
     member.deliver("a0");
     Await.until("the call hangs", () -> fixture.calls("a0") == 1);

@@ -4,6 +4,7 @@ package io.bowline.consumer.limits;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.retrystore.RetryStoreFixture;
 import io.bowline.consumer.retrystore.RetryStoreFixture.Member;
@@ -29,8 +30,9 @@ final class BulkheadOverflowTest {
         fixture.joined(
             builder
                 .concurrency(1)
-                .startWithBulkheads(
-                    fixture::handle, message -> message.text().substring(0, 1), 10));
+                .start(
+                    FakeDatabase.routed(
+                        fixture::handle, message -> message.text().substring(0, 1), 10)));
     member.deliver("a0");
     Await.until("the call hangs", () -> fixture.calls("a0") == 1);
     for (String text : RetryStoreFixture.run("a", MORE_KEYS_THAN_LEASES)) {

@@ -6,13 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
+import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.dedupe.Remembers;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.engine.store.DeduplicatingHandler;
-import io.bowline.engine.store.RequiredStore;
 import io.bowline.message.Received;
 import io.bowline.transport.Await;
 import io.bowline.transport.Connected;
@@ -97,10 +95,12 @@ class ConsumerBoundsTest {
   void onlyWhatAnInboxWouldSkipIsCommittedLateUnlessTheUserHasSetAnInterval()
       throws InterruptedException {
     fixture.builder.deadLetters("dead");
-    assertEquals(List.of("within 250 ms", "bad promptly"), commitRequestsOf(new Inbox()));
-    assertEquals(List.of(), commitRequestsOf(new VersionGuard()));
+    Handler inbox = new FakeDatabase().inbox(ConsumerBoundsTest::refuseBadMessage);
+    Handler guard = new FakeDatabase().versionGuard(ConsumerBoundsTest::refuseBadMessage);
+    assertEquals(List.of("within 250 ms", "bad promptly"), commitRequestsOf(inbox));
+    assertEquals(List.of(), commitRequestsOf(guard));
     fixture.builder.commitInterval(Duration.ofMillis(10));
-    assertEquals(List.of(), commitRequestsOf(new Inbox()));
+    assertEquals(List.of(), commitRequestsOf(inbox));
   }
 
   private List<String> commitRequestsOf(Handler handler) throws InterruptedException {
@@ -114,47 +114,9 @@ class ConsumerBoundsTest {
     return member.commitRequests();
   }
 
-  private static class VersionGuard implements Handler, DeduplicatingHandler, RequiredStore {
-    @Override
-    public void handle(Received message) {
-      if (message.text().equals("bad")) {
-        throw new Unprocessable("refused by the test");
-      }
-    }
-
-    @Override
-    public Runnable registerConsumer(String topic, String group) {
-      return () -> {};
-    }
-
-    @Override
-    public RequiredStore database() {
-      return this;
-    }
-
-    @Override
-    public String name() {
-      return "database";
-    }
-
-    @Override
-    public void probe() {}
-
-    @Override
-    public boolean couldOutageExplainStall(StalledConsumerState standstill) {
-      return false;
-    }
-  }
-
-  private static final class Inbox extends VersionGuard implements Remembers {
-    @Override
-    public Duration remembers() {
-      return Duration.ofDays(30);
-    }
-
-    @Override
-    public String memory() {
-      return "the inbox";
+  private static void refuseBadMessage(Received message) {
+    if (message.text().equals("bad")) {
+      throw new Unprocessable("refused by the test");
     }
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
+import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
@@ -67,7 +68,7 @@ final class ConsumerLimitChangeTest {
           builder.startSharingTransactions(
               2, messages -> openCall().get(), IllegalStateException::new);
       case BULKHEADS ->
-          builder.startWithBulkheads(message -> openCall().get(), message -> "one", 3);
+          builder.start(FakeDatabase.routed(message -> openCall().get(), message -> "one", 3));
     };
   }
 

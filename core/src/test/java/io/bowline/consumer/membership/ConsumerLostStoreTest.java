@@ -9,9 +9,9 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.retrystore.TroubledRetryStore;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
@@ -35,21 +35,24 @@ class ConsumerLostStoreTest {
           .stuckAfter(Duration.ofMillis(20)); // stores are probed four times as often
   private volatile boolean cutOff;
 
-  private final class Inbox implements Handler, DeduplicatingHandler, RequiredStore {
+  private final class Inbox implements Handler, HandlerStores.Source, RequiredStore {
+    private final HandlerStores stores =
+        new HandlerStores(
+            HandlerStores.Kind.INBOX,
+            null,
+            new HandlerStores.Database(
+                this, null, HandlerStores.NO_PURGE, (topic, group) -> () -> {}, true),
+            null);
+
     @Override
     public void handle(Received message) {
-      HandlerCallContext.registerDeduplicatingHandler(this, this);
+      HandlerCallContext.registerStores(stores);
       probe();
     }
 
     @Override
-    public Runnable registerConsumer(String topic, String group) {
-      return () -> {};
-    }
-
-    @Override
-    public RequiredStore database() {
-      return this;
+    public HandlerStores stores() {
+      return stores;
     }
 
     @Override

@@ -6,33 +6,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.LoggedLines;
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TimeSkipper;
-import io.bowline.engine.store.DatabaseInspector;
-import io.bowline.engine.store.DeduplicatingHandler;
-import io.bowline.engine.store.RequiredStore;
-import io.bowline.message.Received;
-import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.consumer.engine.framework.ServiceDescription;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.move.engine.PlacementStore;
-import io.bowline.move.engine.TopicBrokerPlacement;
-import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
-import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.transport.Await;
-import io.bowline.transport.Cluster;
 import io.bowline.transport.ScriptedTransport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -41,89 +31,11 @@ final class ConsumerEarlierReleaseTest {
   /** No other test may use it, since the check knows all running consumers of the process. */
   private static final String TOPIC = "subscriptions";
 
-  private static final BrokerIdentity ANY_BROKER =
-      new BrokerIdentity("any", Set.of("any:0"), new Cluster("", Set.of("any"), Set.of("1")));
-
   private final ScriptedTransport broker = new ScriptedTransport().topic(TOPIC, 1).identified();
   private final TimeSkipper time = new TimeSkipper();
-  private final Database database = new Database();
+  private final FakeDatabase database = new FakeDatabase();
   private final LoggedLines warnings = new LoggedLines("io.bowline.warnings");
   private final List<ReliableConsumer> consumers = new ArrayList<>();
-
-  /** Records the broker of each group, and has three stored retries for each. */
-  private static final class Database implements PlacementStore, DatabaseInspector {
-    final Map<GroupOrOutbox, TopicBrokerPlacement> placements = new ConcurrentHashMap<>();
-    final List<String> countedGroups = new CopyOnWriteArrayList<>();
-
-    void addGroup(String group, String topic) {
-      GroupOrOutbox owner = GroupOrOutbox.group(group, topic);
-      placements.put(
-          owner,
-          new TopicBrokerPlacement(owner, topic, MoveState.SETTLED, ANY_BROKER, 1, null, Set.of()));
-    }
-
-    @Override
-    public List<TopicBrokerPlacement> read(GroupOrOutbox owner) {
-      return readAll().stream().filter(one -> one.owner().equals(owner)).toList();
-    }
-
-    @Override
-    public List<TopicBrokerPlacement> readAll() {
-      return List.copyOf(placements.values());
-    }
-
-    @Override
-    public boolean compareAndSet(
-        @Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next) {
-      placements.put(next.owner(), next);
-      return true;
-    }
-
-    @Override
-    public DatabaseInspector inspector() {
-      return this;
-    }
-
-    @Override
-    public long countStoredRetries(String topic, String group) {
-      countedGroups.add(group);
-      return 3;
-    }
-  }
-
-  private final class Inbox
-      implements Handler, DeduplicatingHandler, RequiredStore, PlacementStore.Source {
-    @Override
-    public void handle(Received message) {}
-
-    @Override
-    public Runnable registerConsumer(String topic, String group) {
-      return () -> {};
-    }
-
-    @Override
-    public RequiredStore database() {
-      return this;
-    }
-
-    @Override
-    public String name() {
-      return "inbox";
-    }
-
-    @Override
-    public void probe() {}
-
-    @Override
-    public boolean couldOutageExplainStall(StalledConsumerState stall) {
-      return false;
-    }
-
-    @Override
-    public Optional<PlacementStore> placements() {
-      return Optional.of(database);
-    }
-  }
 
   /** The retry store of the service, for which no consumer asks. */
   private final class UnusedRetryStore implements RetryStore, PlacementStore.Source {
@@ -158,7 +70,9 @@ final class ConsumerEarlierReleaseTest {
   private void startService(String group, Handler handler) {
     ConsumerBuilder builder =
         new ConsumerBuilder(broker.connected().machine(time.machine()), TOPIC, group);
-    builder.describeService(group::equals, new UnusedRetryStore(), handler instanceof Inbox);
+    boolean usesStores = HandlerStores.of(handler).isInbox();
+    builder.withinService(
+        new ServiceDescription(group::equals, new UnusedRetryStore(), usesStores, false, null));
     consumers.add(builder.start(handler));
   }
 
@@ -172,7 +86,7 @@ final class ConsumerEarlierReleaseTest {
     database.addGroup("billing", TOPIC);
     database.addGroup("refunding", "refunds");
 
-    startService("invoicing", new Inbox());
+    startService("invoicing", database.inbox(message -> {}));
 
     String warning = awaitWarning("Group invoicing of subscriptions is new");
     assertTrue(warning.contains("lacks: [billing]."), warning);
@@ -182,7 +96,7 @@ final class ConsumerEarlierReleaseTest {
   void aServiceWithoutStoresLooksForUnreadRetriesOnlyAfterTenMinutes() {
     startService("mailing", message -> {});
     // Checks run in order, so one at the start of the first service would precede this warning.
-    startService("shipping", new Inbox());
+    startService("shipping", database.inbox(message -> {}));
     awaitWarning("Group shipping of subscriptions has 3 messages in the retry store");
     assertEquals(List.of("shipping"), database.countedGroups);
 

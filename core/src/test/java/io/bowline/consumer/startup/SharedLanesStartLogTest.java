@@ -9,18 +9,19 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.store.DeduplicatingHandler;
-import io.bowline.engine.store.RequiredStore;
+import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.gap.InMemoryGapStore;
-import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.InMemoryRetryStore;
+import io.bowline.retrystore.RetryStore;
 import io.bowline.transport.ScriptedTransport;
 import java.time.Duration;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -57,11 +58,18 @@ final class SharedLanesStartLogTest {
 
   @Test
   void aConsumerThatCanHaveNoStoreGetsNoWarning() {
-    assertFalse(logOfStart(sharing(), new VersionGuard()).contains(WARNING));
+    assertFalse(
+        logOfStart(sharing(), new FakeDatabase().versionGuard(message -> {})).contains(WARNING));
     assertNoWarning(sharing().orderAsReceived());
-    ConsumerBuilder withoutDatabase = sharing();
-    withoutDatabase.suppressRetryStoreAdvice();
-    assertNoWarning(withoutDatabase);
+    assertNoWarning(sharingInService(null, false));
+    assertNoWarning(sharingInService(new InMemoryRetryStore(), true));
+    assertTrue(logOfStart(sharingInService(new InMemoryRetryStore(), false)).contains(WARNING));
+  }
+
+  private static ConsumerBuilder sharingInService(
+      @Nullable RetryStore store, boolean hasVersionGuard) {
+    return sharing()
+        .withinService(new ServiceDescription(group -> true, store, true, hasVersionGuard, null));
   }
 
   @Test
@@ -110,38 +118,5 @@ final class SharedLanesStartLogTest {
         .map(ILoggingEvent::getFormattedMessage)
         .filter(line -> line.startsWith("Consumer starting of"))
         .collect(Collectors.joining("\n"));
-  }
-
-  private static final class VersionGuard implements Handler, DeduplicatingHandler, RequiredStore {
-    @Override
-    public void handle(Received message) {}
-
-    @Override
-    public boolean canReorder() {
-      return true;
-    }
-
-    @Override
-    public Runnable registerConsumer(String topic, String group) {
-      return () -> {};
-    }
-
-    @Override
-    public RequiredStore database() {
-      return this;
-    }
-
-    @Override
-    public String name() {
-      return "database";
-    }
-
-    @Override
-    public void probe() {}
-
-    @Override
-    public boolean couldOutageExplainStall(StalledConsumerState stall) {
-      return false;
-    }
   }
 }

@@ -4,12 +4,9 @@ package io.bowline.jdbc;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
-import io.bowline.dedupe.Remembers;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.engine.store.OneGroupPerTopicCheck;
-import io.bowline.engine.store.Purging;
-import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
@@ -18,11 +15,9 @@ import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.message.Received;
-import io.bowline.move.engine.PlacementStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import javax.sql.DataSource;
 
 /**
@@ -67,7 +62,7 @@ public final class JdbcInbox implements AutoCloseable {
   private final PurgeScheduler purge = new PurgeScheduler();
   private final Duration retention;
   private final OneGroupPerTopicCheck servedGroups;
-  private final PlacementStore placements;
+  private final HandlerStores stores;
 
   JdbcInbox(JdbcInboxBuilder settings) {
     InboxRows rows = new InboxRows(settings.group);
@@ -79,8 +74,16 @@ public final class JdbcInbox implements AutoCloseable {
             settings.timeout,
             settings.transactionManager);
     this.retention = settings.retention;
-    this.placements = new JdbcBrokerPlacementStore(settings.database);
     this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, settings.group);
+    this.stores =
+        HandlerStores.inbox(
+            new HandlerStores.Retention(retention, DESCRIPTION_IN_ERRORS),
+            new HandlerStores.Database(
+                transactionRunner,
+                new JdbcBrokerPlacementStore(settings.database),
+                purge,
+                this::registerConsumer,
+                /* allowsRetryStore= */ true));
     JdbcTransactionRunner purging = newTransactions(settings);
     this.expiredRowSweepers =
         rows.purgeableRows().stream()
@@ -93,6 +96,12 @@ public final class JdbcInbox implements AutoCloseable {
     if (settings.purgeInterval != null) {
       purge.scheduleEvery(settings.purgeInterval);
     }
+  }
+
+  private Runnable registerConsumer(String topic, String group) {
+    Runnable deregistration = servedGroups.registerConsumer(topic, group);
+    addTopicToPurge(topic);
+    return deregistration;
   }
 
   private Duration minRowAgeForPurge() {
@@ -129,7 +138,7 @@ public final class JdbcInbox implements AutoCloseable {
    */
   public Handler handler(InboxHandler work) {
     Objects.requireNonNull(work);
-    return new SingleHandlerAdapter(this, work);
+    return new SingleHandlerAdapter(work);
   }
 
   /**
@@ -144,7 +153,7 @@ public final class JdbcInbox implements AutoCloseable {
    */
   public BatchHandler batchHandler(InboxBatchHandler work) {
     Objects.requireNonNull(work);
-    return new BatchHandlerAdapter(this, work);
+    return new BatchHandlerAdapter(work);
   }
 
   /** How many duplicates this object has received. */
@@ -179,85 +188,44 @@ public final class JdbcInbox implements AutoCloseable {
     purge.close();
   }
 
-  /**
-   * The common part of the inbox's single and batch handlers. It gives the consumer the inbox's
-   * retention, database and purge lag.
-   */
-  private abstract static sealed class InboxHandlerAdapter
-      implements Remembers, DeduplicatingHandler, Purging, PlacementStore.Source
-      permits SingleHandlerAdapter, BatchHandlerAdapter {
-    final JdbcInbox inbox;
-
-    InboxHandlerAdapter(JdbcInbox inbox) {
-      this.inbox = inbox;
-    }
-
+  /** The common part of the inbox's single and batch handlers. */
+  private abstract class InboxHandlerAdapter implements HandlerStores.InboxSource {
     @Override
-    public Duration remembers() {
-      return inbox.retention;
-    }
-
-    @Override
-    public String memory() {
-      return DESCRIPTION_IN_ERRORS;
-    }
-
-    @Override
-    public Optional<PlacementStore> placements() {
-      return Optional.of(inbox.placements);
-    }
-
-    @Override
-    public Duration purgeLag() {
-      return inbox.purge.purgeLag();
-    }
-
-    @Override
-    public RequiredStore database() {
-      return inbox.transactionRunner;
-    }
-
-    @Override
-    public Runnable registerConsumer(String topic, String group) {
-      Runnable leave = inbox.servedGroups.registerConsumer(topic, group);
-      inbox.addTopicToPurge(topic);
-      return leave;
+    public HandlerStores stores() {
+      return stores;
     }
   }
 
-  private static final class SingleHandlerAdapter extends InboxHandlerAdapter implements Handler {
+  private final class SingleHandlerAdapter extends InboxHandlerAdapter implements Handler {
     private final InboxHandler work;
 
-    SingleHandlerAdapter(JdbcInbox inbox, InboxHandler work) {
-      super(inbox);
+    SingleHandlerAdapter(InboxHandler work) {
       this.work = work;
     }
 
     @Override
     public void handle(Received message) throws Exception {
-      HandlerCallContext.registerDeduplicatingHandler(this, inbox);
-      inbox.addTopicToPurge(message.topic());
-      inbox.purge.throttleWriter(1);
-      inbox.transactionRunner.processOnce(
-          List.of(message), inbox.rows, (fresh, connection) -> work.handle(message, connection));
+      HandlerCallContext.registerStores(stores);
+      addTopicToPurge(message.topic());
+      purge.throttleWriter(1);
+      transactionRunner.processOnce(
+          List.of(message), rows, (fresh, connection) -> work.handle(message, connection));
     }
   }
 
-  private static final class BatchHandlerAdapter extends InboxHandlerAdapter
-      implements BatchHandler {
+  private final class BatchHandlerAdapter extends InboxHandlerAdapter implements BatchHandler {
     private final InboxBatchHandler work;
 
-    BatchHandlerAdapter(JdbcInbox inbox, InboxBatchHandler work) {
-      super(inbox);
+    BatchHandlerAdapter(InboxBatchHandler work) {
       this.work = work;
     }
 
     @Override
     public void handle(List<Received> messages) throws Exception {
-      HandlerCallContext.registerDeduplicatingHandler(this, inbox);
-      messages.forEach(message -> inbox.addTopicToPurge(message.topic()));
-      inbox.purge.throttleWriter(messages.size());
-      inbox.transactionRunner.processOnce(messages, inbox.rows, work::handle);
+      HandlerCallContext.registerStores(stores);
+      messages.forEach(message -> addTopicToPurge(message.topic()));
+      purge.throttleWriter(messages.size());
+      transactionRunner.processOnce(messages, rows, work::handle);
     }
   }
 }

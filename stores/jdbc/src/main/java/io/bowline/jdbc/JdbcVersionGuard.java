@@ -8,11 +8,9 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.Durations;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.engine.store.OneGroupPerTopicCheck;
-import io.bowline.engine.store.Purging;
-import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
 import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
@@ -32,8 +30,6 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
-import io.bowline.move.engine.PlacementStore;
-import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -83,8 +79,7 @@ public final class JdbcVersionGuard {
   private final JdbcTransactionRunner transactions;
   private final InboxTransactionRunner transactionRunner;
   private final EarlyDeliveryTracker earlyDeliveries = new EarlyDeliveryTracker();
-  private final OneGroupPerTopicCheck servedGroups;
-  private final PlacementStore placements;
+  private final HandlerStores stores;
   private final LongAdder duplicateCount = new LongAdder();
   private final LongAdder assumedDuplicateCount = new LongAdder();
   private final LongAdder refusedCount = new LongAdder();
@@ -108,8 +103,14 @@ public final class JdbcVersionGuard {
     this.purge = new PurgeScheduler().addTask(VersionGuardKeyRows.TABLE_NAME, expiredRecordSweeper);
     this.transactionRunner =
         new InboxTransactionRunner(transactions, DESCRIPTION_IN_ERRORS, settings.timeout, null);
-    this.placements = new JdbcBrokerPlacementStore(settings.database);
-    this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group);
+    this.stores =
+        HandlerStores.versionGuard(
+            new HandlerStores.Database(
+                transactionRunner,
+                new JdbcBrokerPlacementStore(settings.database),
+                purge,
+                new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group)::registerConsumer,
+                /* allowsRetryStore= */ false));
   }
 
   /**
@@ -132,8 +133,7 @@ public final class JdbcVersionGuard {
     return new VersionGuardHandler(work);
   }
 
-  private final class VersionGuardHandler
-      implements Handler, DeduplicatingHandler, Purging, PlacementStore.Source {
+  private final class VersionGuardHandler implements Handler, HandlerStores.Source {
     private final InboxHandler work;
 
     VersionGuardHandler(InboxHandler work) {
@@ -142,33 +142,13 @@ public final class JdbcVersionGuard {
 
     @Override
     public void handle(Received message) throws Exception {
-      HandlerCallContext.registerDeduplicatingHandler(this, JdbcVersionGuard.this);
+      HandlerCallContext.registerStores(stores);
       JdbcVersionGuard.this.handle(message, work);
     }
 
     @Override
-    public boolean canReorder() {
-      return true;
-    }
-
-    @Override
-    public Optional<PlacementStore> placements() {
-      return Optional.of(placements);
-    }
-
-    @Override
-    public Duration purgeLag() {
-      return purge.purgeLag();
-    }
-
-    @Override
-    public RequiredStore database() {
-      return transactionRunner;
-    }
-
-    @Override
-    public Runnable registerConsumer(String topic, String consumerGroup) {
-      return servedGroups.registerConsumer(topic, consumerGroup);
+    public HandlerStores stores() {
+      return stores;
     }
   }
 

@@ -6,13 +6,11 @@ import com.mongodb.client.MongoClient;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
-import io.bowline.dedupe.Remembers;
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Names;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.engine.store.OneGroupPerTopicCheck;
-import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
@@ -20,11 +18,9 @@ import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import io.bowline.mongodb.engine.inbox.InboxDocuments;
 import io.bowline.mongodb.engine.inbox.MongoInboxTransactionRunner;
 import io.bowline.mongodb.engine.move.MongoBrokerPlacementStore;
-import io.bowline.move.engine.PlacementStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,7 +66,7 @@ public final class MongoInbox {
   private final Duration timeout;
   private final @Nullable MongoTransactions transactionManager;
   private final MongoInboxTransactionRunner transactionRunner;
-  private final OneGroupPerTopicCheck servedGroups;
+  private final HandlerStores stores;
 
   /** Processes a message in the transaction of the inbox. */
   @FunctionalInterface
@@ -126,7 +122,15 @@ public final class MongoInbox {
             transactionManager == null
                 ? MongoInboxTransactionRunner.bowlineManagedTransactions(mongo, timeout)
                 : transactionManager);
-    this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group);
+    this.stores =
+        HandlerStores.inbox(
+            new HandlerStores.Retention(retention, DESCRIPTION_IN_ERRORS),
+            new HandlerStores.Database(
+                transactionRunner,
+                new MongoBrokerPlacementStore(mongo),
+                HandlerStores.NO_PURGE,
+                new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group)::registerConsumer,
+                /* allowsRetryStore= */ false));
   }
 
   /**
@@ -213,47 +217,18 @@ public final class MongoInbox {
     return transactionRunner.duplicateCount();
   }
 
-  /**
-   * The common part of the inbox's single and batch handlers. It gives the consumer the inbox's
-   * retention and database.
-   */
-  private abstract class InboxHandlerAdapter
-      implements Remembers, DeduplicatingHandler, PlacementStore.Source {
+  /** The common part of the inbox's single and batch handlers. */
+  private abstract class InboxHandlerAdapter implements HandlerStores.InboxSource {
     final void processOnce(
         List<Received> messages, MongoInboxTransactionRunner.NewMessageHandler work)
         throws Exception {
-      HandlerCallContext.registerDeduplicatingHandler(this, MongoInbox.this);
+      HandlerCallContext.registerStores(stores);
       transactionRunner.processOnce(messages, work);
     }
 
     @Override
-    public Duration remembers() {
-      return retention;
-    }
-
-    @Override
-    public String memory() {
-      return DESCRIPTION_IN_ERRORS;
-    }
-
-    @Override
-    public Optional<PlacementStore> placements() {
-      return Optional.of(new MongoBrokerPlacementStore(mongo));
-    }
-
-    @Override
-    public boolean allowsRetryStore() {
-      return false;
-    }
-
-    @Override
-    public RequiredStore database() {
-      return transactionRunner;
-    }
-
-    @Override
-    public Runnable registerConsumer(String topic, String consumerGroup) {
-      return servedGroups.registerConsumer(topic, consumerGroup);
+    public HandlerStores stores() {
+      return stores;
     }
   }
 

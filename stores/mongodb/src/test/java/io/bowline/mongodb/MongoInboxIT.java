@@ -4,6 +4,7 @@ package io.bowline.mongodb;
 import static com.mongodb.client.model.Filters.eq;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,6 +21,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.gap.GapStore;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.mongodb.engine.client.MongoFailureClassifier;
@@ -86,6 +88,13 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
 
   private List<String> applied() {
     return effects.find().map(effect -> effect.getString("id")).into(new ArrayList<>());
+  }
+
+  @Test
+  void aConsumerKnowsThatItIsAnInboxWhichAllowsNoRetryStore() {
+    HandlerStores stores = HandlerStores.of(inbox.handler(this::apply));
+    assertTrue(stores.isInbox() && stores.placements().isPresent());
+    assertFalse(stores.allowsRetryStore());
   }
 
   @Test

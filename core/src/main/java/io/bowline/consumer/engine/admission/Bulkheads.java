@@ -31,7 +31,7 @@ public final class Bulkheads {
    */
   private static final Duration MIN_SLOW_CALL = Duration.ofMillis(250);
 
-  private final BulkheadSettings rule;
+  private final Function<Received, String> resourceOf;
   private final IntSupplier callsPerResource;
   private final LongSupplier nanoClock;
   private final @Nullable Overflow overflow;
@@ -39,14 +39,6 @@ public final class Bulkheads {
 
   /** The queues that were given a permit while they waited, and have not run yet. */
   private final Map<KeyQueue, Resource> grantedPermits = new HashMap<>();
-
-  /**
-   * The settings of bulkheads.
-   *
-   * @param resourceOf names the resource that a message needs; it must not throw
-   * @param maxResources how many resources can be busy at the same time
-   */
-  public record BulkheadSettings(Function<Received, String> resourceOf, int maxResources) {}
 
   /** A place where the keys of a slow resource wait without using the memory of their lanes. */
   public interface Overflow {
@@ -83,14 +75,15 @@ public final class Bulkheads {
   /**
    * Creates the bulkheads of one consumer.
    *
+   * @param resourceOf names the resource that a message needs; it must not throw
    * @param overflow null if all keys wait in memory
    */
   public Bulkheads(
-      BulkheadSettings rule,
+      Function<Received, String> resourceOf,
       IntSupplier callsPerResource,
       LongSupplier nanoClock,
       @Nullable Overflow overflow) {
-    this.rule = rule;
+    this.resourceOf = resourceOf;
     this.callsPerResource = callsPerResource;
     this.nanoClock = nanoClock;
     this.overflow = overflow;
@@ -117,7 +110,7 @@ public final class Bulkheads {
    * @return null if the key must wait. The queue then no longer belongs to the caller
    */
   public @Nullable Resource acquirePermit(KeyQueue queue, InFlightMessage front) {
-    String name = rule.resourceOf.apply(front.message); // user code must not run under the lock
+    String name = resourceOf.apply(front.message); // user code must not run under the lock
     WaitingKey key = new WaitingKey(queue, front);
     synchronized (this) {
       Resource resource = resourcesByName.computeIfAbsent(name, Resource::new);

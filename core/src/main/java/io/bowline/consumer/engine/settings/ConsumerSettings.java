@@ -6,12 +6,13 @@ import io.bowline.backlog.BacklogListener;
 import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.HandlerInterceptor;
-import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.failure.HandlerFailureClassifier;
+import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.gap.GapSettings;
 import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.dedupe.DedupeStore;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.report.SentLog;
@@ -21,17 +22,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a consumer, as its builder collected them.
  *
+ * @param service null without a framework
  * @param postponesCommits whether handled messages may be committed late, since an inbox skips them
  * @param hasMessageFilter whether a predicate keeps messages from the handler
  * @param groupStart null if a new group starts with the oldest message
- * @param concurrency the most running calls at the start; with bulkheads, for each resource
+ * @param concurrency the most running calls at the start; with several databases, for each
  * @param sharedConcurrency null if no other consumer shares a limit on running calls
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
  * @param maxBytesInMemory the most bytes of messages in memory; empty for a share of the heap
@@ -55,12 +56,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConsumerSettings(
     SubscriptionSpec subscription,
+    HandlerStores handlerStores,
+    @Nullable ServiceDescription service,
     boolean postponesCommits,
     boolean hasMessageFilter,
     @Nullable GroupStartPosition groupStart,
     int concurrency,
     @Nullable SharedConcurrency sharedConcurrency,
-    Bulkheads.@Nullable BulkheadSettings bulkheads,
     @Nullable Boolean virtualThreads,
     OptionalLong maxBytesInMemory,
     Duration leaveWithin,
@@ -72,7 +74,6 @@ public record ConsumerSettings(
     @Nullable RetryStoreSettings retryStore,
     @Nullable DedupeStore dedupeStore,
     DedupeIdResolver identity,
-    Function<Received, String> databaseOf,
     RedeliveryWindow redeliveryWindow,
     GapSettings gapSettings,
     @Nullable SentLog sentLog,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.startup;
 
+import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +33,12 @@ public final class BlockingRetryWarning {
 
   private BlockingRetryWarning() {}
 
-  public static void logIfRetriesWaitLong(ConsumerSettings settings, Object handler) {
+  public static void logIfRetriesWaitLong(ConsumerSettings settings) {
     RetryStoreSettings store = settings.retryStore();
+    ServiceDescription service = settings.service();
     if (settings.orderPerLane()
-        || (handler instanceof DeduplicatingHandler bound && !bound.allowsRetryStore())
+        || !settings.handlerStores().allowsRetryStore()
+        || (store == null && service != null && !service.allowsRetryStore())
         || (store != null && !store.acceptsNewKeys())) {
       return;
     }

@@ -2,9 +2,7 @@
 package io.bowline.consumer.engine.startup;
 
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.transport.TagFilter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,17 +13,14 @@ public final class ConsumerStartLogger {
 
   private ConsumerStartLogger() {}
 
-  public static void logConsumerStarted(
-      ConsumerSettings settings, Object handler, boolean locksQueues) {
+  public static void logConsumerStarted(ConsumerSettings settings, boolean locksQueues) {
     TagFilter tags = settings.subscription().tags();
     log.info(
         "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}{}",
         settings.group(),
         settings.topic(),
         tags.passesAll() ? "" : ", for the tags " + tags,
-        handler instanceof DeduplicatingHandler || settings.bulkheads() != null
-            ? " with effects once"
-            : "",
+        settings.handlerStores().hasEffectsOnce() ? " with effects once" : "",
         describeOrdering(settings),
         describeConcurrency(settings),
         describeDeadLetters(settings),
@@ -43,8 +38,7 @@ public final class ConsumerStartLogger {
   }
 
   private static String describeConcurrency(ConsumerSettings settings) {
-    Bulkheads.BulkheadSettings bulkheads = settings.bulkheads();
-    return bulkheads == null
+    return settings.handlerStores().routing() == null
         ? String.valueOf(settings.concurrency())
         : settings.concurrency() + " for each database";
   }

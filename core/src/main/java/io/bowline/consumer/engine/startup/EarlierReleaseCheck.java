@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.startup;
 
+import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.engine.Plural;
 import io.bowline.engine.Threads;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.move.engine.PlacementStore;
-import io.bowline.retrystore.RetryStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,29 +43,17 @@ public final class EarlierReleaseCheck {
       ConcurrentHashMap.newKeySet();
 
   private final ConsumerSettings settings;
-  private final boolean hasInbox;
-  private final @Nullable Service service;
+  private final @Nullable ServiceDescription service;
   private final List<PlacementStore> databases;
 
-  /**
-   * What a framework knows about the service of a consumer.
-   *
-   * @param hasGroup whether it declares a group, running or not
-   * @param retryStore the store that a consumer gets if it asks for one
-   * @param usesStores whether it keeps anything of Bowline in a database
-   */
-  public record Service(
-      Predicate<String> hasGroup, @Nullable RetryStore retryStore, boolean usesStores) {}
-
   /** Registers a consumer that is about to start. Must be followed by {@link #close}. */
-  public EarlierReleaseCheck(ConsumerSettings settings, Object handler, @Nullable Service service) {
+  public EarlierReleaseCheck(ConsumerSettings settings) {
     this.settings = settings;
-    this.service = service;
-    this.hasInbox = handler instanceof DeduplicatingHandler || settings.bulkheads() != null;
+    this.service = settings.service();
     this.databases =
         Stream.of(
-                PlacementStore.of(service == null ? null : service.retryStore),
-                PlacementStore.of(handler),
+                PlacementStore.of(service == null ? null : service.retryStore()),
+                settings.handlerStores().placements(),
                 PlacementStore.of(settings.gapSettings().store()))
             .flatMap(Optional::stream)
             .distinct()
@@ -77,10 +63,13 @@ public final class EarlierReleaseCheck {
 
   /** Looks for the former name of a group that this store has just recorded for the first time. */
   public void checkNewGroup(PlacementStore store, HandlerThreadPool threads) {
+    if (!settings.handlerStores().hasEffectsOnce()) {
+      return;
+    }
     Runnable check = () -> readInBackground(newGroupLog, () -> warnOfFormerGroups(store));
-    if (hasInbox && service != null) {
+    if (service != null) {
       check.run();
-    } else if (hasInbox) {
+    } else {
       threads.runAfter(START_OF_OTHER_GROUPS, check);
     }
   }
@@ -108,7 +97,7 @@ public final class EarlierReleaseCheck {
 
   private boolean isGroupOfService(String group) {
     return group.equals(settings.group())
-        || (service != null && service.hasGroup.test(group))
+        || (service != null && service.hasGroup().test(group))
         || OF_RUNNING_CONSUMERS.stream()
             .anyMatch(
                 one ->
@@ -123,7 +112,7 @@ public final class EarlierReleaseCheck {
   public void checkUnreadRetries(HandlerThreadPool threads) {
     if (settings.retryStore() == null && !databases.isEmpty()) {
       Runnable check = () -> readInBackground(retryLog, this::warnOfUnreadRetries);
-      if (service == null || service.usesStores) {
+      if (service == null || service.usesStores()) {
         check.run();
       }
       threads.runAfter(END_OF_DEPLOYMENT, check);

@@ -11,14 +11,13 @@ import io.bowline.consumer.engine.settings.ReplayRestriction;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.AtRisk;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.engine.store.Purging;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
-import io.bowline.move.engine.PlacementStore;
 import io.bowline.transport.Connected;
 import java.util.List;
 import java.util.Map;
@@ -52,15 +51,14 @@ public final class HandlerCompatibilityCheck {
 
   private final Connected broker;
   private final ConsumerSettings settings;
-  private final Object handler;
 
   /**
    * For each inbox or version guard that this consumer has registered with, the action that
    * deregisters it.
    */
-  private final Map<Object, Runnable> deregistrationsByOwner = new ConcurrentHashMap<>();
+  private final Map<HandlerStores.Database, Runnable> deregistrations = new ConcurrentHashMap<>();
 
-  /** The stores of this consumer, as far as they are known. */
+  /** The stores and purges of this consumer, as far as they are known. */
   private final Set<Object> stores = new CopyOnWriteArraySet<>();
 
   private final ThrottledLog throttledLog = new ThrottledLog(log);
@@ -75,25 +73,22 @@ public final class HandlerCompatibilityCheck {
    *
    * @throws IllegalStateException if the consumer must not start
    */
-  public HandlerCompatibilityCheck(Connected broker, ConsumerSettings settings, Object handler) {
+  public HandlerCompatibilityCheck(Connected broker, ConsumerSettings settings) {
     this.broker = broker;
     this.settings = settings;
-    this.handler = handler;
+    HandlerStores handler = settings.handlerStores();
     Optional<String> refusal =
         findRefusalReason(handler)
-            .or(() -> findRefusalReason(settings.dedupeStore()))
+            .or(() -> describeRefusedRetention(settings.dedupeStore()))
             .or(this::describeUnusedIdHeader);
     if (refusal.isPresent()) {
       throw new IllegalStateException(describeConsumer() + " is not started: " + refusal.get());
     }
-    if (handler instanceof DeduplicatingHandler bound) {
-      bound.database().checkAtStart();
-      stores.addAll(List.of(bound, bound.database()));
-      deregistrationsByOwner.put(
-          handler, bound.registerConsumer(settings.topic(), settings.group()));
+    if (handler.database() != null) {
+      handler.database().store().checkAtStart();
+      registerWith(handler, handler.database());
     }
-    recordIfVersionGuard(handler);
-    warnOfAuditedRetention(handler);
+    warnOfAuditedRetention(handler.retention());
     warnOfAuditedRetention(settings.dedupeStore());
     RetryStoreSettings retries = settings.retryStore();
     Stream.of(
@@ -106,50 +101,56 @@ public final class HandlerCompatibilityCheck {
         .forEach(stores::add);
   }
 
-  public Optional<PlacementStore> placementStore() {
-    return PlacementStore.of(handler);
+  /** Registers the consumer with an inbox or a version guard. */
+  private void registerWith(HandlerStores handler, HandlerStores.Database database) {
+    deregistrations.put(
+        database, database.consumers().registerConsumer(settings.topic(), settings.group()));
+    stores.addAll(List.of(database.store(), database.purge()));
+    if (handler.isVersionGuard() && !hasVersionGuard) {
+      recordVersionGuard();
+    }
   }
 
   /** Reports the database of each inbox or version guard, as soon as it is known. */
   public synchronized void registerDatabaseListener(Consumer<RequiredStore> listener) {
     databaseListener = listener;
-    if (handler instanceof DeduplicatingHandler bound) {
-      listener.accept(bound.database());
-    }
+    Optional.ofNullable(settings.handlerStores().database())
+        .map(HandlerStores.Database::store)
+        .ifPresent(listener);
   }
 
   private String describeConsumer() {
     return "Consumer " + settings.group() + " of " + settings.topic();
   }
 
-  private Optional<String> findRefusalReason(@Nullable Object handlerOrStore) {
-    return describeVersionGuardConflict(handlerOrStore)
-        .or(
-            () ->
-                handlerOrStore instanceof Remembers memory
-                    ? describeTooShortRetention(
-                        memory, broker.retentions().isEnforced(settings.topic()))
-                    : Optional.empty());
+  private Optional<String> findRefusalReason(HandlerStores handler) {
+    if (handler.routing() != null && settings.breaker() != null) {
+      return Optional.of(
+          "its circuit breaker would stop the messages of all databases when one fails. Remove it,"
+              + " and throw Postponed while a dependency is down");
+    }
+    return handler.isVersionGuard()
+        ? describeVersionGuardConflict()
+        : describeRefusedRetention(handler.retention());
+  }
+
+  private Optional<String> describeRefusedRetention(@Nullable Remembers retention) {
+    return retention == null
+        ? Optional.empty()
+        : describeTooShortRetention(retention, broker.retentions().isEnforced(settings.topic()));
   }
 
   private Optional<String> describeUnusedIdHeader() {
-    boolean used = handler instanceof Remembers || settings.dedupeStore() != null;
-    return used || settings.identity().idHeader() == null
+    boolean isUsed = settings.handlerStores().retention() != null || settings.dedupeStore() != null;
+    return isUsed || settings.identity().idHeader() == null
         ? Optional.empty()
         : Optional.of(
             "idHeader is set, but it has no inbox or dedupe store. Pass the inbox's handler to"
                 + " start directly, add a dedupe store, or remove idHeader");
   }
 
-  private static boolean isVersionGuard(@Nullable Object handlerOrStore) {
-    return handlerOrStore instanceof DeduplicatingHandler bound && bound.canReorder();
-  }
-
   /** Why a version guard would wait in vain for messages that the consumer keeps from it. */
-  private Optional<String> describeVersionGuardConflict(@Nullable Object handlerOrStore) {
-    if (!isVersionGuard(handlerOrStore)) {
-      return Optional.empty();
-    }
+  private Optional<String> describeVersionGuardConflict() {
     if (settings.hasMessageFilter()) {
       return Optional.of(
           "a version guard waits for every version of a key, also for those that a filter drops."
@@ -169,10 +170,7 @@ public final class HandlerCompatibilityCheck {
     return Optional.empty();
   }
 
-  private void recordIfVersionGuard(Object part) {
-    if (!isVersionGuard(part) || hasVersionGuard) {
-      return;
-    }
+  private void recordVersionGuard() {
     hasVersionGuard = true;
     if (settings.shedding() != null) {
       log.warn(
@@ -180,7 +178,7 @@ public final class HandlerCompatibilityCheck {
               + " version, so a shed one would stop its key",
           describeConsumer());
     }
-    versionGuardWarning = describeVersionGuardConflict(part).orElse(null);
+    versionGuardWarning = describeVersionGuardConflict().orElse(null);
     if (versionGuardWarning == null && settings.dedupeStore() != null) {
       versionGuardWarning =
           "a version guard waits for every version of a key, also for one that the dedupe store"
@@ -204,7 +202,7 @@ public final class HandlerCompatibilityCheck {
 
   /** Whether the handler is known to run in the transaction of an inbox or version guard. */
   public boolean holdsConnectionDuringCalls() {
-    return stores.stream().anyMatch(DeduplicatingHandler.class::isInstance);
+    return !deregistrations.isEmpty();
   }
 
   /** What may stop keys or lose data although the consumer runs, for its health. */
@@ -224,17 +222,17 @@ public final class HandlerCompatibilityCheck {
   /**
    * A refusal would stop the service just when an operator extends the retention to save a backlog.
    */
-  private void warnOfAuditedRetention(@Nullable Object handlerOrStore) {
-    if (handlerOrStore instanceof Remembers memory && findRefusalReason(memory).isEmpty()) {
-      describeTooShortRetention(memory, true)
+  private void warnOfAuditedRetention(@Nullable Remembers retention) {
+    if (retention != null && describeRefusedRetention(retention).isEmpty()) {
+      describeTooShortRetention(retention, true)
           .filter(throttledLog::allows)
           .ifPresent(
               why -> retentionLog.warn("{} risks doubled effects: {}", describeConsumer(), why));
     }
   }
 
-  private Optional<String> describeTooShortRetention(Remembers memory, boolean countsAudit) {
-    boolean copies =
+  private Optional<String> describeTooShortRetention(Remembers retention, boolean countsAudit) {
+    boolean hasReplayableCopies =
         settings.deadLetterTopic() != null
             || settings.shedding() != null
             || settings.retryStore() != null;
@@ -243,23 +241,24 @@ public final class HandlerCompatibilityCheck {
             .redeliveryWindow()
             .extendedToRetention(
                 broker.retentions().of(settings.topic()).filter(any -> countsAudit));
-    return new RedeliveryWindowCheck(settings.retry(), settings.stuckAfter(), window, copies)
-        .findRefusalReason(memory);
+    return new RedeliveryWindowCheck(
+            settings.retry(), settings.stuckAfter(), window, hasReplayableCopies)
+        .findRefusalReason(retention);
   }
 
   /**
    * Checks an inbox or version guard that the user's handler calls. If it serves another group,
    * messages would be lost, so they are postponed. Other mismatches are only risks.
    */
-  private synchronized void checkNestedHandler(DeduplicatingHandler nestedHandler, Object owner) {
+  private synchronized void checkNestedHandler(
+      HandlerStores nested, HandlerStores.Database database) {
     if (closed
-        || deregistrationsByOwner.containsKey(owner)
-        || deregistrationsByOwner.size() >= MAX_NESTED_HANDLERS) {
+        || deregistrations.containsKey(database)
+        || deregistrations.size() >= MAX_NESTED_HANDLERS) {
       return;
     }
     try {
-      deregistrationsByOwner.put(
-          owner, nestedHandler.registerConsumer(settings.topic(), settings.group()));
+      registerWith(nested, database);
     } catch (IllegalStateException shared) {
       throw new Postponed(
           describeConsumer()
@@ -267,14 +266,12 @@ public final class HandlerCompatibilityCheck {
               + " another group",
           shared);
     }
-    // A member must not leave its group because one of several resources is away.
-    if (settings.bulkheads() == null) {
-      databaseListener.accept(nestedHandler.database());
+    // A member must not leave its group because one of several databases is away.
+    if (settings.handlerStores().routing() == null) {
+      databaseListener.accept(database.store());
     }
-    stores.addAll(List.of(nestedHandler, nestedHandler.database()));
-    recordIfVersionGuard(nestedHandler);
-    warnOfAuditedRetention(nestedHandler);
-    findRefusalReason(nestedHandler)
+    warnOfAuditedRetention(nested.retention());
+    findRefusalReason(nested)
         .filter(why -> throttledLog.allows("hidden"))
         .ifPresent(
             why ->
@@ -287,14 +284,15 @@ public final class HandlerCompatibilityCheck {
   public HandlerCallContext.CallingConsumer checksForCall(HandlerInvocation call) {
     return new HandlerCallContext.CallingConsumer() {
       private boolean isDeduplicated = settings.dedupeStore() != null;
-      private @Nullable DeduplicatingHandler inboxOrGuard;
+      private @Nullable RequiredStore handlerDatabase;
 
       @Override
-      public void registerDeduplicatingHandler(DeduplicatingHandler called, Object owner) {
-        inboxOrGuard = called;
-        isDeduplicated |= called instanceof Remembers;
-        if (!called.equals(handler) && !deregistrationsByOwner.containsKey(owner)) {
-          checkNestedHandler(called, owner);
+      public void registerStores(HandlerStores called) {
+        HandlerStores.Database database = Objects.requireNonNull(called.database());
+        handlerDatabase = database.store();
+        isDeduplicated |= called.isInbox();
+        if (!deregistrations.containsKey(database)) {
+          checkNestedHandler(called, database);
         }
       }
 
@@ -306,8 +304,8 @@ public final class HandlerCompatibilityCheck {
       @Override
       public void warnOfSeparateTransaction(
           String outbox, boolean joinsManagedTransaction, String remedy) {
-        if (inboxOrGuard != null
-            && !(joinsManagedTransaction && inboxOrGuard.database().hasTransactionManager())
+        if (handlerDatabase != null
+            && !(joinsManagedTransaction && handlerDatabase.hasTransactionManager())
             && hasWarnedOfSeparateTransaction.compareAndSet(false, true)) {
           log.warn(
               "{} has an inbox or version guard, and its handler calls inTransaction of outbox {}."
@@ -356,7 +354,7 @@ public final class HandlerCompatibilityCheck {
    */
   public synchronized void close() {
     closed = true;
-    deregistrationsByOwner.values().forEach(Runnable::run);
-    deregistrationsByOwner.clear();
+    deregistrations.values().forEach(Runnable::run);
+    deregistrations.clear();
   }
 }

@@ -3,11 +3,13 @@ package io.bowline.spring.engine.access;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.retrystore.RetryStore;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 
@@ -63,9 +65,8 @@ public final class TestContextStoreIsolation {
     }
   }
 
-  public void applyTo(ConsumerBuilder builder) {
-    if (isTestContext) {
-      builder.replaceStoresOfRealBroker(retryStore, gapStore);
-    }
+  /** The stores that replace those of a real broker; null outside a test context. */
+  public ServiceDescription.@Nullable TestStores replacements() {
+    return isTestContext ? new ServiceDescription.TestStores(retryStore, gapStore) : null;
   }
 }

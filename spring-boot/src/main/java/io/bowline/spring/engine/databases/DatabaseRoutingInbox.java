@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.databases;
 
-import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
-import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.dedupe.Remembers;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.store.StoredNameCheck;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.ManagedTransactions;
@@ -31,7 +29,7 @@ import javax.sql.DataSource;
 /**
  * Passes each message of one listener to an inbox in the database that it belongs to. Thread-safe.
  */
-public final class DatabaseRoutingInbox implements Handler, Remembers, AutoCloseable {
+public final class DatabaseRoutingInbox implements Handler, HandlerStores.Source, AutoCloseable {
   /** How long the messages of an unknown database wait for it to be listed. */
   static final Duration UNKNOWN_DATABASE_WAIT = Duration.ofMinutes(5);
 
@@ -101,10 +99,14 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
     inboxes.values().forEach(open -> open.permits.adoptLimit());
   }
 
-  /** Starts a consumer in which each database has its own share of the handlers. */
-  public ReliableConsumer startConsumer(ConsumerBuilder builder) {
-    builder.scopeIdsByDatabase(this::databaseNameOrEmpty);
-    return builder.startWithBulkheads(this, this::bulkheadOf, RoutedDatabaseRegistry.MAX_DATABASES);
+  /** Gives each database its own share of a consumer's handlers. */
+  @Override
+  public HandlerStores stores() {
+    return HandlerStores.routedInbox(
+        new HandlerStores.Retention(
+            settings.redeliveryWindow, "The inbox in table bowline_inbox of each database"),
+        new HandlerStores.Routing(
+            this::databaseNameOrEmpty, this::bulkheadOf, RoutedDatabaseRegistry.MAX_DATABASES));
   }
 
   /**
@@ -203,16 +205,6 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
 
   private void closeInbox(RoutedDatabase database) {
     Optional.ofNullable(inboxes.remove(database)).ifPresent(open -> open.inbox.close());
-  }
-
-  @Override
-  public Duration remembers() {
-    return settings.redeliveryWindow;
-  }
-
-  @Override
-  public String memory() {
-    return "The inbox in table bowline_inbox of each database";
   }
 
   @Override

@@ -100,7 +100,7 @@ public record DatabaseRoutingInboxFactory(
     return new Inbox() {
       @Override
       public ReliableConsumer startConsumer(ConsumerBuilder builder) {
-        return inbox.startConsumer(builder);
+        return builder.start(inbox);
       }
 
       @Override

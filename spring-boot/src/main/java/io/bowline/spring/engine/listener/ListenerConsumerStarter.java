@@ -7,6 +7,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.framework.CallLimits;
+import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ParallelTasks;
@@ -415,14 +416,13 @@ public record ListenerConsumerStarter(
     BowlineListener annotation = listener.methods().get(0).annotation();
     interceptors.orderedStream().forEach(builder::intercept);
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
-    startContext.testStores.applyTo(builder);
-    RetryStore availableStore = findRetryStore();
-    builder.describeService(
-        startContext.declaredGroups::contains, availableStore, startContext.usesStores);
-    if (availableStore == null
-        || listener.methods().stream().anyMatch(one -> one.beanDependsOn(JdbcVersionGuard.class))) {
-      builder.suppressRetryStoreAdvice();
-    }
+    builder.withinService(
+        new ServiceDescription(
+            startContext.declaredGroups::contains,
+            findRetryStore(),
+            startContext.usesStores,
+            listener.methods().stream().anyMatch(one -> one.beanDependsOn(JdbcVersionGuard.class)),
+            startContext.testStores.replacements()));
   }
 
   private @Nullable RetryStore findRetryStore() {

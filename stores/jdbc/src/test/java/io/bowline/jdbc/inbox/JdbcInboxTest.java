@@ -12,6 +12,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcInboxBuilder;
@@ -311,6 +312,10 @@ final class JdbcInboxTest {
       Remembers memory = assertInstanceOf(Remembers.class, handler);
       assertEquals(Duration.ofDays(7), memory.remembers());
       assertEquals("The inbox in table bowline_inbox", memory.memory());
+      HandlerStores stores = HandlerStores.of(handler);
+      assertTrue(stores.isInbox() && stores.allowsRetryStore() && stores.placements().isPresent());
+      assertEquals(
+          new HandlerStores.Retention(memory.remembers(), memory.memory()), stores.retention());
     }
   }
 

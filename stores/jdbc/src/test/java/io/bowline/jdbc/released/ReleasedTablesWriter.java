@@ -27,6 +27,7 @@ import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.Believed;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcAttemptStore;
@@ -515,18 +516,30 @@ public final class ReleasedTablesWriter {
     assertTrue(keys.skip("skipped", "bad-skipped"));
   }
 
-  /** A consumer with several databases. The body of each message names its database. */
+  /** A handler with several databases. The body of each message names its database. */
+  record RoutedHandler(Handler work) implements Handler, HandlerStores.Source {
+    @Override
+    public void handle(Received message) throws Exception {
+      work.handle(message);
+    }
+
+    @Override
+    public HandlerStores stores() {
+      return HandlerStores.routedInbox(
+          new HandlerStores.Retention(Duration.ofDays(30), "Each inbox"),
+          new HandlerStores.Routing(Received::text, message -> "", 1));
+    }
+  }
+
+  /** A consumer for a {@link RoutedHandler}. */
   static ConsumerBuilder routing(Bowline bowline, DataSource database) {
     bowline.admin().ensure(TopicSpec.of(ROUTED_TOPIC).lanes(1).groups(GROUP).deadLetters("dead"));
     Duration backoff = Duration.ofMinutes(10);
-    ConsumerBuilder consumer =
-        bowline
-            .consumer(ROUTED_TOPIC, GROUP)
-            .retry(Retry.attempts(5).backoff(backoff, backoff))
-            .deadLetters("dead")
-            .attempts(JdbcAttemptStore.in(database));
-    consumer.scopeIdsByDatabase(Received::text);
-    return consumer;
+    return bowline
+        .consumer(ROUTED_TOPIC, GROUP)
+        .retry(Retry.attempts(5).backoff(backoff, backoff))
+        .deadLetters("dead")
+        .attempts(JdbcAttemptStore.in(database));
   }
 
   static Message routed(String id, String databaseName) {
@@ -540,9 +553,10 @@ public final class ReleasedTablesWriter {
       routing(bowline, database)
           .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(1))
           .start(
-              message -> {
-                throw new IllegalStateException("the partner is down");
-              });
+              new RoutedHandler(
+                  message -> {
+                    throw new IllegalStateException("the partner is down");
+                  }));
       List<Message> messages = List.of(routed("same", "north"), routed("same", "south"));
       assertTrue(bowline.producer("shop").open().sendAll(messages).join().allConfirmed());
       Patience.until("all are stored", () -> broker.unaccepted(ROUTED_TOPIC, GROUP) == 0);
@@ -551,10 +565,11 @@ public final class ReleasedTablesWriter {
       AtomicBoolean failed = new AtomicBoolean();
       routing(bowline, database)
           .start(
-              message -> {
-                failed.set(true);
-                throw new IllegalStateException("the partner is down");
-              });
+              new RoutedHandler(
+                  message -> {
+                    failed.set(true);
+                    throw new IllegalStateException("the partner is down");
+                  }));
       bowline.producer("shop").open().send(routed("counted", "north")).join();
       Patience.until("it has failed", failed::get);
     }

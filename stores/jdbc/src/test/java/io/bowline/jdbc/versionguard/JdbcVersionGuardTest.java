@@ -3,7 +3,9 @@ package io.bowline.jdbc.versionguard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,6 +18,7 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.FickleSource;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcRetryStore;
@@ -82,6 +85,14 @@ final class JdbcVersionGuardTest {
 
   private JdbcVersionGuardBuilder guard() {
     return JdbcVersionGuard.in(fixture.database, "billing");
+  }
+
+  @Test
+  void aConsumerKnowsThatItIsAGuardWhichAllowsNoRetryStore() {
+    HandlerStores stores = HandlerStores.of(guard().open().handler((message, connection) -> {}));
+    assertTrue(stores.isVersionGuard() && stores.placements().isPresent());
+    assertFalse(stores.allowsRetryStore());
+    assertNull(stores.retention());
   }
 
   /** Of the keys a, b and c in one lane, some twice, each up to eight places from its own. */

@@ -5,9 +5,9 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.store.DeduplicatingHandler;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -20,14 +20,20 @@ import java.util.function.BooleanSupplier;
  * A member's inbox or version guard, as its consumer sees it. The real ones take their time from a
  * database, so they cannot run in virtual time. What they record is kept by the {@link Partner}.
  */
-final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, RequiredStore {
-  private final boolean guard;
+final class ModelInbox implements Handler, BatchHandler, HandlerStores.Source, RequiredStore {
+  private final HandlerStores stores;
   private final BatchHandler work;
   private final BooleanSupplier cutOff;
 
   ModelInbox(boolean guard, BatchHandler work, BooleanSupplier cutOff) {
     this.cutOff = cutOff;
-    this.guard = guard;
+    this.stores =
+        new HandlerStores(
+            guard ? HandlerStores.Kind.VERSION_GUARD : HandlerStores.Kind.INBOX,
+            null,
+            new HandlerStores.Database(
+                this, null, HandlerStores.NO_PURGE, (topic, group) -> () -> {}, !guard),
+            null);
     this.work = work;
   }
 
@@ -38,9 +44,9 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, R
 
   @Override
   public void handle(List<Received> messages) throws Exception {
-    HandlerCallContext.registerDeduplicatingHandler(this, this);
+    HandlerCallContext.registerStores(stores);
     probe();
-    if (guard) {
+    if (stores.isVersionGuard()) {
       requireNumberOfSender(messages.get(0));
     }
     work.handle(messages);
@@ -55,18 +61,8 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, R
   }
 
   @Override
-  public boolean canReorder() {
-    return guard;
-  }
-
-  @Override
-  public Runnable registerConsumer(String topic, String group) {
-    return () -> {};
-  }
-
-  @Override
-  public RequiredStore database() {
-    return this;
+  public HandlerStores stores() {
+    return stores;
   }
 
   @Override
