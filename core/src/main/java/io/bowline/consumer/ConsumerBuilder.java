@@ -299,10 +299,10 @@ public final class ConsumerBuilder {
    * lane.
    */
   public ConsumerBuilder maxInMemory(int messages, long bytes) {
-    int most = ConsumerSettingChecks.requirePositive("bound of messages", messages);
+    int checkedMessages = ConsumerSettingChecks.requirePositive("bound of messages", messages);
     this.maxBytesInMemory =
         OptionalLong.of(ConsumerSettingChecks.requirePositive("bound of bytes", bytes));
-    this.maxMessagesInMemory = most;
+    this.maxMessagesInMemory = checkedMessages;
     return this;
   }
 
@@ -468,10 +468,10 @@ public final class ConsumerBuilder {
    * it. Further messages wait in memory, and health is DEGRADED.
    */
   public ConsumerBuilder maxStored(int keys, int messages) {
-    int most = ConsumerSettingChecks.requirePositive("bound of stored keys", keys);
+    int checkedKeys = ConsumerSettingChecks.requirePositive("bound of stored keys", keys);
     this.maxStoredMessages =
         ConsumerSettingChecks.requirePositive("bound of stored messages", messages);
-    this.maxStoredKeys = most;
+    this.maxStoredKeys = checkedKeys;
     this.isMaxStoredConfigured = true;
     return this;
   }
@@ -678,8 +678,9 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder shed(
       BacklogPolicy policy, Predicate<Received> canWait, String parkingTopic) {
-    String parking = ConsumerSettingChecks.requireOtherTopic("parking topic", topic, parkingTopic);
-    this.shedding = new ConsumerSettings.SheddingSettings(policy, canWait, parking);
+    String checkedTopic =
+        ConsumerSettingChecks.requireOtherTopic("parking topic", topic, parkingTopic);
+    this.shedding = new ConsumerSettings.SheddingSettings(policy, canWait, checkedTopic);
     return this;
   }
 
@@ -736,13 +737,13 @@ public final class ConsumerBuilder {
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
   public ReliableConsumer startBatches(int maxBatchSize, BatchHandler handler) {
-    int size = ConsumerSettingChecks.requirePositive("size of batches", maxBatchSize);
+    int checkedSize = ConsumerSettingChecks.requirePositive("size of batches", maxBatchSize);
     Objects.requireNonNull(handler);
     return startConsumer(
         HandlerStores.of(handler),
         chain ->
             HandlerAdapter.ofBatchHandler(
-                size, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler))));
+                checkedSize, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler))));
   }
 
   /**
@@ -761,13 +762,13 @@ public final class ConsumerBuilder {
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
   public ReliableConsumer startBatchesAcrossKeys(int maxBatchSize, BatchHandler handler) {
-    int size = ConsumerSettingChecks.requirePositive("size of batches", maxBatchSize);
+    int checkedSize = ConsumerSettingChecks.requirePositive("size of batches", maxBatchSize);
     Objects.requireNonNull(handler);
     return startConsumer(
         HandlerStores.of(handler),
         chain ->
             HandlerAdapter.ofBatchHandler(
-                    size, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler)))
+                    checkedSize, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler)))
                 .acrossKeys());
   }
 
@@ -867,7 +868,7 @@ public final class ConsumerBuilder {
           "Consumer %s of %s is not started: a retry store lets other keys pass a failing one, which order per lane forbids. Leave out one of the two"
               .formatted(group, topic));
     }
-    Duration tooOld = replayedFor.isZero() ? redeliveredFor : replayedFor;
+    Duration maxStoredAge = replayedFor.isZero() ? redeliveredFor : replayedFor;
     return retryStore == null
         ? null
         : new RetryStoreSettings(
@@ -876,13 +877,13 @@ public final class ConsumerBuilder {
             maxStoredKeys,
             maxStoredMessages,
             maxParkedKeys,
-            tooOld,
+            maxStoredAge,
             handlerStores::databaseOf);
   }
 
   private ConsumerSettings buildSettings(HandlerStores handlerStores) {
-    boolean needsAll = gapListener != null || gapStore != null || sentLog != null;
-    TagFilter filter = needsAll ? tags.inConsumer() : tags;
+    boolean checksNumbers = gapListener != null || gapStore != null || sentLog != null;
+    TagFilter filter = checksNumbers ? tags.inConsumer() : tags;
     return new ConsumerSettings(
         new SubscriptionSpec(
             topic,

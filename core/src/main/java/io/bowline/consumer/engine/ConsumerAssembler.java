@@ -119,44 +119,45 @@ public final class ConsumerAssembler {
   }
 
   /** Creates a consumer that has not joined its group yet. */
-  public ReceiveEngine createEngine(Function<InterceptorChain, HandlerAdapter> callFactory) {
+  public ReceiveEngine createEngine(Function<InterceptorChain, HandlerAdapter> adapterFactory) {
     try {
-      return assembleEngine(callFactory);
+      return assembleEngine(adapterFactory);
     } catch (RuntimeException | Error failure) {
       cleanupActions.forEach(Runnable::run);
       throw failure;
     }
   }
 
-  private ReceiveEngine assembleEngine(Function<InterceptorChain, HandlerAdapter> callFactory) {
-    ParkedKeys parked = createParkedKeys();
-    HandlerAdapter call =
+  private ReceiveEngine assembleEngine(Function<InterceptorChain, HandlerAdapter> adapterFactory) {
+    ParkedKeys parkedKeys = createParkedKeys();
+    HandlerAdapter handler =
         observations
             .observeCalls(
-                callFactory.apply(
+                adapterFactory.apply(
                     new InterceptorChain(settings.group(), settings.interceptors(), observations)))
             .withChecks(compatibility::checksForCall);
-    requireNoBatchesWithDedupe(call);
+    requireNoBatchesWithDedupe(handler);
     SteadyClock clock = broker.machine().clock();
-    RetryStoreAssembler stored = createRetryStoreAssembler(clock);
-    HandlerThreadPool threads = createHandlerThreads(call);
+    RetryStoreAssembler retryStoreAssembler = createRetryStoreAssembler(clock);
+    HandlerThreadPool threads = createHandlerThreads(handler);
     cleanupActions.push(threads::stop);
-    DeadLetterSender deadLetters = createDeadLetterSender(threads);
-    FailurePolicy handling =
+    DeadLetterSender deadLetterSender = createDeadLetterSender(threads);
+    FailurePolicy failurePolicy =
         new FailurePolicy(
             settings.retry(), settings.failureClasses(), settings.deadLetterTopic() != null);
     CallAdmissionGate gate = createAdmissionGate(clock, threads);
     cleanupActions.push(gate::close);
-    ConsumerBrokerChangeHold hold = createBrokerChangeHold(threads);
+    ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold(threads);
     if (!broker.isInMemory()) {
       earlierRelease.checkUnreadRetries(threads);
     }
-    StoreOutageDetector stores =
+    StoreOutageDetector outageDetector =
         new StoreOutageDetector(describeConsumer(), settings.group(), broker.machine());
-    GroupMembershipGuard membership = new GroupMembershipGuard(stores, hold);
-    ConsumerHealthMonitor monitor = createHealthMonitor(clock, gate, stored, membership);
-    MemoryBudget.MemoryQuota memory = createMemoryShare();
-    ConsumerMeters meters = createMeters(monitor, memory);
+    GroupMembershipGuard membership = new GroupMembershipGuard(outageDetector, brokerChangeHold);
+    ConsumerHealthMonitor healthMonitor =
+        createHealthMonitor(clock, gate, retryStoreAssembler, membership);
+    MemoryBudget.MemoryQuota memoryQuota = createMemoryShare();
+    ConsumerMeters meters = createMeters(healthMonitor, memoryQuota);
     cleanupActions.push(meters::close);
     meters.registerOldestMessageAgeGauge(clock);
     meters.registerGroupWideGauge(
@@ -164,155 +165,179 @@ public final class ConsumerAssembler {
         "seconds",
         "How far the purges of its stores are behind",
         compatibility::purgeLagSeconds);
-    meters.registerOnHoldGauge(hold::isOnHold);
-    meters.registerFencedLanesGauge(monitor::fencedLaneCount);
-    meters.registerParkedKeysGauge(() -> parked == null ? 0 : parked.size());
-    LoadShedder shed = createLoadShedder(threads);
-    BacklogMonitor backlog = createBacklogMonitor(gate, shed);
-    meters.registerLagGauge(backlog::backlogMessages);
-    registerReplayGauges(meters, backlog);
-    meters.registerStoreUnreachableGauge(() -> stores.healthReason().isPresent());
-    meters.registerStoreUnreachableGauge(monitor::isBlockedByStore);
-    RedeliveryTracker earlier = new RedeliveryTracker();
-    AttemptCounter attempts = createAttemptCounter();
+    meters.registerOnHoldGauge(brokerChangeHold::isOnHold);
+    meters.registerFencedLanesGauge(healthMonitor::fencedLaneCount);
+    meters.registerParkedKeysGauge(() -> parkedKeys == null ? 0 : parkedKeys.size());
+    LoadShedder shedder = createLoadShedder(threads);
+    BacklogMonitor backlogMonitor = createBacklogMonitor(gate, shedder);
+    meters.registerLagGauge(backlogMonitor::backlogMessages);
+    registerReplayGauges(meters, backlogMonitor);
+    meters.registerStoreUnreachableGauge(() -> outageDetector.healthReason().isPresent());
+    meters.registerStoreUnreachableGauge(healthMonitor::isBlockedByStore);
+    RedeliveryTracker earlierDeliveries = new RedeliveryTracker();
+    AttemptCounter attemptCounter = createAttemptCounter();
     HandlerCallHooks hooks =
         new HandlerCallHooks(
             gate,
-            monitor,
+            healthMonitor,
             meters.callMeters(),
-            attempts,
+            attemptCounter,
             createDedupeClaims(threads, meters),
-            earlier);
-    FailureHandlingComponents failures =
+            earlierDeliveries);
+    FailureHandlingComponents failureComponents =
         new FailureHandlingComponents(
-            handling, deadLetters, parked, attempts, broker.machine().random());
-    KeyQueueOperations steps =
-        KeyQueueRunner.createQueueOperations(call, limits::maxRunningCalls, threads);
-    RetryStoreCoordinator retries =
-        stored == null
+            failurePolicy, deadLetterSender, parkedKeys, attemptCounter, broker.machine().random());
+    KeyQueueOperations queueOperations =
+        KeyQueueRunner.createQueueOperations(handler, limits::maxRunningCalls, threads);
+    RetryStoreCoordinator retryCoordinator =
+        retryStoreAssembler == null
             ? null
-            : stored.createCoordinator(
+            : retryStoreAssembler.createCoordinator(
                 () ->
                     RetryStoreAssembler.leaseLimits(
-                        limits.maxRunningCalls(), call.maxBatchSize(), memory.currentLimitBytes()),
-                steps,
+                        limits.maxRunningCalls(),
+                        handler.maxBatchSize(),
+                        memoryQuota.currentLimitBytes()),
+                queueOperations,
                 gate,
                 meters,
-                monitor);
-    watchStoreDependencies(stores, retries);
-    OutOfTurnResender early = new OutOfTurnResender(broker, settings.group(), steps);
-    KeyQueueRunner worker =
+                healthMonitor);
+    watchStoreDependencies(outageDetector, retryCoordinator);
+    OutOfTurnResender outOfTurnResender =
+        new OutOfTurnResender(broker, settings.group(), queueOperations);
+    KeyQueueRunner queueRunner =
         new KeyQueueRunner(
-            steps,
-            call,
+            queueOperations,
+            handler,
             limits::maxRunningCalls,
-            createStages(call, steps, hooks, failures, early, retries, shed));
-    List<DeadLetterSender> copies =
-        Stream.of(deadLetters, shed == null ? null : shed.parkingSender())
+            createStages(
+                handler,
+                queueOperations,
+                hooks,
+                failureComponents,
+                outOfTurnResender,
+                retryCoordinator,
+                shedder));
+    List<DeadLetterSender> copySenders =
+        Stream.of(deadLetterSender, shedder == null ? null : shedder.parkingSender())
             .flatMap(Stream::ofNullable)
             .toList();
-    ConsumerComponents parts =
+    ConsumerComponents components =
         new ConsumerComponents(
             limits,
             threads,
-            worker,
-            retries == null ? List.of() : List.of(retries),
-            parked,
-            stores,
+            queueRunner,
+            retryCoordinator == null ? List.of() : List.of(retryCoordinator),
+            parkedKeys,
+            outageDetector,
             gate,
-            monitor,
+            healthMonitor,
             meters,
-            backlog,
+            backlogMonitor,
             broker.machine(),
-            earlier,
-            memory);
+            earlierDeliveries,
+            memoryQuota);
     return new ReceiveEngine(
-        broker.transport(), settings, parts, retries, membership, copies, early);
+        broker.transport(),
+        settings,
+        components,
+        retryCoordinator,
+        membership,
+        copySenders,
+        outOfTurnResender);
   }
 
   private ConsumerBrokerChangeHold createBrokerChangeHold(HandlerThreadPool threads) {
-    RetryStoreSettings retries = settings.retryStore();
+    RetryStoreSettings retrySettings = settings.retryStore();
     ConsumerSettings.SheddingSettings shedding = settings.shedding();
-    Optional<PlacementStore> ofLanes =
-        PlacementStore.of(retries == null ? null : retries.store())
+    Optional<PlacementStore> lanePlacements =
+        PlacementStore.of(retrySettings == null ? null : retrySettings.store())
             .or(() -> PlacementStore.of(settings.gapSettings().store()));
-    Set<String> letterTopics =
+    Set<String> deadLetterAndParkingTopics =
         Stream.of(settings.deadLetterTopic(), shedding == null ? null : shedding.parkingTopic())
             .flatMap(Stream::ofNullable)
             .collect(Collectors.toSet());
     return new ConsumerBrokerChangeHold(
         broker,
         settings.subscription(),
-        ofLanes,
+        lanePlacements,
         settings.handlerStores().placements(),
-        letterTopics,
+        deadLetterAndParkingTopics,
         () ->
             earlierRelease.checkNewGroup(
-                ofLanes.or(settings.handlerStores()::placements).orElseThrow(), threads));
+                lanePlacements.or(settings.handlerStores()::placements).orElseThrow(), threads));
   }
 
   private @Nullable RetryStoreAssembler createRetryStoreAssembler(SteadyClock clock) {
-    RetryStoreSettings said = settings.retryStore();
-    return said == null
+    RetryStoreSettings retrySettings = settings.retryStore();
+    return retrySettings == null
         ? null
         : new RetryStoreAssembler(
             broker,
             settings.subscription(),
-            said,
+            retrySettings,
             settings.retry(),
             settings.deadLetterTopic() != null,
             clock);
   }
 
   private KeyQueueRunner.ProcessingStages createStages(
-      HandlerAdapter call,
-      KeyQueueOperations steps,
+      HandlerAdapter handler,
+      KeyQueueOperations queueOperations,
       HandlerCallHooks hooks,
-      FailureHandlingComponents rules,
-      OutOfTurnResender early,
-      @Nullable RetryStoreCoordinator retries,
+      FailureHandlingComponents failureComponents,
+      OutOfTurnResender outOfTurnResender,
+      @Nullable RetryStoreCoordinator retryCoordinator,
       @Nullable LoadShedder shedder) {
-    DeadLetterCoordinator deadLetters = new DeadLetterCoordinator(steps, rules, hooks.gate());
-    List<Diversion> diverting = new ArrayList<>();
-    if (retries != null) {
-      diverting.add(retries);
-      if (rules.deadLetterSender() != null) {
-        diverting.add(retries.skippedMessageDiversion(deadLetters));
+    DeadLetterCoordinator deadLetters =
+        new DeadLetterCoordinator(queueOperations, failureComponents, hooks.gate());
+    List<Diversion> enabledDiversions = new ArrayList<>();
+    if (retryCoordinator != null) {
+      enabledDiversions.add(retryCoordinator);
+      if (failureComponents.deadLetterSender() != null) {
+        enabledDiversions.add(retryCoordinator.skippedMessageDiversion(deadLetters));
       }
     }
-    if (rules.parkedKeys() != null) {
-      diverting.add(
+    if (failureComponents.parkedKeys() != null) {
+      enabledDiversions.add(
           new ParkedKeyDiversion(
-              rules.parkedKeys(),
+              failureComponents.parkedKeys(),
               deadLetters,
               hooks.gate(),
-              steps,
+              queueOperations,
               hooks.healthMonitor()::countParkedKeyMessage));
     }
     if (shedder != null) {
-      diverting.add(new SheddingDiversion(shedder, hooks.gate(), steps));
+      enabledDiversions.add(new SheddingDiversion(shedder, hooks.gate(), queueOperations));
     }
-    DiversionChain diversions = new DiversionChain(diverting);
-    FailureHandler failures = new FailureHandler(steps, rules, deadLetters, early, retries);
-    HandlerCallBatcher batching = null;
-    if (call.maxBatchSize() > 1) {
-      batching =
-          call.isAcrossKeys()
+    DiversionChain diversions = new DiversionChain(enabledDiversions);
+    FailureHandler failureHandler =
+        new FailureHandler(
+            queueOperations, failureComponents, deadLetters, outOfTurnResender, retryCoordinator);
+    HandlerCallBatcher batcher = null;
+    if (handler.maxBatchSize() > 1) {
+      batcher =
+          handler.isAcrossKeys()
               ? new MultiKeyBatcher(
-                  call.maxBatchSize(),
-                  steps,
+                  handler.maxBatchSize(),
+                  queueOperations,
                   diversions,
                   hooks.gate(),
                   hooks.earlierDeliveries(),
-                  failures::deferralDelay)
-              : new SingleKeyBatcher(call.maxBatchSize(), steps, diversions, failures);
+                  failureHandler::deferralDelay)
+              : new SingleKeyBatcher(
+                  handler.maxBatchSize(), queueOperations, diversions, failureHandler);
     }
     return new KeyQueueRunner.ProcessingStages(
-        createBulkheads(steps.threads(), retries), diversions, batching, hooks, failures);
+        createBulkheads(queueOperations.threads(), retryCoordinator),
+        diversions,
+        batcher,
+        hooks,
+        failureHandler);
   }
 
   private @Nullable Bulkheads createBulkheads(
-      HandlerThreadPool threads, @Nullable RetryStoreCoordinator retries) {
+      HandlerThreadPool threads, @Nullable RetryStoreCoordinator retryCoordinator) {
     HandlerStores.Routing routing = settings.handlerStores().routing();
     if (routing == null) {
       return null;
@@ -322,19 +347,19 @@ public final class ConsumerAssembler {
             routing.bulkheadOf(),
             limits::concurrency,
             broker.machine().clock()::nanos,
-            retries == null ? null : retries.asBulkheadOverflow());
+            retryCoordinator == null ? null : retryCoordinator.asBulkheadOverflow());
     threads.runPeriodically(Bulkheads.CHECK_INTERVAL, bulkheads::moveBacklogOfSlowResources);
     busyResourceCount = bulkheads::busyResourceCount;
     return bulkheads;
   }
 
   private void watchStoreDependencies(
-      StoreOutageDetector watch, @Nullable RetryStoreCoordinator retries) {
-    GapStoreDependency.of(settings.gapSettings()).ifPresent(watch::add);
-    if (retries != null) {
-      watch.add(retries.asStoreDependency());
+      StoreOutageDetector outageDetector, @Nullable RetryStoreCoordinator retryCoordinator) {
+    GapStoreDependency.of(settings.gapSettings()).ifPresent(outageDetector::add);
+    if (retryCoordinator != null) {
+      outageDetector.add(retryCoordinator.asStoreDependency());
     }
-    compatibility.registerDatabaseListener(watch::add);
+    compatibility.registerDatabaseListener(outageDetector::add);
   }
 
   private CallAdmissionGate createAdmissionGate(SteadyClock clock, HandlerThreadPool threads) {
@@ -360,24 +385,24 @@ public final class ConsumerAssembler {
   private ConsumerHealthMonitor createHealthMonitor(
       SteadyClock clock,
       CallAdmissionGate gate,
-      @Nullable RetryStoreAssembler retryStoreAssembly,
+      @Nullable RetryStoreAssembler retryStoreAssembler,
       GroupMembershipGuard membership) {
-
-    long stuck = SteadyClock.nanos(settings.stuckAfter());
-    Supplier<List<String>> outside =
+    long stuckAfterNanos = SteadyClock.nanos(settings.stuckAfter());
+    Supplier<List<String>> externalReasons =
         () -> {
           List<String> reasons = new ArrayList<>(describeLostConnections());
           reasons.addAll(membership.healthReasons());
           reasons.addAll(compatibility.healthRisks());
           reasons.addAll(AtRisk.of(broker.transport()));
-          if (retryStoreAssembly != null) {
+          if (retryStoreAssembler != null) {
             reasons.addAll(
-                retryStoreAssembly.healthReasons(ConsumerHealthMonitor.stallThreshold(stuck)));
+                retryStoreAssembler.healthReasons(
+                    ConsumerHealthMonitor.stallThreshold(stuckAfterNanos)));
           }
           return reasons;
         };
     return new ConsumerHealthMonitor(
-        describeConsumer(), stuck, limits, clock::nanos, gate, outside);
+        describeConsumer(), stuckAfterNanos, limits, clock::nanos, gate, externalReasons);
   }
 
   private List<String> describeLostConnections() {
@@ -399,57 +424,58 @@ public final class ConsumerAssembler {
   }
 
   private ConsumerMeters createMeters(
-      ConsumerHealthMonitor monitor, MemoryBudget.MemoryQuota memory) {
+      ConsumerHealthMonitor healthMonitor, MemoryBudget.MemoryQuota memoryQuota) {
     ConsumerMeters meters =
         new ConsumerMeters(broker.telemetry(), settings.group(), settings.topic());
-    meters.registerMemoryUsageGauges(monitor::heldMessageCount, monitor::heldBytes);
+    meters.registerMemoryUsageGauges(healthMonitor::heldMessageCount, healthMonitor::heldBytes);
     meters.registerMemoryLimitGauges(
-        settings.subscription().maxUnsettled(), memory::currentLimitBytes);
+        settings.subscription().maxUnsettled(), memoryQuota::currentLimitBytes);
     meters.registerCallLimitGauges(limits);
-    meters.registerHealthGauges(monitor::health);
+    meters.registerHealthGauges(healthMonitor::health);
     return meters;
   }
 
-  private void registerReplayGauges(ConsumerMeters meters, BacklogMonitor backlog) {
+  private void registerReplayGauges(ConsumerMeters meters, BacklogMonitor backlogMonitor) {
     ConsumerSettings.SheddingSettings shedding = settings.shedding();
     meters.registerGroupWideGauge(
         "bowline.consumer.deadlettered.waiting",
         "messages",
         "Dead letters that wait for a replay",
-        watchReplayBacklog(meters, backlog, settings.deadLetterTopic()));
+        watchReplayBacklog(meters, backlogMonitor, settings.deadLetterTopic()));
     meters.registerGroupWideGauge(
         "bowline.consumer.shed.waiting",
         "messages",
         "Shed messages that wait for a replay",
-        watchReplayBacklog(meters, backlog, shedding == null ? null : shedding.parkingTopic()));
+        watchReplayBacklog(
+            meters, backlogMonitor, shedding == null ? null : shedding.parkingTopic()));
   }
 
   private DoubleSupplier watchReplayBacklog(
-      ConsumerMeters meters, BacklogMonitor backlog, @Nullable String topic) {
+      ConsumerMeters meters, BacklogMonitor backlogMonitor, @Nullable String topic) {
     return topic == null || !meters.isEnabled()
         ? () -> Double.NaN
-        : backlog.watchReplayBacklog(
+        : backlogMonitor.watchReplayBacklog(
             () -> broker.transport().admin().backlog(topic, ReplayGroups.of(settings.group())));
   }
 
   private BacklogMonitor createBacklogMonitor(
       CallAdmissionGate gate, @Nullable LoadShedder shedder) {
-    Supplier<Backlog> question =
+    Supplier<Backlog> backlogReader =
         () -> broker.transport().admin().backlog(settings.topic(), settings.group());
-    BacklogMonitor.BacklogQuery asked =
+    BacklogMonitor.BacklogQuery query =
         new BacklogMonitor.BacklogQuery(
-            describeConsumer(), settings.group(), question, settings.lagCheckInterval());
-    ConsumerSettings.BacklogAlarmSettings alarm = settings.backlogAlarm();
-    if (alarm == null) {
-      return new BacklogMonitor(asked, broker.machine(), null, shedder);
+            describeConsumer(), settings.group(), backlogReader, settings.lagCheckInterval());
+    ConsumerSettings.BacklogAlarmSettings alarmSettings = settings.backlogAlarm();
+    if (alarmSettings == null) {
+      return new BacklogMonitor(query, broker.machine(), null, shedder);
     }
-    BacklogAlarm notifying =
+    BacklogAlarm backlogAlarm =
         new BacklogAlarm(
             describeConsumer(),
             settings.topic(),
             settings.group(),
-            alarm.policy(),
-            new BacklogNotifier(alarm.listener(), broker.machine()),
+            alarmSettings.policy(),
+            new BacklogNotifier(alarmSettings.listener(), broker.machine()),
             (owned, lanes) -> estimateGroupCapacity(gate, owned, lanes),
             maxBusyMembers ->
                 new ScalingConstraints(
@@ -457,7 +483,7 @@ public final class ConsumerAssembler {
                     compatibility.holdsConnectionDuringCalls(),
                     maxBusyMembers,
                     Math.max(1, busyResourceCount.getAsInt())));
-    return new BacklogMonitor(asked, broker.machine(), notifying, shedder);
+    return new BacklogMonitor(query, broker.machine(), backlogAlarm, shedder);
   }
 
   /**
@@ -467,7 +493,7 @@ public final class ConsumerAssembler {
   private Team estimateGroupCapacity(
       CallAdmissionGate gate, int ownedLaneCount, int topicLaneCount) {
     CallAdmissionGate.State state = gate.state();
-    String heldBack =
+    String holdReason =
         state.pause() != null
             ? "it is paused"
             : state.openCircuit() != null ? "its circuit is open" : "";
@@ -478,19 +504,19 @@ public final class ConsumerAssembler {
         members,
         ownedLaneCount == 0 ? 0 : topicLaneCount,
         limits.callsPerSecond(),
-        heldBack);
+        holdReason);
   }
 
   private @Nullable LoadShedder createLoadShedder(HandlerThreadPool threads) {
-    ConsumerSettings.SheddingSettings said = settings.shedding();
-    return said == null
+    ConsumerSettings.SheddingSettings shedding = settings.shedding();
+    return shedding == null
         ? null
         : new LoadShedder(
             describeConsumer(),
-            message -> compatibility.mayShed(message) && said.shedPredicate().test(message),
+            message -> compatibility.mayShed(message) && shedding.shedPredicate().test(message),
             openDeadLetterOrParkingSender(
-                "parking", said.parkingTopic(), settings.group() + ".shed", threads),
-            new BacklogLevel(said.policy()));
+                "parking", shedding.parkingTopic(), settings.group() + ".shed", threads),
+            new BacklogLevel(shedding.policy()));
   }
 
   private String describeConsumer() {
@@ -501,8 +527,8 @@ public final class ConsumerAssembler {
     if (settings.maxParkedKeys() == 0) {
       return null;
     }
-    RetryStoreSettings stored = settings.retryStore();
-    if (stored != null && stored.acceptsNewKeys()) {
+    RetryStoreSettings retrySettings = settings.retryStore();
+    if (retrySettings != null && retrySettings.acceptsNewKeys()) {
       requireDeadLetterTopic("A parked message that is skipped goes to the dead letters");
       return null;
     }
@@ -541,17 +567,16 @@ public final class ConsumerAssembler {
    * Rejects batches with a dedupe store: a batch succeeds or fails as a whole, but another member
    * may have claimed some of its messages.
    */
-  private void requireNoBatchesWithDedupe(HandlerAdapter call) {
+  private void requireNoBatchesWithDedupe(HandlerAdapter handler) {
     DedupeStore store = settings.dedupeStore();
     if (store != null) {
-
       ConsumerSettingChecks.requirePositive("lease of " + store.memory(), store.lease());
-      if (call.maxBatchSize() > 1) {
+      if (handler.maxBatchSize() > 1) {
         throw new IllegalStateException(
             describeConsumer()
                 + " is not started: a dedupe store claims messages one by one, and this handler"
                 + " takes batches of up to "
-                + call.maxBatchSize()
+                + handler.maxBatchSize()
                 + ". Take an inbox for batches, or startBatches(1, …)");
       }
     }
@@ -569,12 +594,17 @@ public final class ConsumerAssembler {
     }
   }
 
-  private HandlerThreadPool createHandlerThreads(HandlerAdapter call) {
-    Boolean said = settings.virtualThreads();
-    boolean virtual = said == null ? VirtualThreads.areAvailableWithoutPinning() : said;
-    ThreadFactory threads = virtual ? VirtualThreads.threadFactory().orElseThrow() : Thread::new;
+  private HandlerThreadPool createHandlerThreads(HandlerAdapter handler) {
+    Boolean configured = settings.virtualThreads();
+    boolean isVirtual =
+        configured == null ? VirtualThreads.areAvailableWithoutPinning() : configured;
+    ThreadFactory threadFactory =
+        isVirtual ? VirtualThreads.threadFactory().orElseThrow() : Thread::new;
     return new HandlerThreadPool(
-        broker.machine(), settings.group(), call.threadCount(limits.maxRunningCalls()), threads);
+        broker.machine(),
+        settings.group(),
+        handler.threadCount(limits.maxRunningCalls()),
+        threadFactory);
   }
 
   /**
@@ -592,12 +622,12 @@ public final class ConsumerAssembler {
 
   private DeadLetterSender openDeadLetterOrParkingSender(
       String kind, String topic, String source, HandlerThreadPool threads) {
-    DeadLetterSender.SenderSettings copying =
+    DeadLetterSender.SenderSettings senderSettings =
         new DeadLetterSender.SenderSettings(
             kind, settings.group(), Clock.systemUTC(), observations, threads::execute);
     DeadLetterSender sender =
         new DeadLetterSender(
-            topic, new ProducerBuilder(broker, source).withoutFailureLog().open(), copying);
+            topic, new ProducerBuilder(broker, source).withoutFailureLog().open(), senderSettings);
     cleanupActions.push(sender::close);
     return sender;
   }

@@ -45,19 +45,19 @@ final class KeyQueueRunner {
   private final FailureHandler failureHandler;
   private final DiversionChain diversions;
   private final Consumer<KeyQueue> scheduleQueue;
-  private final @Nullable HandlerCallBatcher batching;
+  private final @Nullable HandlerCallBatcher batcher;
   private final @Nullable Bulkheads bulkheads;
   private volatile int heldMessageCount;
 
   /**
    * The steps that a message passes on a handler thread. A feature that is off is not among them.
    *
-   * @param batching null if each call has one message
+   * @param batcher null if each call has one message
    */
   record ProcessingStages(
       @Nullable Bulkheads bulkheads,
       DiversionChain diversions,
-      @Nullable HandlerCallBatcher batching,
+      @Nullable HandlerCallBatcher batcher,
       HandlerCallHooks hooks,
       FailureHandler failureHandler) {}
 
@@ -80,11 +80,11 @@ final class KeyQueueRunner {
     this.concurrency = concurrency;
     this.bulkheads = stages.bulkheads;
     this.diversions = stages.diversions;
-    this.batching = stages.batching;
+    this.batcher = stages.batcher;
     this.hooks = stages.hooks;
     this.failureHandler = stages.failureHandler;
-    Runnable woken = () -> runReadyQueues(true);
-    readyKeys.setWakeAction(() -> threads.executeYielding(woken));
+    Runnable runAfterWake = () -> runReadyQueues(true);
+    readyKeys.setWakeAction(() -> threads.executeYielding(runAfterWake));
   }
 
   /** Creates the operations on an empty key scheduler that suits this handler. */
@@ -113,9 +113,9 @@ final class KeyQueueRunner {
    */
   void addArrivedMessages(List<InFlightMessage> arrived, int messagesInMemory) {
     heldMessageCount = messagesInMemory;
-    List<KeyQueue> idle = scheduler.add(arrived);
-    if (!idle.isEmpty()) {
-      readyKeys.add(idle);
+    List<KeyQueue> newlyReadyQueues = scheduler.add(arrived);
+    if (!newlyReadyQueues.isEmpty()) {
+      readyKeys.add(newlyReadyQueues);
     }
   }
 
@@ -133,9 +133,9 @@ final class KeyQueueRunner {
     for (KeyQueue queue = readyKeys.takeNextQueue(wasJustWoken);
         queue != null;
         queue = readyKeys.takeNextQueue(false)) {
-      boolean asFailing = queue.usesFailingKeySlot;
+      boolean usesFailingKeySlot = queue.usesFailingKeySlot;
       if (runQueue(queue) != CallResult.ASYNC_PENDING) {
-        readyKeys.onQueueRunEnded(asFailing);
+        readyKeys.onQueueRunEnded(usesFailingKeySlot);
       }
       if (mustYieldThread()) {
         readyKeys.handOverToOtherThread();
@@ -164,8 +164,9 @@ final class KeyQueueRunner {
         return bulkheads == null
             ? processMessages(queue)
             : processFrontWithinBulkhead(queue, bulkheads);
-      } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
-        if (!queueOperations.recoverFromEngineFailure(queue, broken)) {
+      } catch (Throwable engineFailure) {
+        // Out of memory, for example. No other thread has this queue.
+        if (!queueOperations.recoverFromEngineFailure(queue, engineFailure)) {
           return CallResult.QUEUE_RELEASED;
         }
       }
@@ -176,17 +177,17 @@ final class KeyQueueRunner {
    * Processes the first message of a key queue within the limit on calls for the resource that it
    * needs. It stops after that message, since the next one may need another resource.
    */
-  private CallResult processFrontWithinBulkhead(KeyQueue queue, Bulkheads limits) {
+  private CallResult processFrontWithinBulkhead(KeyQueue queue, Bulkheads bulkheads) {
     InFlightMessage front = scheduler.front(queue);
     if (front == null) {
       return CallResult.QUEUE_RELEASED;
     }
-    Bulkheads.Resource resource = limits.takeGrantedPermit(queue, front);
+    Bulkheads.Resource resource = bulkheads.takeGrantedPermit(queue, front);
     if (resource == null && front.isDone()) {
       return processMessages(queue); // calls no handler
     }
     if (resource == null && !diversions.tryDivert(queue, front)) {
-      resource = limits.acquirePermit(queue, front);
+      resource = bulkheads.acquirePermit(queue, front);
     }
     if (resource == null) {
       return CallResult.QUEUE_RELEASED;
@@ -194,7 +195,7 @@ final class KeyQueueRunner {
     try {
       return processMessages(queue);
     } finally {
-      KeyQueue next = limits.releasePermit(resource);
+      KeyQueue next = bulkheads.releasePermit(resource);
       if (next != null) {
         queueOperations.schedule(next);
       }
@@ -251,13 +252,13 @@ final class KeyQueueRunner {
   private CallResult fillBatchAndInvoke(HandlerInvocation call) {
     try {
       // A probe of an open circuit must not fail because of another message.
-      if (batching != null && !hooks.gate().isCircuitOpen()) {
-        batching.fillBatch(call);
+      if (batcher != null && !hooks.gate().isCircuitOpen()) {
+        batcher.fillBatch(call);
       }
       return invokeHandler(call);
-    } catch (Throwable broken) {
+    } catch (Throwable engineFailure) {
       abandonCall(call);
-      throw broken;
+      throw engineFailure;
     }
   }
 
@@ -278,11 +279,11 @@ final class KeyQueueRunner {
     hooks.onCallStarted(call);
     CompletionStage<?> stage = null;
     Throwable thrown = null;
-    Throwable known = call.firstMessage.attempts.takeFailureInBatch();
+    Throwable failureInBatch = call.firstMessage.attempts.takeFailureInBatch();
     try {
       if (hooks.claimAndCountAttempt(call)) {
-        thrown = known;
-        stage = known == null ? handler.invokeHandler(call) : null;
+        thrown = failureInBatch;
+        stage = failureInBatch == null ? handler.invokeHandler(call) : null;
       }
     } catch (Throwable failure) { // an Error of user code must not cost the message, nor the queue
       thrown = failure;
@@ -295,8 +296,8 @@ final class KeyQueueRunner {
     AsyncCompletion end = new AsyncCompletion(call);
     try {
       stage.whenComplete(end);
-    } catch (Throwable broken) { // a CompletionStage of the user's own making
-      end.accept(null, broken);
+    } catch (Throwable stageFailure) { // a CompletionStage of the user's own making
+      end.accept(null, stageFailure);
     }
     return CallResult.ASYNC_PENDING;
   }
@@ -321,9 +322,9 @@ final class KeyQueueRunner {
       if (completionReceived.compareAndSet(false, true)) {
         threads.execute(
             () -> {
-              boolean asFailing = call.queue.usesFailingKeySlot;
+              boolean usesFailingKeySlot = call.queue.usesFailingKeySlot;
               queueOperations.runStep(call.queue, () -> resumeQueue(failure));
-              readyKeys.onQueueRunEnded(asFailing);
+              readyKeys.onQueueRunEnded(usesFailingKeySlot);
               runReadyQueues(false);
             });
       }
@@ -334,9 +335,9 @@ final class KeyQueueRunner {
         if (completeCall(call, failure) && scheduler.advanceToNextMessage(call.queue) != null) {
           queueOperations.schedule(call.queue);
         }
-      } catch (Throwable broken) {
+      } catch (Throwable engineFailure) {
         abandonCall(call);
-        throw broken;
+        throw engineFailure;
       }
     }
   }
@@ -346,27 +347,27 @@ final class KeyQueueRunner {
    * message at once.
    */
   private boolean completeCall(HandlerInvocation call, @Nullable Throwable thrown) {
-    FailedInBatch named = thrown instanceof FailedInBatch inBatch ? inBatch : null;
-    Throwable cause = named == null ? thrown : named.failure();
+    FailedInBatch failedInBatch = thrown instanceof FailedInBatch inBatch ? inBatch : null;
+    Throwable cause = failedInBatch == null ? thrown : failedInBatch.failure();
     Throwable failure =
         hooks.recordProcessed(call, cause == null ? null : HandlerFailureUnwrapper.unwrap(cause));
-    boolean counts = hooks.onCallEnded(call, failure);
+    boolean countsAsAttempt = hooks.onCallEnded(call, failure);
     call.queue.onCallEnded(failure == null);
     if (failure == null) {
       call.finish();
-      if (batching != null && !call.handlerSkipped) {
-        batching.onCallSucceeded();
+      if (batcher != null && !call.handlerSkipped) {
+        batcher.onCallSucceeded();
       }
-    } else if (named != null
+    } else if (failedInBatch != null
         && call.size() > 1
-        && call.finishMessagesBeforeFailedOne(named, counts)) {
+        && call.finishMessagesBeforeFailedOne(failedInBatch, countsAsAttempt)) {
       call.firstMessage.endWork();
       queueOperations.releaseOtherQueuesInBatch(call);
       queueOperations.schedule(call.queue);
       return false;
     } else if (call.firstMessage.lane.isOpen()) {
-      if (batching == null || !batching.tryHandleFailure(call, failure, counts)) {
-        failureHandler.onCallFailed(call, failure, counts);
+      if (batcher == null || !batcher.tryHandleFailure(call, failure, countsAsAttempt)) {
+        failureHandler.onCallFailed(call, failure, countsAsAttempt);
       }
       return false;
     } else {

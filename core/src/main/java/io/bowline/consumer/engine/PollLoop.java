@@ -47,12 +47,12 @@ final class PollLoop {
   private static final Duration DEMAND_REPORT_INTERVAL = Duration.ofMillis(50);
 
   private final ConsumerSettings settings;
-  private final ConsumerComponents parts;
+  private final ConsumerComponents components;
   private final ConsumerMessageBuffer heldMessages;
   private final LaneFlowController laneFlowControl;
   private final GapTracker gapTracker;
   private final SubscriptionState subscriptionState;
-  private final PollTimeoutPolicy pollWait;
+  private final PollTimeoutPolicy pollTimeout;
   private final RunnableMessageCounter runnableMessages;
   private final ReadAheadEstimator readAhead;
   private final DeliveryDispatcher dispatcher;
@@ -68,86 +68,92 @@ final class PollLoop {
   PollLoop(
       Transport transport,
       ConsumerSettings settings,
-      ConsumerComponents parts,
+      ConsumerComponents components,
       GapReportingComponents consumerGaps) {
     this.settings = settings;
-    this.parts = parts;
-    this.clock = parts.machine().clock();
+    this.components = components;
+    this.clock = components.machine().clock();
     // A limit that the user has set counts only the content of messages.
-    int overhead =
+    int overheadBytes =
         settings.maxBytesInMemory().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
     this.heldMessages =
         new ConsumerMessageBuffer(
-            parts.earlierDeliveries(), settings.group(), settings.orderPerLane(), overhead);
+            components.earlierDeliveries(),
+            settings.group(),
+            settings.orderPerLane(),
+            overheadBytes);
     this.laneFlowControl =
         new LaneFlowController(
             heldMessages,
             settings.subscription().maxUnsettled(),
-            parts.memoryShare().currentLimitBytes(),
-            parts.limits()::maxRunningCalls,
-            parts.queueRunner().maxBatchSize());
+            components.memoryShare().currentLimitBytes(),
+            components.limits()::maxRunningCalls,
+            components.queueRunner().maxBatchSize());
     Optional<RequiredStore> gapStore = GapStoreDependency.of(settings.gapSettings());
     this.gapTracker =
         new GapTracker(
             consumerGaps,
             heldMessages,
-            parts.machine(),
-            () -> gapStore.filter(parts.storeOutageDetector()::hasUnansweredProbe).isPresent());
-    this.runnableMessages = new RunnableMessageCounter(parts.limits()::maxRunningCalls);
-    this.readAhead = new ReadAheadEstimator(parts.limits(), clock.nanos());
-    WrongLaneDetector wrongLanes = new WrongLaneDetector(parts.meters());
-    LaneAssignmentListener lanes =
+            components.machine(),
+            () ->
+                gapStore.filter(components.storeOutageDetector()::hasUnansweredProbe).isPresent());
+    this.runnableMessages = new RunnableMessageCounter(components.limits()::maxRunningCalls);
+    this.readAhead = new ReadAheadEstimator(components.limits(), clock.nanos());
+    WrongLaneDetector wrongLaneDetector = new WrongLaneDetector(components.meters());
+    LaneAssignmentListener assignmentListener =
         new LaneAssignmentListener(
             settings,
-            parts.meters(),
-            parts.storeOutageDetector(),
-            parts.healthMonitor(),
+            components.meters(),
+            components.storeOutageDetector(),
+            components.healthMonitor(),
             heldMessages,
             gapTracker,
-            wrongLanes,
+            wrongLaneDetector,
             this::drainer);
-    Subscription subscription = transport.subscribe(settings.subscription(), lanes);
+    Subscription subscription = transport.subscribe(settings.subscription(), assignmentListener);
     this.subscriptionState =
-        new SubscriptionState(subscription, lanes, heldMessages, laneFlowControl, gapTracker);
-    this.pollWait = new PollTimeoutPolicy(subscriptionState.lanePausing().deliversAfterSettling());
+        new SubscriptionState(
+            subscription, assignmentListener, heldMessages, laneFlowControl, gapTracker);
+    this.pollTimeout =
+        new PollTimeoutPolicy(subscriptionState.lanePausing().deliversAfterSettling());
 
     gapTracker.startTracking(subscription);
     this.acknowledger =
         new MessageAcknowledger(
             settings,
-            parts.machine(),
-            parts.memoryShare(),
-            parts.meters(),
-            parts.earlierDeliveries(),
+            components.machine(),
+            components.memoryShare(),
+            components.meters(),
+            components.earlierDeliveries(),
             subscriptionState);
     this.dispatcher =
         new DeliveryDispatcher(
             settings,
-            parts.earlierDeliveries(),
-            parts.meters(),
-            parts.queueRunner()::addArrivedMessages,
-            parts.arrivalListeners(),
-            parts.threads(),
+            components.earlierDeliveries(),
+            components.meters(),
+            components.queueRunner()::addArrivedMessages,
+            components.arrivalListeners(),
+            components.threads(),
             subscriptionState,
-            wrongLanes,
-            pollWait,
+            wrongLaneDetector,
+            pollTimeout,
             acknowledger::onMessageFinished);
     this.drainer =
         new SubscriptionDrainer(
             settings,
-            parts.gate(),
-            parts.healthMonitor(),
-            parts.meters(),
-            parts.backlogMonitor(),
-            parts.storeOutageDetector(),
-            parts.machine(),
+            components.gate(),
+            components.healthMonitor(),
+            components.meters(),
+            components.backlogMonitor(),
+            components.storeOutageDetector(),
+            components.machine(),
             subscriptionState,
             dispatcher,
             acknowledger);
     if (!subscriptionState.holdsLanesAlone()) {
       checkSettingsSuitSharedLanes();
     }
-    parts.memoryShare().trackUsage(heldMessages::bytes);
+    components.memoryShare().trackUsage(heldMessages::bytes);
   }
 
   private void checkSettingsSuitSharedLanes() {
@@ -157,7 +163,7 @@ final class PollLoop {
           "Consumer %s of %s is not started: order per lane needs one member for each lane, but this broker shares these lanes among members. Leave it out, and give messages that must stay in order the same key"
               .formatted(settings.group(), settings.topic()));
     }
-    if (parts.parkedKeys() != null) {
+    if (components.parkedKeys() != null) {
       log.warn(
           "Group {} of {}: keys are parked by each member for itself, and this broker shares a lane"
               + " among members: with several members, messages behind a dead letter may be handled"
@@ -192,7 +198,7 @@ final class PollLoop {
       suspendFetchingWhilePaused();
       limitReadAhead();
     }
-    Duration wait = awaits ? Duration.ZERO : pollWait.nextWait(heldMessages.messageCount());
+    Duration wait = awaits ? Duration.ZERO : pollTimeout.nextWait(heldMessages.messageCount());
     List<Delivery> deliveries = subscriptionState.subscription().poll(room, laneFlowControl, wait);
     if (room > 0 && deliveries.isEmpty() && !awaits) {
       gapTracker.onCaughtUp(this::getAndResetLaneWasReadable);
@@ -201,27 +207,30 @@ final class PollLoop {
     gapTracker.reportGaps();
     if (acknowledger.getAndResetProgress()
         || heldMessages.messageCount() == 0
-        || parts.gate().isPaused()) {
-      parts.storeOutageDetector().recordProgress();
+        || components.gate().isPaused()) {
+      components.storeOutageDetector().recordProgress();
     }
-    if (!parts
+    if (!components
         .healthMonitor()
         .onPollCompleted(heldMessages, settledCount(), subscriptionState.subscription())) {
       return Optional.empty();
     }
-    parts.meters().updateOldestMessageAge(heldMessages);
+    components.meters().updateOldestMessageAge(heldMessages);
     int ownLanes =
         subscriptionState.holdsLanesAlone() ? subscriptionState.assignments().ownedLaneCount() : 0;
-    parts.backlogMonitor().inMemoryBacklog().sampleBacklog(heldMessages, ownLanes, settledCount());
-    parts.backlogMonitor().setMaxBusyMembers(subscriptionState.lanePausing().maxBusyMembers());
+    components
+        .backlogMonitor()
+        .inMemoryBacklog()
+        .sampleBacklog(heldMessages, ownLanes, settledCount());
+    components.backlogMonitor().setMaxBusyMembers(subscriptionState.lanePausing().maxBusyMembers());
     return drainer.findStoreForcingLeave();
   }
 
   private int recomputePollCapacity() {
-    laneFlowControl.limitBytes(parts.memoryShare().currentLimitBytes());
-    laneFlowControl.setReadAheadForProbe(parts.gate().isCircuitOpen());
+    laneFlowControl.limitBytes(components.memoryShare().currentLimitBytes());
+    laneFlowControl.setReadAheadForProbe(components.gate().isCircuitOpen());
     int room = laneFlowControl.recomputePollCapacity(subscriptionState.lanePausing().laneCount());
-    return parts.gate().isPaused() ? 0 : room;
+    return components.gate().isPaused() ? 0 : room;
   }
 
   /**
@@ -235,7 +244,7 @@ final class PollLoop {
   }
 
   private void suspendFetchingWhilePaused() {
-    if (parts.gate().isPaused()) {
+    if (components.gate().isPaused()) {
       subscriptionState.lanePausing().suspendFetching(Set.of());
     } else {
       subscriptionState.lanePausing().resumeFetching();
@@ -252,7 +261,8 @@ final class PollLoop {
     }
     readAhead.addSample(running, settledCount(), clock.nanos());
     // Batches are filled from the waiting messages, and an open circuit searches for a good one.
-    boolean needsAll = parts.queueRunner().maxBatchSize() > 1 || parts.gate().isCircuitOpen();
+    boolean needsAll =
+        components.queueRunner().maxBatchSize() > 1 || components.gate().isCircuitOpen();
     subscriptionState
         .lanePausing()
         .limitReadAhead(
@@ -267,18 +277,18 @@ final class PollLoop {
       return;
     }
     nextDemandReportAt = now.plus(DEMAND_REPORT_INTERVAL);
-    boolean wanted = laneFlowControl.remainingCapacity() > 0 && !parts.gate().isPaused();
+    boolean wanted = laneFlowControl.remainingCapacity() > 0 && !components.gate().isPaused();
     Set<Integer> starvedLanes = Set.of();
     if (wanted) {
       starvedLanes =
-          parts.gate().isCircuitOpen()
+          components.gate().isCircuitOpen()
               ? Set.copyOf(heldMessages.laneNumbers())
               : runnableMessages.findStarvedLanes(heldMessages.allLanes(), now);
     }
     prefetching.reportDemand(
         wanted
             && AssignedLaneState.runningCount(heldMessages.allLanes())
-                < parts.limits().maxRunningCalls(),
+                < components.limits().maxRunningCalls(),
         starvedLanes);
   }
 

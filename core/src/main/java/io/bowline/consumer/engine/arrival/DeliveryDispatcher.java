@@ -38,10 +38,10 @@ public final class DeliveryDispatcher {
 
   private final ConsumerSettings settings;
   private final Subscription subscription;
-  private final PollTimeoutPolicy pollWait;
+  private final PollTimeoutPolicy pollTimeout;
   private final ConsumerMessageBuffer heldMessages;
   private final GapTracker gapTracker;
-  private final WrongLaneDetector misplacedMessages;
+  private final WrongLaneDetector wrongLaneDetector;
   private final RedeliveryTracker earlierDeliveries;
   private final ConsumerMeters meters;
   private final MessageScheduler scheduler;
@@ -67,16 +67,16 @@ public final class DeliveryDispatcher {
       MessageScheduler scheduler,
       List<ArrivalListener> listeners,
       HandlerThreadPool threads,
-      SubscriptionState subscribed,
-      WrongLaneDetector misplacedMessages,
-      PollTimeoutPolicy pollWait,
+      SubscriptionState subscriptionState,
+      WrongLaneDetector wrongLaneDetector,
+      PollTimeoutPolicy pollTimeout,
       InFlightMessage.DeliverySource deliverySource) {
     this.settings = settings;
-    this.subscription = subscribed.subscription();
-    this.heldMessages = subscribed.heldMessages();
-    this.gapTracker = subscribed.gapTracker();
-    this.misplacedMessages = misplacedMessages;
-    this.pollWait = pollWait;
+    this.subscription = subscriptionState.subscription();
+    this.heldMessages = subscriptionState.heldMessages();
+    this.gapTracker = subscriptionState.gapTracker();
+    this.wrongLaneDetector = wrongLaneDetector;
+    this.pollTimeout = pollTimeout;
     this.earlierDeliveries = earlierDeliveries;
     this.meters = meters;
     this.scheduler = scheduler;
@@ -94,7 +94,7 @@ public final class DeliveryDispatcher {
 
   public void onDeliveriesPolled(List<Delivery> deliveries) {
     if (!deliveries.isEmpty()) {
-      pollWait.onDeliveries();
+      pollTimeout.onDeliveries();
       undispatchedDeliveries = deliveries;
       dispatchDeliveries(deliveries);
       undispatchedDeliveries = List.of();
@@ -155,7 +155,7 @@ public final class DeliveryDispatcher {
       }
     } else if (TopicGrowthMarkerWriter.isSealOrFence(value)) {
       TopicGrowthMarkerWriter.parseFinalLaneCount(value)
-          .ifPresent(count -> misplacedMessages.onFinalSeal(delivery.lane(), count));
+          .ifPresent(count -> wrongLaneDetector.onFinalSeal(delivery.lane(), count));
       AssignedLaneState lane = heldMessages.getOrCreateLane(delivery.lane());
       if (Fence.read(value, delivery.lane()).isEmpty()) {
         lane.onSealArrived();
@@ -184,7 +184,7 @@ public final class DeliveryDispatcher {
     InFlightMessage inFlight =
         new InFlightMessage(
             delivery, heldMessages.getOrCreateLane(delivery.lane()), message, deliverySource);
-    misplacedMessages.reportIfMisplaced(delivery, message, subscription);
+    wrongLaneDetector.reportIfMisplaced(delivery, message, subscription);
     inFlight.attempts.setDeliveriesWithoutCall(
         earlierDeliveries.takeDeliveriesWithoutCall(delivery));
     heldMessages.addArrived(inFlight);

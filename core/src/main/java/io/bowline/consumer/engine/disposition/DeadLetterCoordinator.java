@@ -119,9 +119,9 @@ public final class DeadLetterCoordinator {
               : ProcessingOutcome.DEAD_LETTERED);
       return;
     }
-    int sends = inFlight.attempts.countFailedDeadLetter();
+    int failedSends = inFlight.attempts.countFailedDeadLetter();
     Duration delay =
-        failureComponents.policy().deadLetterResendDelay(sends, failureComponents.random());
+        failureComponents.policy().deadLetterResendDelay(failedSends, failureComponents.random());
     queueOperations.pause(queue, inFlight, delay, () -> retryDeadLetter(queue, inFlight, failure));
 
     if (throttledLog.allows("unconfirmed")) {
@@ -140,9 +140,9 @@ public final class DeadLetterCoordinator {
   }
 
   private void endAsDeadLetter(
-      KeyQueue queue, InFlightMessage inFlight, Throwable failure, ProcessingOutcome ending) {
+      KeyQueue queue, InFlightMessage inFlight, Throwable failure, ProcessingOutcome outcome) {
     failureComponents.forgetAttempts(inFlight);
-    inFlight.finish(ending);
+    inFlight.finish(outcome);
     queueOperations.schedule(queue);
     SafeLogging.runInScope(inFlight.failureObservation, () -> logDeadLetter(inFlight, failure));
   }

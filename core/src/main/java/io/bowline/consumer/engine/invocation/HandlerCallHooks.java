@@ -58,17 +58,17 @@ public record HandlerCallHooks(
    * @return why the message must not be acknowledged; null if it may be
    */
   public @Nullable Throwable recordProcessed(HandlerInvocation call, @Nullable Throwable failure) {
-    Throwable left =
+    Throwable remainingFailure =
         dedupeClaims == null ? failure : dedupeClaims.completeClaim(call.firstMessage, failure);
     // The broker may redeliver the messages of a revoked or lost lane at once, so they are
     // remembered as handled. Messages from the retry store are not: if the broker delivers two
     // messages of a key again and the first runs again, the second must run again too.
-    if (left == null
+    if (remainingFailure == null
         && !call.firstMessage.lane.isOpen()
         && call.firstMessage.deliverySource.isBroker()) {
       call.messages().forEach(message -> earlierDeliveries.rememberHandled(message.delivery));
     }
-    return left;
+    return remainingFailure;
   }
 
   /**
@@ -81,11 +81,11 @@ public record HandlerCallHooks(
     if (!(failure instanceof ClaimBusy)) {
       meters.onCallEnded(call, failure == null);
     }
-    boolean counts = gate.onCallEnded(call, failure);
+    boolean countsAsAttempt = gate.onCallEnded(call, failure);
     healthMonitor.onCallEnded(call, failure);
     if (attemptCounter != null) {
-      attemptCounter.onCallEnded(call, failure, counts && call.firstMessage.lane.isOpen());
+      attemptCounter.onCallEnded(call, failure, countsAsAttempt && call.firstMessage.lane.isOpen());
     }
-    return counts;
+    return countsAsAttempt;
   }
 }

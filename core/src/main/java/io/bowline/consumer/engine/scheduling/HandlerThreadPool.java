@@ -127,7 +127,7 @@ public final class HandlerThreadPool {
       try {
         handlerPool.execute(task);
         taken = true;
-      } catch (OutOfMemoryError scarce) {
+      } catch (OutOfMemoryError outOfMemory) {
         taken = !sleepAndCheckRunning();
       }
     }

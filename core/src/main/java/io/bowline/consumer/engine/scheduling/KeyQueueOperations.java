@@ -69,27 +69,27 @@ public record KeyQueueOperations(
    * left. It allocates nothing, so that a lack of memory leaves no queue behind.
    */
   public void releaseOtherQueuesInBatch(HandlerInvocation call) {
-    List<KeyQueue> joined = call.otherQueuesInBatch();
-    if (joined.isEmpty()) {
+    List<KeyQueue> otherQueues = call.otherQueuesInBatch();
+    if (otherQueues.isEmpty()) {
       return;
     }
-    int waiting = 0;
-    for (int i = 0; i < joined.size(); i++) {
-      KeyQueue queue = joined.get(i);
+    int unfinishedCount = 0;
+    for (int i = 0; i < otherQueues.size(); i++) {
+      KeyQueue queue = otherQueues.get(i);
       InFlightMessage front = scheduler.front(queue);
       if (front != null && front.isDone()) {
         queue.clearFailure();
         front = scheduler.advanceToNextMessage(queue);
       }
       if (front != null) {
-        joined.set(waiting++, queue);
+        otherQueues.set(unfinishedCount++, queue);
       }
     }
-    while (joined.size() > waiting) {
-      joined.remove(joined.size() - 1);
+    while (otherQueues.size() > unfinishedCount) {
+      otherQueues.remove(otherQueues.size() - 1);
     }
-    readyKeys.add(joined);
-    joined.clear();
+    readyKeys.add(otherQueues);
+    otherQueues.clear();
   }
 
   /** Drops the first message of the queue, whose lane is no longer assigned, and continues. */
@@ -105,8 +105,8 @@ public record KeyQueueOperations(
   public void runStep(KeyQueue queue, Runnable step) {
     try {
       step.run();
-    } catch (Throwable broken) {
-      if (recoverFromEngineFailure(queue, broken)) {
+    } catch (Throwable engineFailure) {
+      if (recoverFromEngineFailure(queue, engineFailure)) {
         schedule(queue);
       }
     }

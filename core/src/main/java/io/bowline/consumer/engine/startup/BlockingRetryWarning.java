@@ -62,9 +62,12 @@ public final class BlockingRetryWarning {
   /** How often a message fails before it is stored or has no attempt left. */
   private static int attemptsInMemory(Retry retry, @Nullable RetryStoreSettings store) {
     if (store != null) {
-      for (int made = 1; made < Math.min(retry.limit(), ATTEMPTS_UNTIL_LONGEST_DELAY); made++) {
-        if (store.isLongEnoughToStore(retry.longestWait(made + 1).minus(retry.longestWait(made)))) {
-          return made;
+      for (int usedAttempts = 1;
+          usedAttempts < Math.min(retry.limit(), ATTEMPTS_UNTIL_LONGEST_DELAY);
+          usedAttempts++) {
+        if (store.isLongEnoughToStore(
+            retry.longestWait(usedAttempts + 1).minus(retry.longestWait(usedAttempts)))) {
+          return usedAttempts;
         }
       }
     }

@@ -75,14 +75,14 @@ public final class EarlierReleaseCheck {
   }
 
   private void warnOfFormerGroups(PlacementStore store) {
-    List<String> absent =
+    List<String> absentGroups =
         store.readAll().stream()
             .filter(one -> !one.owner().isOutbox() && one.topic().equals(settings.topic()))
             .map(one -> one.owner().name())
             .filter(group -> !isGroupOfService(group))
             .sorted()
             .toList();
-    if (!absent.isEmpty()) {
+    if (!absentGroups.isEmpty()) {
       newGroupLog.warn(
           "Group {} of {} is new, and its store knows other groups of that topic, which this"
               + " service lacks: {}. If the group was renamed, an inbox of the new name does not"
@@ -91,7 +91,7 @@ public final class EarlierReleaseCheck {
               + " will repeat what has arrived since the renaming. Logged once",
           settings.group(),
           settings.topic(),
-          absent);
+          absentGroups);
     }
   }
 
@@ -121,8 +121,9 @@ public final class EarlierReleaseCheck {
 
   private void warnOfUnreadRetries() {
     for (PlacementStore database : databases) {
-      long stored = database.inspector().countStoredRetries(settings.topic(), settings.group());
-      if (stored > 0) {
+      long storedMessages =
+          database.inspector().countStoredRetries(settings.topic(), settings.group());
+      if (storedMessages > 0) {
         retryLog.warn(
             "Group {} of {} has {} in the retry store, which this consumer does not read. They are"
                 + " not handled, and later messages of their keys overtake them. Until the store is"
@@ -130,7 +131,7 @@ public final class EarlierReleaseCheck {
                 + " bowline.listeners.<id>.retry-store.mode=drain)",
             settings.group(),
             settings.topic(),
-            Plural.of(stored, "message"));
+            Plural.of(storedMessages, "message"));
         return;
       }
     }

@@ -90,13 +90,13 @@ public final class HandlerCompatibilityCheck {
     }
     warnOfAuditedRetention(handler.retention());
     warnOfAuditedRetention(settings.dedupeStore());
-    RetryStoreSettings retries = settings.retryStore();
+    RetryStoreSettings retrySettings = settings.retryStore();
     Stream.of(
             settings.dedupeStore(),
             settings.attemptStore(),
             settings.sentLog(),
             settings.gapSettings().store(),
-            retries == null ? null : retries.store())
+            retrySettings == null ? null : retrySettings.store())
         .filter(Objects::nonNull)
         .forEach(stores::add);
   }
@@ -259,12 +259,12 @@ public final class HandlerCompatibilityCheck {
     }
     try {
       registerWith(nested, database);
-    } catch (IllegalStateException shared) {
+    } catch (IllegalStateException refusal) {
       throw new Postponed(
           describeConsumer()
               + " keeps its messages, since its handler calls an inbox or version guard of"
               + " another group",
-          shared);
+          refusal);
     }
     // A member must not leave its group because one of several databases is away.
     if (settings.handlerStores().routing() == null) {

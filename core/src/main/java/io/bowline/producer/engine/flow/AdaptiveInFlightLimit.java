@@ -79,30 +79,37 @@ final class AdaptiveInFlightLimit {
    */
   synchronized void onConfirm(
       long confirmDelayNanos, int bodyBytes, long inFlightLoad, boolean messagesWait) {
-    boolean few =
+    boolean isTooSmallToQueue =
         limitMessages <= MESSAGES_WITHOUT_QUEUEING
             || limitBytes <= (double) MESSAGES_WITHOUT_QUEUEING * bodyBytes;
     baseLatencyNanos =
         Math.min(
-            few ? confirmDelayNanos : Math.min(baseLatencyNanos, confirmDelayNanos),
+            isTooSmallToQueue ? confirmDelayNanos : Math.min(baseLatencyNanos, confirmDelayNanos),
             delayThresholds.confirmTimeoutNanos / 2);
-    long spare = delayThresholds.confirmTimeoutNanos - baseLatencyNanos;
-    long early = spare / delayThresholds.growBelowDivisor;
-    long late = baseLatencyNanos + spare / delayThresholds.shrinkAboveDivisor;
-    if (confirmDelayNanos > late) {
+    long timeLeftForQueueingNanos = delayThresholds.confirmTimeoutNanos - baseLatencyNanos;
+    long growBelowQueueingNanos = timeLeftForQueueingNanos / delayThresholds.growBelowDivisor;
+    long shrinkAboveDelayNanos =
+        baseLatencyNanos + timeLeftForQueueingNanos / delayThresholds.shrinkAboveDivisor;
+    if (confirmDelayNanos > shrinkAboveDelayNanos) {
       // The ratio is squared, since what is sent now waits behind all that is late already.
-      double lost = 1 - Math.pow((double) late / confirmDelayNanos, 2);
+      double decreaseInMessages =
+          1 - Math.pow((double) shrinkAboveDelayNanos / confirmDelayNanos, 2);
       setLimit(
-          Math.min(limitMessages, (double) PackedMessageLoad.messages(inFlightLoad)) - lost,
-          Math.min(limitBytes, (double) PackedMessageLoad.bytes(inFlightLoad)) - lost * bodyBytes);
-    } else if (messagesWait && confirmDelayNanos < baseLatencyNanos + early) {
-      double gain = confirmDelayNanos < early / FAST_CONFIRM_DIVISOR ? FAST_CONFIRM_GAIN : 1;
+          Math.min(limitMessages, (double) PackedMessageLoad.messages(inFlightLoad))
+              - decreaseInMessages,
+          Math.min(limitBytes, (double) PackedMessageLoad.bytes(inFlightLoad))
+              - decreaseInMessages * bodyBytes);
+    } else if (messagesWait && confirmDelayNanos < baseLatencyNanos + growBelowQueueingNanos) {
+      double increaseInMessages =
+          confirmDelayNanos < growBelowQueueingNanos / FAST_CONFIRM_DIVISOR ? FAST_CONFIRM_GAIN : 1;
       // Lanes that get no confirms may have more in flight than the limit. This timely confirm
       // shows that they do not congest the link, so the limit is raised above all that is in
       // flight.
       setLimit(
-          Math.max(limitMessages, (double) PackedMessageLoad.messages(inFlightLoad)) + gain,
-          Math.max(limitBytes, (double) PackedMessageLoad.bytes(inFlightLoad)) + gain * bodyBytes);
+          Math.max(limitMessages, (double) PackedMessageLoad.messages(inFlightLoad))
+              + increaseInMessages,
+          Math.max(limitBytes, (double) PackedMessageLoad.bytes(inFlightLoad))
+              + increaseInMessages * bodyBytes);
     }
   }
 
@@ -129,9 +136,9 @@ final class AdaptiveInFlightLimit {
    * @param periods how often to halve
    */
   synchronized void decayUnusedLimit(long peakLoad, long periods) {
-    double part = Math.pow(0.5, (double) periods);
-    double keptMessages = Math.max(idleLimitMessages(), limitMessages * part);
-    double keptBytes = Math.max(idleLimitBytes(), limitBytes * part);
+    double keptFraction = Math.pow(0.5, (double) periods);
+    double keptMessages = Math.max(idleLimitMessages(), limitMessages * keptFraction);
+    double keptBytes = Math.max(idleLimitBytes(), limitBytes * keptFraction);
     if (peakLoad == 0) {
       setLimit(keptMessages, keptBytes);
     } else {
