@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.retrystore;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
@@ -20,6 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Members of one group with a retry store, in which every retry waits an hour of its clock. */
 public final class RetryStoreFixture implements AutoCloseable {
@@ -52,6 +55,13 @@ public final class RetryStoreFixture implements AutoCloseable {
       Await.until(count + " are accepted", () -> broker.accepted().size() >= count);
     }
 
+    /** Waits until exactly these messages are acknowledged to the broker, in any order. */
+    void awaitAccepted(String... texts) {
+      awaitAccepted(texts.length);
+      assertEquals(
+          Stream.of(texts).sorted().toList(), broker.accepted().stream().sorted().toList());
+    }
+
     public void awaitDegraded(String reason) {
       Await.until(
           "health says " + reason,
@@ -79,6 +89,30 @@ public final class RetryStoreFixture implements AutoCloseable {
 
   Member start(ConsumerBuilder builder) {
     return joined(builder.start(this::handle));
+  }
+
+  /** Starts a member and has it handle "z1", so that it has claimed lane 0 in the store. */
+  Member startAsOwnerOfLane(ConsumerBuilder builder) {
+    Member member = start(builder);
+    member.deliver("z1");
+    member.awaitAccepted(1);
+    return member;
+  }
+
+  /** Starts a member and has it store these messages of one key, whose first one fails. */
+  Member startAndStore(String... texts) {
+    fail(texts[0]);
+    Member member = start();
+    member.deliver(texts);
+    member.awaitAccepted(texts.length);
+    return member;
+  }
+
+  /** The handler of this text will wait until the returned latch is counted down. */
+  CountDownLatch holdHandlerOf(String text) {
+    CountDownLatch release = new CountDownLatch(1);
+    held.put(text, release);
+    return release;
   }
 
   public Member joined(ReliableConsumer consumer) {

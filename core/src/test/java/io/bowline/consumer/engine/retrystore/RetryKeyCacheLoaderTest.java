@@ -2,8 +2,6 @@
 package io.bowline.consumer.engine.retrystore;
 
 import static io.bowline.consumer.engine.retrystore.SteppedMember.HOUR;
-import static io.bowline.consumer.engine.retrystore.SteppedMember.at;
-import static io.bowline.consumer.engine.retrystore.SteppedMember.failing;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -32,7 +30,7 @@ class RetryKeyCacheLoaderTest {
 
   private final SteppedMember member = new SteppedMember();
   private final TroubledRetryStore store = member.store;
-  private final RetryKeyCacheLoader lanes = member.lanes;
+  private final RetryKeyCacheLoader lanes = member.keyLoader;
   private boolean shared;
   private int ofTopic = 4;
 
@@ -48,7 +46,7 @@ class RetryKeyCacheLoaderTest {
   }
 
   private LaneRetryKeyCache known(int lane) {
-    return Objects.requireNonNull(lanes.storedKeysOf(member.held.getOrCreateLane(lane)));
+    return Objects.requireNonNull(lanes.storedKeysOf(member.messageBuffer.getOrCreateLane(lane)));
   }
 
   private List<String> keysOf(int lane) {
@@ -79,11 +77,11 @@ class RetryKeyCacheLoaderTest {
   void aFailedLoadCoversNothingAndIsRepeated(String call) {
     member.pass(HOUR);
     InFlightMessage message = arrive(0);
-    store.before = failing(call);
+    store.runBefore(call, SteppedMember::timeOut);
     lanes.claimLanesAndLoadKeys();
     assertFalse(known(0).isCompleteFor(message));
 
-    member.repairStore();
+    store.repair();
     Duration wait = Duration.ofNanos(lanes.nextLoadNanos()).minus(HOUR);
     assertTrue(wait.compareTo(Duration.ZERO) > 0 && wait.compareTo(MINUTE) < 0, wait::toString);
     member.pass(wait);
@@ -101,19 +99,18 @@ class RetryKeyCacheLoaderTest {
     InFlightMessage second = member.arrive(0, "z2");
     assertTrue(lanes.recordArrivals(List.of(second), true, ofTopic));
     List<InFlightMessage> late = new ArrayList<>();
-    store.after =
-        at(
-            "entered",
-            () -> {
-              member.storeElsewhere(0, "b1");
-              late.add(arrive(0));
-            });
+    store.runAfter(
+        "entered",
+        () -> {
+          member.storeElsewhere(0, "b1");
+          late.add(arrive(0));
+        });
     lanes.claimLanesAndLoadKeys();
     assertTrue(known(0).isCompleteFor(second));
     assertFalse(known(0).isCompleteFor(late.get(0)));
     assertNotEquals(Long.MAX_VALUE, lanes.nextLoadNanos());
 
-    member.repairStore();
+    store.repair();
     lanes.claimLanesAndLoadKeys();
 
     assertTrue(known(0).isCompleteFor(late.get(0)));
@@ -140,7 +137,7 @@ class RetryKeyCacheLoaderTest {
   void aRevokedLaneIsNotClaimedAndIsForgotten() {
     InFlightMessage revoked = arrive(0);
     InFlightMessage assigned = arrive(1);
-    member.held.removeLanes(List.of(0));
+    member.messageBuffer.removeLanes(List.of(0));
 
     lanes.claimLanesAndLoadKeys();
     lanes.forgetRevoked();
@@ -192,17 +189,16 @@ class RetryKeyCacheLoaderTest {
   void aFenceThatIsPassedDuringALoadNeedsAnotherOne() {
     ofTopic = 2;
     InFlightMessage message = arrive(1);
-    store.after =
-        at(
-            "entered",
-            () -> {
-              storeAllKeys(0);
-              known(1).inheritedKeys.onParentLaneFinished(2);
-            });
+    store.runAfter(
+        "entered",
+        () -> {
+          storeAllKeys(0);
+          known(1).inheritedKeys.onParentLaneFinished(2);
+        });
     lanes.claimLanesAndLoadKeys();
     assertFalse(known(1).isCompleteFor(message));
 
-    member.repairStore();
+    store.repair();
     lanes.claimLanesAndLoadKeys();
 
     assertTrue(known(1).isCompleteFor(message));

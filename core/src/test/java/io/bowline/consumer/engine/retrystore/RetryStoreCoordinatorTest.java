@@ -34,7 +34,7 @@ class RetryStoreCoordinatorTest {
 
   private final SteppedMember member = new SteppedMember();
   private final RetryStoreCoordinator retries =
-      new RetryStoreCoordinator(member.parts, member.steps);
+      new RetryStoreCoordinator(member.components, member.queueOperations);
 
   @AfterEach
   void close() {
@@ -56,7 +56,7 @@ class RetryStoreCoordinatorTest {
   private Front arrive(String text) {
     InFlightMessage message = member.arrive(1, text);
     retries.onMessagesArrived(List.of(message), false, 2);
-    return new Front(member.steps.scheduler().add(message).orElseThrow(), message);
+    return new Front(member.queueOperations.scheduler().add(message).orElseThrow(), message);
   }
 
   /** A message arrives, and may go to the handler. */
@@ -68,9 +68,11 @@ class RetryStoreCoordinatorTest {
   }
 
   private Front awaitReady() {
-    Await.until("a queue is ready", member.steps.readyKeys()::hasWaitingQueue);
-    KeyQueue queue = Objects.requireNonNull(member.steps.readyKeys().takeNextQueue(false));
-    return new Front(queue, Objects.requireNonNull(member.steps.scheduler().front(queue)));
+    Await.until("a queue is ready", member.queueOperations.readyKeys()::hasWaitingQueue);
+    KeyQueue queue =
+        Objects.requireNonNull(member.queueOperations.readyKeys().takeNextQueue(false));
+    return new Front(
+        queue, Objects.requireNonNull(member.queueOperations.scheduler().front(queue)));
   }
 
   /** The first of these stored messages is being handled. */
@@ -106,7 +108,7 @@ class RetryStoreCoordinatorTest {
     Front next = arrive(key + "2");
     assertTrue(retries.shouldDivert(next.message));
     retries.divert(next.queue, next.message);
-    Await.until("it is stored", () -> !member.finished.isEmpty());
+    Await.until("it is stored", () -> !member.acknowledged.isEmpty());
     assertEquals(List.of(key + "1", key + "2"), member.stored(key));
   }
 
@@ -115,7 +117,7 @@ class RetryStoreCoordinatorTest {
     start();
     Front following = healthy("a1");
     Front failed = healthy("b1");
-    member.held.removeLanes(List.of(1));
+    member.messageBuffer.removeLanes(List.of(1));
     long counts = member.store.calls("summary");
     member.pass(SECOND);
     Await.until("a round has begun", () -> member.store.calls("summary") > counts);
@@ -148,7 +150,12 @@ class RetryStoreCoordinatorTest {
     retries.retryAfter(front.queue, front.message, HOUR, new OutOfTurn("a4 is missing"));
 
     assertEquals(
-        4, member.steps.scheduler().peekFirstMessages(awaitReady().queue, 9, 1 << 20).size());
+        4,
+        member
+            .queueOperations
+            .scheduler()
+            .peekFirstMessages(awaitReady().queue, 9, 1 << 20)
+            .size());
   }
 
   @Test

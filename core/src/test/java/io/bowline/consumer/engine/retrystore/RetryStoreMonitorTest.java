@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 final class RetryStoreMonitorTest {
   private final SteppedMember member = new SteppedMember();
-  private final RetryStoreMonitor monitor = member.parts.state();
+  private final RetryStoreMonitor monitor = member.components.state();
 
   @Test
   void countsAreUnknownWhileTheStoreDoesNotAnswer() {

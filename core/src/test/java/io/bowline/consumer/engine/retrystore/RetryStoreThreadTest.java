@@ -18,7 +18,7 @@ class RetryStoreThreadTest {
   private static final Duration YEAR = Duration.ofDays(365);
 
   private final SteppedMember member = new SteppedMember();
-  private final RetryStoreThread thread = new RetryStoreThread(member.parts);
+  private final RetryStoreThread thread = new RetryStoreThread(member.components);
   private final AtomicInteger rounds = new AtomicInteger();
   private final AtomicInteger roundsWhileAway = new AtomicInteger();
 
@@ -35,7 +35,7 @@ class RetryStoreThreadTest {
           if (rounds.incrementAndGet() <= failing) {
             throw new IllegalStateException("the database is away");
           }
-          return member.parts.clock().nanos() + SteppedMember.HOUR.toNanos();
+          return member.components.clock().nanos() + SteppedMember.HOUR.toNanos();
         };
     thread.start(new LoopCallbacks(round, roundsWhileAway::incrementAndGet, saved, running));
   }
@@ -55,7 +55,7 @@ class RetryStoreThreadTest {
   @Test
   void closingTriesAFailedSaveAgain() {
     start(1, () -> rounds.get() > 1, () -> false);
-    Await.until("the outage is reported", () -> !member.parts.state().isAnswering());
+    Await.until("the outage is reported", () -> !member.components.state().isAnswering());
 
     member.machine.runUntilDone(() -> thread.close(YEAR));
 

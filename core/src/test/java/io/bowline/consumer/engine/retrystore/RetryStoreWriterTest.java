@@ -2,8 +2,6 @@
 package io.bowline.consumer.engine.retrystore;
 
 import static io.bowline.consumer.engine.retrystore.SteppedMember.HOUR;
-import static io.bowline.consumer.engine.retrystore.SteppedMember.at;
-import static io.bowline.consumer.engine.retrystore.SteppedMember.failing;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,7 +10,6 @@ import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.KeyQueue;
 import io.bowline.consumer.retrystore.TroubledRetryStore;
-import io.bowline.retrystore.RetryQueues.Append;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.transport.Await;
 import java.time.Duration;
@@ -27,297 +24,265 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A message is acknowledged only once it is stored, and overtakes none that may be stored. */
+/**
+ * A message is acknowledged only once it is stored, and overtakes none that may be stored.
+ *
+ * <p>The test plays the store's thread. It gives the writer the queue of a key, and the writer
+ * either stores and acknowledges its messages, or returns the queue to the handlers unacknowledged.
+ * A text such as "a2" is the second message of key a, and "-1" has no key.
+ */
 class RetryStoreWriterTest {
-  private static final Wait LATER = new Wait(Optional.of(HOUR), "the partner is down");
+  private static final Wait RETRY_IN_AN_HOUR = new Wait(Optional.of(HOUR), "the partner is down");
   private static final Wait PARKED = new Wait(Optional.empty(), "no such customer");
-  private static final Duration BACK_OFF = Duration.ofSeconds(10);
+  private static final Duration TEN_SECONDS = Duration.ofSeconds(10);
+  private static final int LANE = 0;
+
+  /** A lane of the time when the topic had more. */
+  private static final int FORMER_LANE = 3;
 
   private final SteppedMember member = new SteppedMember();
   private final TroubledRetryStore store = member.store;
   private final RetryStoreWriter writer =
-      new RetryStoreWriter(member.parts, member.lanes, member.steps);
+      new RetryStoreWriter(member.components, member.keyLoader, member.queueOperations);
 
   @AfterEach
   void close() {
     member.close();
   }
 
-  private record Arrived(KeyQueue queue, InFlightMessage front, LaneRetryKeyCache known) {}
-
-  /** Messages of one key arrive by lane 0 of a topic with one lane. */
-  private Arrived arrive(String... texts) {
-    List<InFlightMessage> messages = Stream.of(texts).map(text -> member.arrive(0, text)).toList();
-    member.lanes.recordArrivals(messages, false, 1);
-    return new Arrived(
-        member.steps.scheduler().add(messages).get(0),
-        messages.get(0),
-        Objects.requireNonNull(member.lanes.storedKeysOf(messages.get(0).lane)));
-  }
-
-  private Arrived enter(Wait wait, Duration otherwise, String... texts) {
-    Arrived key = arrive(texts);
-    writer.enqueueNewKey(key.queue, key.front, key.known, wait, otherwise);
-    return key;
-  }
-
-  private Arrived follow(String... texts) {
-    Arrived key = arrive(texts);
-    writer.enqueueBehindStoredMessages(key.queue, key.front, key.known);
-    return key;
-  }
-
-  /** Returns when the next write is due. */
-  private long round() {
-    member.parts.state().refreshSummaryIfDue();
-    member.lanes.claimLanesAndLoadKeys();
-    writer.returnQueuesNeedingNoWrite(false);
-    return writer.writeDueLanes();
-  }
-
-  private void roundAfter(Duration time) {
-    member.pass(time);
-    round();
-  }
-
-  private void assertReturned(Arrived key) {
-    assertEquals(List.of(key.queue), member.takeReady());
-  }
-
-  private void assertNoneReturned() {
-    assertEquals(List.of(), member.takeReady());
-  }
-
   @Test
   void aMessageWaitsUntilTheKeysOfItsLaneAreKnown() {
-    Arrived healthy = follow("b1");
-    writer.returnQueuesNeedingNoWrite(true);
-    store.before = failing("entered");
-    round();
-    assertNoneReturned();
+    ArrivedKey healthy = arriveBehindStoredMessages("b1");
+    runStoreThreadInOutage();
+    store.runBefore("entered", SteppedMember::timeOut); // the query for newly stored keys
+    runStoreThread();
+    assertNothingReturnedToHandlers();
 
-    member.repairStore();
-    round();
-    round();
+    store.repair();
+    runStoreThread();
+    runStoreThread();
 
-    assertReturned(healthy);
+    assertReturnedToHandlers(healthy);
     assertEquals(0, store.calls("append"));
   }
 
   @Test
   void aMessageOfAStoredKeyIsNotHandledWhileTheStoreIsAway() {
-    member.storeElsewhere(0, "a1");
-    Arrived key = follow("a2");
-    member.lanes.claimLanesAndLoadKeys();
+    member.storeElsewhere(LANE, "a1");
+    ArrivedKey key = arriveBehindStoredMessages("a2");
+    member.keyLoader.claimLanesAndLoadKeys();
 
     member.pass(HOUR);
-    writer.returnQueuesNeedingNoWrite(true);
-    assertNoneReturned();
+    runStoreThreadInOutage();
+    assertNothingReturnedToHandlers();
 
-    round();
-    round();
+    runStoreThread();
+    runStoreThread();
     assertEquals(List.of("a1", "a2"), member.stored("a"));
-    assertEquals(List.of("a2"), member.finished);
-    assertReturned(key);
+    assertAcknowledged("a2");
+    assertReturnedToHandlers(key);
   }
 
   @Test
   void aMessageWhoseKeyHasLeftTheStoreIsHandledAndNotAcknowledged() {
-    member.storeElsewhere(0, "a1");
-    Arrived key = follow("a2");
-    store.before = at("append", member::handleElsewhere);
+    member.storeElsewhere(LANE, "a1");
+    ArrivedKey key = arriveBehindStoredMessages("a2");
+    store.runBefore("append", member::handleElsewhere);
 
-    round();
+    runStoreThread();
 
-    assertReturned(key);
-    assertEquals(List.of(), member.finished);
-    assertFalse(key.known.mayHaveStoredMessages("a"));
+    assertReturnedToHandlers(key);
+    assertNothingAcknowledged();
+    assertFalse(key.storedKeysOfLane.mayHaveStoredMessages("a"));
   }
 
   @Test
   void aNewFailureSpendsItsWholeDelayInMemoryWhileTheStoreIsAway() {
-    member.pass(HOUR);
-    Arrived key = enter(LATER, BACK_OFF, "a1");
-    writer.returnQueuesNeedingNoWrite(true);
-    assertNoneReturned();
+    member.pass(HOUR); // the delay must count from the failure, and not from the start
+    ArrivedKey key = failWithDelayInMemory(TEN_SECONDS, "a1");
+    runStoreThreadInOutage();
+    assertNothingReturnedToHandlers();
 
-    member.pass(BACK_OFF);
-    writer.returnQueuesNeedingNoWrite(true);
+    member.pass(TEN_SECONDS);
+    runStoreThreadInOutage();
 
-    assertReturned(key);
+    assertReturnedToHandlers(key);
   }
 
   @Test
   void aNewFailureIsRetriedFromMemoryWhileItsLaneCannotBeClaimed() {
-    store.before = failing("claim");
-    Arrived key = enter(LATER, Duration.ZERO, "a1");
+    store.runBefore("claim", SteppedMember::timeOut);
+    ArrivedKey key = failWithDelayInMemory(Duration.ZERO, "a1");
 
-    round();
+    runStoreThread();
 
-    assertReturned(key);
+    assertReturnedToHandlers(key);
   }
 
   @Test
   void aMessageThatMayBeStoredIsNotRetriedFromMemory() {
-    store.after = failing("append");
-    Arrived key = enter(LATER, Duration.ZERO, "a1");
-    round();
+    store.runAfter("append", SteppedMember::timeOut); // it is written, and the answer is lost
+    ArrivedKey key = failWithDelayInMemory(Duration.ZERO, "a1");
+    runStoreThread();
 
     member.pass(HOUR);
-    writer.returnQueuesNeedingNoWrite(true);
+    runStoreThreadInOutage();
 
-    assertNoneReturned();
-    assertEquals(List.of(), member.finished);
-    assertTrue(key.known.mayHaveStoredMessages("a"));
+    assertNothingReturnedToHandlers();
+    assertNothingAcknowledged();
+    assertTrue(key.storedKeysOfLane.mayHaveStoredMessages("a"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a1", "-1"})
   void aFailedWriteIsRepeatedAfterABackOff(String text) {
-    member.pass(HOUR);
-    store.before = failing("append");
-    Arrived key = enter(LATER, HOUR, text);
-    long next = round();
-    member.repairStore();
-    round();
+    member.pass(HOUR); // the back-off must count from the failure, and not from the start
+    store.runBefore("append", SteppedMember::timeOut);
+    ArrivedKey key = failForAnHour(text);
+    Duration backOff = Duration.ofNanos(runStoreThread()).minus(HOUR);
+    store.repair();
+    runStoreThread();
     assertEquals(1, store.calls("append"));
 
-    roundAfter(Duration.ofNanos(next).minus(HOUR));
+    member.pass(backOff);
+    runStoreThread();
 
-    assertEquals(List.of(text), member.finished);
+    assertAcknowledged(text);
     assertEquals(1, member.keys().summary().messages());
     assertEquals(2, store.calls("append"));
-    assertReturned(key);
+    assertReturnedToHandlers(key);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a1", "-1"})
   void aMessageThatTheStoreNeverAcceptsIsRetriedFromMemory(String text) {
-    store.before =
-        (method, arguments) -> {
-          if (method.equals("append")
-              && ((List<?>) arguments.get(2))
-                  .stream().anyMatch(append -> !((Append) append).messages().isEmpty())) {
-            throw new IllegalArgumentException("too large");
-          }
-        };
-    Arrived key = enter(LATER, BACK_OFF, text);
-    round();
+    store.refuseToStore(text::equals);
+    ArrivedKey key = failWithDelayInMemory(TEN_SECONDS, text);
+    runStoreThread();
 
-    roundAfter(BACK_OFF);
+    member.pass(TEN_SECONDS);
+    runStoreThread();
 
-    Await.until("it is retried", member.steps.readyKeys()::hasWaitingQueue);
-    assertReturned(key);
-    assertEquals(List.of(), member.finished);
+    Await.until("it is retried", member.queueOperations.readyKeys()::hasWaitingQueue);
+    assertReturnedToHandlers(key);
+    assertNothingAcknowledged();
   }
 
   @Test
   void messagesWithoutAKeyAreStoredApart() {
-    enter(LATER, HOUR, "-1");
-    enter(LATER, HOUR, "-2");
+    failForAnHour("-1");
+    failForAnHour("-2");
 
-    round();
+    runStoreThread();
 
-    assertEquals(List.of("-1", "-2"), member.finished);
+    assertAcknowledged("-1", "-2");
     assertEquals(2, member.keys().summary().keys());
   }
 
   @Test
   void aFullStoreKeepsAFollowerWaitingUntilItsKeyHasLeft() {
-    member.storeElsewhere(0, "a1", "a2", "a3", "a4", "a5");
-    Arrived key = follow("a6");
-    round();
-    round();
-    assertNoneReturned();
+    member.storeElsewhere(LANE, "a1", "a2", "a3", "a4", "a5"); // it has room for five messages
+    ArrivedKey key = arriveBehindStoredMessages("a6");
+    runStoreThread();
+    runStoreThread();
+    assertNothingReturnedToHandlers();
     assertEquals(1, store.calls("append"), "it asks again only after a back-off");
 
     member.handleElsewhere();
-    roundAfter(BACK_OFF);
+    member.pass(TEN_SECONDS);
+    runStoreThread();
 
-    assertReturned(key);
-    assertEquals(List.of(), member.finished);
+    assertReturnedToHandlers(key);
+    assertNothingAcknowledged();
   }
 
   @Test
   void oneWriteStaysWithinTheLimitsOfTheStore() {
-    enter(PARKED, HOUR, "a1");
-    enter(PARKED, HOUR, "b1");
-    enter(LATER, HOUR, "c1");
-    enter(LATER, HOUR, "d1");
-    enter(LATER, HOUR, "e1");
-    round();
-    assertEquals(List.of("a1", "c1", "d1"), member.finished);
+    // The store has room for three keys, of which one may be parked.
+    failAndPark("a1");
+    failAndPark("b1");
+    failForAnHour("c1");
+    failForAnHour("d1");
+    failForAnHour("e1");
+    runStoreThread();
+    assertAcknowledged("a1", "c1", "d1");
 
-    member.finished.clear();
+    // Only the parked a1 stays, and leaves room for four of five messages.
+    member.acknowledged.clear();
     member.pass(HOUR);
     member.handleElsewhere();
-    enter(LATER, HOUR, "f1", "f2", "f3", "f4", "f5");
-    enter(LATER, HOUR, "g1");
-    round();
-    assertEquals(List.of("f1", "f2", "f3", "f4"), member.finished);
+    failForAnHour("f1", "f2", "f3", "f4", "f5");
+    failForAnHour("g1");
+    runStoreThread();
+    assertAcknowledged("f1", "f2", "f3", "f4");
   }
 
   @Test
   void nothingIsWrittenForALaneThatWasRevoked() {
-    Arrived key = enter(LATER, HOUR, "a1");
-    member.lanes.claimLanesAndLoadKeys();
-    writer.returnQueuesNeedingNoWrite(false);
+    ArrivedKey key = failForAnHour("a1");
+    member.keyLoader.claimLanesAndLoadKeys();
+    writer.returnQueuesNeedingNoWrite(/* isStoreUnreachable= */ false);
 
-    member.held.removeLanes(List.of(0));
+    member.messageBuffer.removeLanes(List.of(LANE)); // just before the write
     writer.writeDueLanes();
-    writer.returnQueuesNeedingNoWrite(false);
+    writer.returnQueuesNeedingNoWrite(/* isStoreUnreachable= */ false);
 
     assertEquals(List.of(), member.stored("a"));
-    assertReturned(key);
+    assertReturnedToHandlers(key);
   }
 
   @Test
   void aRevocationWaitsForAClaimAndForAWrite() {
-    AssignedLaneState lane = enter(LATER, HOUR, "a1").front.lane;
-    Map<String, Integer> running = new HashMap<>();
-    store.before = (method, arguments) -> running.put(method, lane.runningCount());
+    // A revocation waits while the lane counts running work.
+    AssignedLaneState lane = failForAnHour("a1").front.lane;
+    Map<String, Integer> runningWorkByCall = new HashMap<>();
+    store.before = (method, arguments) -> runningWorkByCall.put(method, lane.runningCount());
 
-    round();
+    runStoreThread();
 
-    assertEquals(1, running.get("claim"));
-    assertEquals(1, running.get("append"));
+    assertEquals(1, runningWorkByCall.get("claim"));
+    assertEquals(1, runningWorkByCall.get("append"));
     assertEquals(0, lane.runningCount());
   }
 
   @Test
   void aRefusedOwnerClaimsAgainWhenItsLaneHasStayedAssignedForAMinute() {
-    member.pass(HOUR);
-    enter(LATER, HOUR, "a1");
-    member.lanes.claimLanesAndLoadKeys();
-    member.otherMember.claim(0);
-    round();
-    roundAfter(Duration.ofSeconds(59));
-    assertEquals(List.of(), member.finished);
+    member.pass(HOUR); // the minute must count from the refusal, and not from the start
+    failForAnHour("a1");
+    loseClaimAndHaveWriteRefused();
+    member.pass(Duration.ofSeconds(59));
+    runStoreThread();
+    assertNothingAcknowledged();
 
-    roundAfter(Duration.ofSeconds(1));
+    member.pass(Duration.ofSeconds(1));
+    runStoreThread();
 
-    assertEquals(List.of("a1"), member.finished);
+    assertAcknowledged("a1");
   }
 
   @Test
   void aRefusedOwnerClaimsAgainWhenTheBrokerStillDeliversItsLane() {
-    enter(LATER, HOUR, "a1");
-    member.lanes.claimLanesAndLoadKeys();
-    member.otherMember.claim(0);
-    round();
+    failForAnHour("a1");
+    loseClaimAndHaveWriteRefused();
 
     arrive("b1");
-    round();
+    runStoreThread();
 
-    assertEquals(List.of("a1"), member.finished);
+    assertAcknowledged("a1");
+  }
+
+  private void loseClaimAndHaveWriteRefused() {
+    member.keyLoader.claimLanesAndLoadKeys();
+    member.otherMember.claim(LANE);
+    runStoreThread();
   }
 
   @Test
   void aMessageFollowsItsKeyIntoTheQueueOfAnotherLane() {
-    member.storeElsewhere(3, "a1");
-    follow("a2");
+    member.storeElsewhere(FORMER_LANE, "a1");
+    arriveBehindStoredMessages("a2");
 
-    round();
+    runStoreThread();
 
     assertEquals(List.of("a1", "a2"), member.stored("a"));
     assertEquals(1, member.keys().summary().keys());
@@ -325,13 +290,83 @@ class RetryStoreWriterTest {
 
   @Test
   void aKeyThatHasLeftTheQueueOfAnotherLaneIsHandledDirectly() {
-    member.storeElsewhere(3, "a1");
-    Arrived key = follow("a2");
-    store.before = at("append", member::handleElsewhere);
+    member.storeElsewhere(FORMER_LANE, "a1");
+    ArrivedKey key = arriveBehindStoredMessages("a2");
+    store.runBefore("append", member::handleElsewhere);
 
-    round();
+    runStoreThread();
 
-    assertReturned(key);
-    assertFalse(key.known.mayHaveStoredMessages("a"));
+    assertReturnedToHandlers(key);
+    assertFalse(key.storedKeysOfLane.mayHaveStoredMessages("a"));
+  }
+
+  private record ArrivedKey(
+      KeyQueue queue, InFlightMessage front, LaneRetryKeyCache storedKeysOfLane) {}
+
+  /** Messages of one key arrive from the broker, by the topic's only lane. */
+  private ArrivedKey arrive(String... texts) {
+    List<InFlightMessage> messages =
+        Stream.of(texts).map(text -> member.arrive(LANE, text)).toList();
+    member.keyLoader.recordArrivals(messages, false, 1);
+    return new ArrivedKey(
+        member.queueOperations.scheduler().add(messages).get(0),
+        messages.get(0),
+        Objects.requireNonNull(member.keyLoader.storedKeysOf(messages.get(0).lane)));
+  }
+
+  /** They arrive, and go to the writer because their key has, or may have, stored messages. */
+  private ArrivedKey arriveBehindStoredMessages(String... texts) {
+    ArrivedKey key = arrive(texts);
+    writer.enqueueBehindStoredMessages(key.queue, key.front, key.storedKeysOfLane);
+    return key;
+  }
+
+  /** They arrive, the first one fails, and they go to the writer to wait in the store. */
+  private ArrivedKey failForAnHour(String... texts) {
+    return fail(RETRY_IN_AN_HOUR, HOUR, texts);
+  }
+
+  /** As {@link #failForAnHour}, with the delay that applies if the key cannot be stored. */
+  private ArrivedKey failWithDelayInMemory(Duration delay, String text) {
+    return fail(RETRY_IN_AN_HOUR, delay, text);
+  }
+
+  private void failAndPark(String text) {
+    fail(PARKED, HOUR, text);
+  }
+
+  private ArrivedKey fail(Wait waitInStore, Duration delayInMemory, String... texts) {
+    ArrivedKey key = arrive(texts);
+    writer.enqueueNewKey(key.queue, key.front, key.storedKeysOfLane, waitInStore, delayInMemory);
+    return key;
+  }
+
+  /** Runs one iteration of the store's thread, and returns when the next write is due. */
+  private long runStoreThread() {
+    member.components.state().refreshSummaryIfDue();
+    member.keyLoader.claimLanesAndLoadKeys();
+    writer.returnQueuesNeedingNoWrite(/* isStoreUnreachable= */ false);
+    return writer.writeDueLanes();
+  }
+
+  /** Runs what is left of an iteration while the store cannot be reached. */
+  private void runStoreThreadInOutage() {
+    writer.returnQueuesNeedingNoWrite(/* isStoreUnreachable= */ true);
+  }
+
+  private void assertReturnedToHandlers(ArrivedKey key) {
+    assertEquals(List.of(key.queue), member.takeReady());
+  }
+
+  private void assertNothingReturnedToHandlers() {
+    assertEquals(List.of(), member.takeReady());
+  }
+
+  private void assertAcknowledged(String... texts) {
+    assertEquals(List.of(texts), member.acknowledged);
+  }
+
+  private void assertNothingAcknowledged() {
+    assertEquals(List.of(), member.acknowledged);
   }
 }

@@ -35,7 +35,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -49,28 +48,28 @@ final class SteppedMember implements AutoCloseable {
   final TroubledRetryStore store = new TroubledRetryStore();
   final RetryQueues otherMember = store.intact.queues("orders", "billing");
   final ManualMachine machine = new ManualMachine();
-  final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
-  final KeyQueueOperations steps =
+  final ConsumerMessageBuffer messageBuffer = new ConsumerMessageBuffer();
+  final KeyQueueOperations queueOperations =
       new KeyQueueOperations(
           new KeyScheduler(1),
           new ReadyKeyDispatcher(() -> 100, false),
           new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new));
 
   /** The texts of the messages that may be acknowledged to the broker. */
-  final List<String> finished = new CopyOnWriteArrayList<>();
+  final List<String> acknowledged = new CopyOnWriteArrayList<>();
 
   /** The texts of the stored messages that were counted as processed. */
   final List<String> counted = new CopyOnWriteArrayList<>();
 
-  final RetryStoreComponents parts;
-  final RetryKeyCacheLoader lanes;
+  final RetryStoreComponents components;
+  final RetryKeyCacheLoader keyLoader;
 
   /** The store has room for 3 keys, 1 of them parked, and 5 messages; 2 keys are leased at once. */
   SteppedMember() {
     RetryStoreSettings settings =
         new RetryStoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR, message -> "");
     SteadyClock clock = machine.clock();
-    parts =
+    components =
         new RetryStoreComponents(
             "billing",
             settings,
@@ -84,12 +83,12 @@ final class SteppedMember implements AutoCloseable {
                 null,
                 null,
                 clock::nanos,
-                steps.threads()::runAfter),
+                queueOperations.threads()::runAfter),
             machine,
             clock,
             removed -> counted.add(removed.message.text()),
             failure -> {});
-    lanes = new RetryKeyCacheLoader(parts.queues(), parts.state(), clock);
+    keyLoader = new RetryKeyCacheLoader(components.queues(), components.state(), clock);
   }
 
   /** Lets time pass for the member and for the store. */
@@ -110,10 +109,10 @@ final class SteppedMember implements AutoCloseable {
     InFlightMessage message =
         new InFlightMessage(
             delivery,
-            held.getOrCreateLane(lane),
+            messageBuffer.getOrCreateLane(lane),
             delivery.asReceived(),
-            done -> finished.add(text));
-    held.addArrived(message);
+            done -> acknowledged.add(text));
+    messageBuffer.addArrived(message);
     return message;
   }
 
@@ -163,36 +162,18 @@ final class SteppedMember implements AutoCloseable {
 
   /** Takes the queues that were passed to the handlers since the last call. */
   List<KeyQueue> takeReady() {
-    return Stream.generate(() -> steps.readyKeys().takeNextQueue(false))
+    return Stream.generate(() -> queueOperations.readyKeys().takeNextQueue(false))
         .takeWhile(Objects::nonNull)
         .toList();
   }
 
-  /** A hook that fails every call of this method of the store. */
-  static BiConsumer<String, List<Object>> failing(String method) {
-    return at(
-        method,
-        () -> {
-          throw new IllegalStateException("the statement timed out");
-        });
-  }
-
-  /** A hook that runs this at every call of this method of the store. */
-  static BiConsumer<String, List<Object>> at(String method, Runnable action) {
-    return (called, arguments) -> {
-      if (called.equals(method)) {
-        action.run();
-      }
-    };
-  }
-
-  void repairStore() {
-    store.before = (method, arguments) -> {};
-    store.after = store.before;
+  /** Fails a call of the store. */
+  static void timeOut() {
+    throw new IllegalStateException("the statement timed out");
   }
 
   @Override
   public void close() {
-    steps.threads().stop();
+    queueOperations.threads().stop();
   }
 }

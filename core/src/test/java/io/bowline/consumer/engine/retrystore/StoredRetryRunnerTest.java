@@ -2,9 +2,7 @@
 package io.bowline.consumer.engine.retrystore;
 
 import static io.bowline.consumer.engine.retrystore.SteppedMember.HOUR;
-import static io.bowline.consumer.engine.retrystore.SteppedMember.at;
 import static io.bowline.consumer.engine.retrystore.SteppedMember.content;
-import static io.bowline.consumer.engine.retrystore.SteppedMember.failing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -39,7 +37,7 @@ class StoredRetryRunnerTest {
   private final TroubledRetryStore store = member.store;
   private final AtomicInteger wakes = new AtomicInteger();
   private final StoredRetryRunner runner =
-      new StoredRetryRunner(member.parts, member.steps, wakes::incrementAndGet);
+      new StoredRetryRunner(member.components, member.queueOperations, wakes::incrementAndGet);
 
   @AfterEach
   void close() {
@@ -48,12 +46,16 @@ class StoredRetryRunnerTest {
 
   /** Runs a round; returns the messages that it has passed to the handlers. */
   private List<InFlightMessage> round() {
-    member.parts.state().refreshSummaryIfDue();
+    member.components.state().refreshSummaryIfDue();
     runner.saveProgressAndLeaseKeys();
     return member.takeReady().stream()
         .flatMap(
             queue ->
-                member.steps.scheduler().peekFirstMessages(queue, 100, Long.MAX_VALUE).stream())
+                member
+                    .queueOperations
+                    .scheduler()
+                    .peekFirstMessages(queue, 100, Long.MAX_VALUE)
+                    .stream())
         .toList();
   }
 
@@ -139,9 +141,9 @@ class StoredRetryRunnerTest {
   void aMessageThatFinishesDuringASaveIsRemovedByTheNextOne() {
     List<InFlightMessage> messages = leased("a1", "a2", "a3");
     handle(messages.get(0));
-    store.after = at("update", () -> handle(messages.get(1)));
+    store.runAfter("update", () -> handle(messages.get(1)));
     roundAfter(SECOND);
-    member.repairStore();
+    store.repair();
 
     roundAfter(SECOND);
 
@@ -152,13 +154,13 @@ class StoredRetryRunnerTest {
   @Test
   void aFailedSaveIsRepeatedAtTheNextRenewal() {
     handle(leased("a1").get(0));
-    store.before = failing("update");
+    store.runBefore("update", SteppedMember::timeOut);
     round();
     round();
     assertEquals(1, store.calls("update"));
     assertFalse(runner.isIdle(), "closing waits for the save");
 
-    member.repairStore();
+    store.repair();
     roundAfter(SECOND);
 
     assertEquals(List.of(), member.stored("a"));
@@ -181,7 +183,7 @@ class StoredRetryRunnerTest {
 
   @Test
   void aLeaseCountsFromBeforeItWasRequested() {
-    store.after = at("lease", () -> member.pass(USABLE));
+    store.runAfter("lease", () -> member.pass(USABLE));
 
     assertFalse(start(leased("a1").get(0)));
     assertEquals(1, wakes.get(), "it is released at once");
@@ -190,7 +192,7 @@ class StoredRetryRunnerTest {
   @Test
   void aRenewalCountsFromBeforeItWasRequested() {
     InFlightMessage message = leased("a1").get(0);
-    store.after = at("update", () -> member.pass(USABLE));
+    store.runAfter("update", () -> member.pass(USABLE));
 
     roundAfter(SECOND);
 
@@ -200,7 +202,7 @@ class StoredRetryRunnerTest {
   @Test
   void noMessageStartsAfterALeaseCouldNotBeRenewed() {
     List<InFlightMessage> messages = leased("a1", "a2");
-    store.before = failing("update");
+    store.runBefore("update", SteppedMember::timeOut);
     roundAfter(USABLE.minus(SECOND));
     handle(messages.get(0));
 
@@ -226,10 +228,10 @@ class StoredRetryRunnerTest {
   void aKeyIsNotStartedAgainWhileTheCallOfAnExpiredLeaseRuns() {
     InFlightMessage hanging = leased("a1", "a2").get(0);
     start(hanging);
-    store.before = at("lease", () -> store.advance(HOUR));
+    store.runBefore("lease", () -> store.advance(HOUR));
     assertEquals(List.of(), roundAfter(SECOND));
 
-    member.repairStore();
+    store.repair();
     member.storeElsewhere(0, "b1");
     assertEquals(List.of("b1"), texts(roundAfter(SECOND)));
   }
@@ -238,7 +240,7 @@ class StoredRetryRunnerTest {
   void aPauseKeepsTheLeaseUntilTheRunningCallHasEnded() {
     List<InFlightMessage> messages = leased("a1", "a2");
     start(messages.get(0));
-    member.parts.gate().pause("maintenance");
+    member.components.gate().pause("maintenance");
     roundAfter(SECOND);
     assertEquals(0, member.handleElsewhere());
 
@@ -274,10 +276,10 @@ class StoredRetryRunnerTest {
   @Test
   void aKeyWhoseReleaseGotNoAnswerContinuesWithoutWaitingForTheTerm() {
     leased("a1", "a2", "a3", "a4").forEach(this::handle);
-    store.after = failing("update");
+    store.runAfter("update", SteppedMember::timeOut);
     assertEquals(List.of(), roundAfter(SECOND));
 
-    member.repairStore();
+    store.repair();
 
     assertEquals(List.of("a4"), texts(roundAfter(SECOND)));
   }
