@@ -290,7 +290,7 @@ public final class ConsumerAssembler {
       @Nullable RetryStoreCoordinator retryCoordinator,
       @Nullable LoadShedder shedder) {
     DeadLetterCoordinator deadLetters =
-        new DeadLetterCoordinator(queueOperations, failureComponents, hooks.gate());
+        new DeadLetterCoordinator(queueOperations, failureComponents);
     List<Diversion> enabledDiversions = new ArrayList<>();
     if (retryCoordinator != null) {
       enabledDiversions.add(retryCoordinator);

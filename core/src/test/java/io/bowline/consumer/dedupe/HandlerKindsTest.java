@@ -28,11 +28,11 @@ import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -69,7 +69,7 @@ final class HandlerKindsTest {
     }
 
     boolean answer(Question question) {
-      return answers.charAt(2 * question.ordinal()) == 'y';
+      return answers.charAt(2 * List.of(Question.values()).indexOf(question)) == 'y';
     }
   }
 
@@ -207,7 +207,7 @@ final class HandlerKindsTest {
     try {
       start(kind).close();
     } catch (IllegalStateException refusal) {
-      assertTrue(refusal.getMessage().contains("idHeader is set"), refusal.getMessage());
+      assertTrue(refusal.toString().contains("idHeader is set"), refusal::toString);
       isAccepted = false;
     }
 
@@ -243,7 +243,7 @@ final class HandlerKindsTest {
         .lagEvery(Duration.ofMillis(1))
         .onBacklog(BacklogPolicy.above(100).below(10), alert -> {});
     Semaphore finishedMessages = new Semaphore(0);
-    AtomicReference<String> advice = new AtomicReference<>("");
+    StringBuilder advice = new StringBuilder();
     try (ReliableConsumer consumer = start(kind, message -> finishedMessages.acquire())) {
       ScriptedSubscription member = broker.nextSubscription();
       IntStream.range(0, 20).forEach(key -> member.deliver("key" + key, "text"));
@@ -256,16 +256,17 @@ final class HandlerKindsTest {
               time.skip(Duration.ofSeconds(1));
               finishedMessages.release();
             }
-            consumer.backlogAdvice().map(BacklogAdvice::text).ifPresent(advice::set);
-            return advice.get().contains("All workers are busy. To drain it");
+            advice.setLength(0);
+            consumer.backlogAdvice().map(BacklogAdvice::text).ifPresent(advice::append);
+            return advice.toString().contains("All workers are busy. To drain it");
           });
       finishedMessages.release(1_000);
     }
 
     assertEquals(
         kind.answer(Question.HOLDS_CONNECTION),
-        advice.get().contains("holds a database connection"),
-        advice.get());
+        advice.toString().contains("holds a database connection"),
+        advice.toString());
   }
 
   @ParameterizedTest

@@ -84,7 +84,7 @@ class KeyQueueRunnerTest {
         new FailureHandler(
             steps,
             rules,
-            new DeadLetterCoordinator(steps, rules, gate),
+            new DeadLetterCoordinator(steps, rules),
             new OutOfTurnResender(new ScriptedTransport().connected(), "test", steps),
             null);
     return new KeyQueueRunner(

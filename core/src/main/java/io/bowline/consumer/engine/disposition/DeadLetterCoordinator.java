@@ -4,7 +4,6 @@ package io.bowline.consumer.engine.disposition;
 import static io.bowline.engine.Durations.format;
 
 import io.bowline.consumer.KeyParked;
-import io.bowline.consumer.engine.admission.CallAdmissionGate;
 import io.bowline.consumer.engine.failure.SafeLogging;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.KeyQueue;
@@ -25,21 +24,14 @@ import org.slf4j.LoggerFactory;
 public final class DeadLetterCoordinator {
   private static final Logger log = LoggerFactory.getLogger(DeadLetterCoordinator.class);
 
-  /** How often a message that would go to the dead letters checks whether a pause has ended. */
-  public static final Duration PAUSE_CHECK_INTERVAL = Duration.ofMillis(250);
-
   private final KeyQueueOperations queueOperations;
   private final FailureHandlingComponents failureComponents;
-  private final CallAdmissionGate gate;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   public DeadLetterCoordinator(
-      KeyQueueOperations queueOperations,
-      FailureHandlingComponents failureComponents,
-      CallAdmissionGate gate) {
+      KeyQueueOperations queueOperations, FailureHandlingComponents failureComponents) {
     this.queueOperations = queueOperations;
     this.failureComponents = failureComponents;
-    this.gate = gate;
   }
 
   /**

@@ -8,6 +8,7 @@ import io.bowline.consumer.engine.disposition.ParkedKeys;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.KeyQueue;
 import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,9 @@ public record ParkedKeyDiversion(
     KeyQueueOperations queueOperations,
     Runnable onDiverted)
     implements Diversion {
+  /** How often a message that would go to the dead letters checks whether a pause has ended. */
+  private static final Duration PAUSE_CHECK_INTERVAL = Duration.ofMillis(250);
+
   @Override
   public boolean shouldDivert(InFlightMessage message) {
     return message.deliverySource.isBroker() && deadLetteredPredecessorId(message) != null;
@@ -40,7 +44,7 @@ public record ParkedKeyDiversion(
     if (predecessorId == null) { // the key was unparked meanwhile
       queueOperations.schedule(queue);
     } else if (gate.isPaused() && front.lane.isOpen()) { // a revoked lane cannot pause
-      queueOperations.pause(queue, front, DeadLetterCoordinator.PAUSE_CHECK_INTERVAL);
+      queueOperations.pause(queue, front, PAUSE_CHECK_INTERVAL);
     } else {
       onDiverted.run();
       deadLetters.deadLetterWithoutCall(queue, front, new KeyParked(predecessorId));

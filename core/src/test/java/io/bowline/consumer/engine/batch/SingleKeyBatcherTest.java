@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.consumer.engine.admission.CallAdmissionGate;
 import io.bowline.consumer.engine.disposition.DeadLetterCoordinator;
 import io.bowline.consumer.engine.disposition.FailureHandler;
 import io.bowline.consumer.engine.disposition.FailureHandlingComponents;
@@ -17,7 +16,6 @@ import io.bowline.consumer.engine.disposition.FailurePolicy;
 import io.bowline.consumer.engine.disposition.OutOfTurnResender;
 import io.bowline.consumer.engine.diversion.DiversionChain;
 import io.bowline.consumer.engine.failure.HandlerFailureClassifier;
-import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.scheduling.Arrivals;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
@@ -53,14 +51,6 @@ class SingleKeyBatcherTest {
           null,
           null,
           new Random(1));
-  private final CallAdmissionGate gate =
-      new CallAdmissionGate(
-          "test",
-          new CallLimits(1, 1, CallLimits.NO_RATE_LIMIT),
-          null,
-          null,
-          () -> 0,
-          threads::runAfter);
   private final HandlerCallBatcher batches =
       new SingleKeyBatcher(
           3,
@@ -69,7 +59,7 @@ class SingleKeyBatcherTest {
           new FailureHandler(
               steps,
               rules,
-              new DeadLetterCoordinator(steps, rules, gate),
+              new DeadLetterCoordinator(steps, rules),
               new OutOfTurnResender(new ScriptedTransport().connected(), "test", steps),
               null));
 
