@@ -55,7 +55,8 @@ final class ConsoleSearchTest {
     orders.close();
   }
 
-  private static List<String> way(Answer result) {
+  /** The steps of the messages that a search has found. */
+  static List<String> way(Answer result) {
     return STEP.matcher(result.body().substring(result.body().indexOf("<main")))
         .results()
         .map(step -> step.group(1))
@@ -140,34 +141,6 @@ final class ConsoleSearchTest {
       hasty.search("none").says("Not checked the broker", "Not found in what was checked");
       assertEquals(List.of("in the outbox"), way(hasty.search("Größe unsent")));
     }
-  }
-
-  @Test
-  void aLargeTableIsSearchedForTheExactSpellingAndTheResultSaysSo() throws Exception {
-    outbox.inTransaction(one -> outbox.append(one, Message.to("filler").key("k").text("08-15")));
-    try (Connection connection = orders.database.getConnection();
-        Statement statement = connection.createStatement()) {
-      statement.execute(
-          "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name,"
-              + " message_id, message, appended_at) select outbox, lane, line_key, key_number,"
-              + " topic, key_name, message_id, message, appended_at"
-              + " from bowline_outbox, system_range(1, 50000)");
-    }
-    Message order = Message.to(orders.topic).key("ille").id("m-1").text("{\"for\":\"Müller\"}");
-    outbox.inTransaction(one -> outbox.append(one, order));
-    for (String term :
-        List.of("m-1", "ille", "Müller", "\"for\": \"Müller\"")) { // "ille" is in each filler too
-      assertEquals(List.of("in the outbox"), way(console.search(term)), term);
-    }
-    console
-        .search("müller")
-        .says("Not checked other matches in outboxes", "Not found in what was checked");
-
-    orders.send("anna", "47-11");
-    orders.rejectKey("nobody", orders.dead);
-    assertEquals(List.of("at the broker", "acknowledged"), way(console.search("anna")));
-    assertFalse(console.search("47-11").says("1 message found").text().contains("Not checked"));
-    console.search("08-15", "&topic=" + orders.topic).says("only the first exact matches");
   }
 
   @Test
