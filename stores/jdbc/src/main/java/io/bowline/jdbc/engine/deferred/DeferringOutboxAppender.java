@@ -12,14 +12,13 @@ import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,16 +101,15 @@ public final class DeferringOutboxAppender {
   /** Inserts messages that have ids, and waits for no other transaction. */
   public void append(Transaction transaction, DeferredAppends appends, List<Message> messages)
       throws SQLException {
-    Map<Boolean, List<Message>> byHasKey =
-        messages.stream().collect(Collectors.partitioningBy(one -> one.key().isPresent()));
-    List<Message> keyed = byHasKey.getOrDefault(true, List.of());
+    List<Message> keyed = new ArrayList<>();
+    List<Message> keyless = new ArrayList<>();
+    messages.forEach(one -> (one.key().isPresent() ? keyed : keyless).add(one));
     UnnumberedRows rows = appends.findRowsOf(this).orElseGet(() -> createRows(transaction));
     if (!rows.tryInsert(transaction, keyed)) {
       throw stopDeferring(UnnumberedRows.REDIRECTED, null);
     }
     appends.setRowsOf(this, rows);
-    new OutboxRowInserter(transaction, outboxName)
-        .append(byHasKey.getOrDefault(false, List.of()), null);
+    new OutboxRowInserter(transaction, outboxName).append(keyless, null);
   }
 
   void numberRows(Connection connection, UnnumberedRows rows) throws SQLException {

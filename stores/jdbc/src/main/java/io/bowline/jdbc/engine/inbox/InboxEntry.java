@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.inbox.engine.InboxDedupeIds;
+import io.bowline.jdbc.engine.sql.InboxInsertBatch;
 import io.bowline.jdbc.engine.sql.InboxTimeIndex.RowLocator;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.message.Received;
@@ -69,6 +70,17 @@ final class InboxEntry {
 
   RowLocator fullIdRowLocator() {
     return new RowLocator(fullIdRowKey(), messageIdColumnValue());
+  }
+
+  /** The row that records this entry under one of its keys. */
+  InboxInsertBatch.Row toRow(byte[] rowKey) {
+    return new InboxInsertBatch.Row(
+        rowKey, RowKey.truncateName(message.topic()), messageIdColumnValue());
+  }
+
+  /** Whether the row of the base id is the only one that records this message. */
+  boolean hasOnePlainId() {
+    return derivedId.isEmpty() && sentId.isEmpty() && cloudEventId.isEmpty();
   }
 
   boolean hasDerivedId() {

@@ -15,6 +15,7 @@ import io.bowline.jdbc.engine.sql.PurgeableRows;
 import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
 import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.SqlByDialect;
 import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
@@ -45,6 +46,12 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
 
   public static final String TABLE_NAME = "bowline_inbox";
   public static final RequiredTable TABLE = new RequiredTable(TABLE_NAME, InboxInsertBatch.COLUMNS);
+
+  private static final SqlByDialect INSERT_ROW =
+      new SqlByDialect(
+          dialect ->
+              "insert into %s (%s) values (?, ?, ?, ?, ?, %s)"
+                  .formatted(TABLE_NAME, TABLE.columns(), dialect.nowMillisSql()));
 
   private static final String SERIALIZATION_FAILURE_SQL_STATE = "40001";
   private static final String READ_COLUMNS = "message_id, done_at, group_key, message_key";
@@ -80,16 +87,31 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
   @Override
   public List<Received> recordAndReturnNewMessages(Transaction transaction, List<Received> messages)
       throws SQLException {
-    List<InboxEntry> fresh =
-        recordAndReturnNewEntries(transaction, messages.stream().map(this::toEntry).toList());
+    List<InboxEntry> entries = new ArrayList<>(messages.size());
+    messages.forEach(message -> entries.add(toEntry(message)));
+    List<InboxEntry> inserted = insertBaseRows(transaction, entries);
+    if (inserted.size() == entries.size() && entries.stream().allMatch(InboxEntry::hasOnePlainId)) {
+      return messages;
+    }
+    List<InboxEntry> fresh = recordAndReturnNewEntries(transaction, entries, inserted);
     return recordCloudEventsAndSkipRepeated(
         transaction, recordSentIdsAndSkipRepeated(transaction, fresh));
   }
 
+  private List<InboxEntry> insertBaseRows(Transaction transaction, List<InboxEntry> entries)
+      throws SQLException {
+    return insertAbsentEntries(transaction, entries, entry -> entry.baseIdRowKey);
+  }
+
+  /**
+   * Decides which entries are new, and inserts the further rows that derived ids need.
+   *
+   * @param withNewBaseRow the entries whose base rows this transaction has just inserted
+   */
   private List<InboxEntry> recordAndReturnNewEntries(
-      Transaction transaction, List<InboxEntry> entries) throws SQLException {
-    Set<InboxEntry> fresh =
-        new HashSet<>(insertAbsentEntries(transaction, entries, entry -> entry.baseIdRowKey));
+      Transaction transaction, List<InboxEntry> entries, List<InboxEntry> withNewBaseRow)
+      throws SQLException {
+    Set<InboxEntry> fresh = new HashSet<>(withNewBaseRow);
     // Where a read of a missing row would start the snapshot or lock a gap, it is inserted.
     boolean insertsOwnRows =
         fresh.stream().anyMatch(InboxEntry::hasDerivedId)
@@ -125,11 +147,12 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
       Transaction transaction, List<InboxEntry> newEntries) throws SQLException {
     Map<InboxEntry, InboxEntry> formerBySent = new LinkedHashMap<>();
     newEntries.forEach(
-        entry -> entry.sentIdEntry().ifPresent(sent -> formerBySent.put(sent, entry)));
+        entry -> entry.sentIdEntry().ifPresent(bySent -> formerBySent.put(bySent, entry)));
     if (formerBySent.isEmpty()) {
       return newEntries;
     }
-    recordAndReturnNewEntries(transaction, List.copyOf(formerBySent.keySet()))
+    List<InboxEntry> sent = List.copyOf(formerBySent.keySet());
+    recordAndReturnNewEntries(transaction, sent, insertBaseRows(transaction, sent))
         .forEach(formerBySent::remove);
     Set<InboxEntry> repeated = new HashSet<>(formerBySent.values());
     return newEntries.stream().filter(entry -> !repeated.contains(entry)).toList();
@@ -254,6 +277,10 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
   private List<InboxEntry> insertAbsentEntries(
       Transaction transaction, List<InboxEntry> entries, Function<InboxEntry, byte[]> rowKeyOf)
       throws SQLException {
+    if (entries.size() == 1) {
+      InboxEntry only = entries.get(0);
+      return insertIfAbsent(transaction, only.toRow(rowKeyOf.apply(only))) ? entries : List.of();
+    }
     List<byte[]> keys = entries.stream().map(rowKeyOf).toList();
     // Of entries with equal keys, only the first can be new.
     Map<InboxInsertBatch.Row, InboxEntry> rows = new LinkedHashMap<>();
@@ -262,10 +289,7 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
       InboxEntry entry = entries.get(at);
       if (!Arrays.equals(last, keys.get(at))) {
         last = keys.get(at);
-        rows.put(
-            new InboxInsertBatch.Row(
-                last, RowKey.truncateName(entry.message.topic()), entry.messageIdColumnValue()),
-            entry);
+        rows.put(entry.toRow(last), entry);
       }
     }
     List<InboxEntry> inserted = new ArrayList<>();
@@ -288,21 +312,23 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
       }
     }
     List<InboxInsertBatch.Row> inserted = new ArrayList<>();
-    String insert =
-        "insert into "
-            + TABLE_NAME
-            + " ("
-            + TABLE.columns()
-            + ") values (?, ?, ?, ?, ?, "
-            + dialect.nowMillisSql()
-            + ")";
     for (InboxInsertBatch.Row row : rows) {
-      if (transaction.insertIfAbsent(
-          insert, row.key(), groupKey, row.topic(), RowKey.truncateName(group), row.messageId())) {
+      if (insertIfAbsent(transaction, row)) {
         inserted.add(row);
       }
     }
     return inserted;
+  }
+
+  private boolean insertIfAbsent(Transaction transaction, InboxInsertBatch.Row row)
+      throws SQLException {
+    return transaction.insertIfAbsent(
+        INSERT_ROW.textFor(transaction.dialect()),
+        row.key(),
+        groupKey,
+        row.topic(),
+        RowKey.truncateName(group),
+        row.messageId());
   }
 
   /**

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.SqlByDialect;
 import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
@@ -58,6 +59,9 @@ final class OutboxLaneQueries {
           + " (select cast(? as bigint[])), (select cast(? as integer[])))"
           + " w (lane, last_known, after_id, most) cross join lateral (%s) o";
 
+  private static final SqlByDialect MULTI_LANE_ARRAY_QUERY =
+      new SqlByDialect(OutboxLaneQueries::multiLaneArrayQuery);
+
   private static final String SELECT_LANES_WITH_ROWS =
       "select l.lane from bowline_outbox_lane l where l.outbox = ? and (%s) is not null"
           + " and l.lane in (%s)";
@@ -73,10 +77,8 @@ final class OutboxLaneQueries {
    */
   record PageRequest(LaneRead laneRead, long afterId, List<byte[]> excludedKeyDigests) {
     static PageRequest of(LaneSeek seek) {
-      List<byte[]> except =
-          seek.except().stream()
-              .map(key -> OutboxMessages.keyDigest(key.topic(), key.key()))
-              .toList();
+      List<byte[]> except = new ArrayList<>();
+      seek.except().forEach(key -> except.add(OutboxMessages.keyDigest(key.topic(), key.key())));
       return new PageRequest(
           seek.remainder(), seek.from() == 0 ? Long.MIN_VALUE : seek.from() - 1, except);
     }
@@ -207,7 +209,7 @@ final class OutboxLaneQueries {
             outboxName,
             known.rowIds(),
             known.messageIds());
-    return queryRowsByLane(pages, multiLaneArrayQuery(dialect), values);
+    return queryRowsByLane(pages, MULTI_LANE_ARRAY_QUERY.textFor(dialect), values);
   }
 
   static String multiLaneArrayQuery(Dialect dialect) {

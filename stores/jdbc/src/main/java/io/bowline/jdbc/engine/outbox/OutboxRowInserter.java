@@ -6,6 +6,7 @@ import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.SqlByDialect;
 import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
@@ -24,7 +25,10 @@ public final class OutboxRowInserter {
   private static final String INSERT_PREFIX =
       "insert into bowline_outbox (outbox, lane, line_key, topic, key_name, message_id, message,"
           + " key_number, appended_at)";
-  private static final String INSERT = INSERT_PREFIX + " values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
+  private static final SqlByDialect INSERT =
+      new SqlByDialect(
+          dialect ->
+              INSERT_PREFIX + " values (?, ?, ?, ?, ?, ?, ?, ?, " + dialect.nowMillisSql() + ")");
 
   /**
    * Increments a key's counter and inserts a row, on PostgreSQL. The row is selected from the
@@ -80,14 +84,14 @@ public final class OutboxRowInserter {
   /** Inserts a message that has its id and its number from another table. */
   public void insertWithNumber(Message message, long keyNumber) throws SQLException {
     transaction.update(
-        INSERT.formatted(transaction.dialect().nowMillisSql()),
+        INSERT.textFor(transaction.dialect()),
         columnValues(message, OutboxMessages.lane(message), keyNumber).toArray());
   }
 
   private void numberAndInsert(List<Message> messages, @Nullable String source)
       throws SQLException {
     Iterator<Long> numbers = assignKeyNumbers(messages, source).iterator();
-    String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
+    String insert = INSERT.textFor(transaction.dialect());
     Function<Message, List<?>> values =
         one -> {
           boolean numbered = source != null && one.key().isPresent();
@@ -112,7 +116,7 @@ public final class OutboxRowInserter {
   public void insertUnnumbered(
       List<Message> messages, String returning, Transaction.RowConsumer consumer)
       throws SQLException {
-    String insert = INSERT.formatted(transaction.dialect().nowMillisSql()) + returning;
+    String insert = INSERT.textFor(transaction.dialect()) + returning;
     Function<Message, List<?>> values =
         one -> columnValues(one, OutboxTables.DEFERRED_APPENDS_LANE, 0);
     if (messages.size() == 1 && !returning.isEmpty()) {

@@ -506,7 +506,7 @@ public final class PostgresqlDialect extends Dialect {
     long millis = timeout.toMillis();
     return new SetupStatement(
         "set local idle_in_transaction_session_timeout = " + millis,
-        "set_config('idle_in_transaction_session_timeout', '" + millis + "', true)");
+        List.of("set_config('idle_in_transaction_session_timeout', '" + millis + "', true)"));
   }
 
   /**

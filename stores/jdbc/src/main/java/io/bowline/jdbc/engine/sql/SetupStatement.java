@@ -1,26 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A statement without parameters, mostly a setting, that can share the round trip of a
- * transaction's next statement.
+ * transaction's next statement. Its text is only put together when it is sent.
  *
- * @param sql the statement as it is sent if it is merged with no other
- * @param columns the columns of a query without a table that has the same effect; null if there is
+ * @param command the statement as it is sent if it is merged with no other; null for the query
+ * @param columns the columns of a query without a table that has the same effect; empty if there is
  *     no such query
  */
-record SetupStatement(String sql, @Nullable String columns) {
+record SetupStatement(@Nullable String command, List<String> columns) {
   /** A statement that cannot be merged. */
   static SetupStatement command(String sql) {
-    return new SetupStatement(sql, null);
+    return new SetupStatement(sql, List.of());
   }
 
   /** A query without a table. */
   static SetupStatement select(String columns) {
-    return new SetupStatement("select " + columns, columns);
+    return new SetupStatement(null, List.of(columns));
+  }
+
+  /** The statements as one text, and after them these further ones. */
+  static String join(List<SetupStatement> statements, String... further) {
+    List<String> parts = new ArrayList<>();
+    for (SetupStatement statement : statements) {
+      statement.addTextTo(parts);
+      parts.add("; ");
+    }
+    for (String sql : further) {
+      parts.add(sql);
+      parts.add("; ");
+    }
+    return String.join("", parts.subList(0, parts.size() - 1));
+  }
+
+  private void addTextTo(List<String> parts) {
+    if (command != null) {
+      parts.add(command);
+      return;
+    }
+    for (int i = 0; i < columns.size(); i++) {
+      parts.add(i == 0 ? "select " : ", ");
+      parts.add(columns.get(i));
+    }
+  }
+
+  String sql() {
+    return join(List.of(this));
   }
 
   /**
@@ -28,8 +59,11 @@ record SetupStatement(String sql, @Nullable String columns) {
    * two. The columns of this statement keep their positions.
    */
   Optional<SetupStatement> mergedWith(SetupStatement next) {
-    return columns == null || next.columns == null
-        ? Optional.empty()
-        : Optional.of(select(columns + ", " + next.columns));
+    if (columns.isEmpty() || next.columns.isEmpty()) {
+      return Optional.empty();
+    }
+    List<String> all = new ArrayList<>(columns);
+    all.addAll(next.columns);
+    return Optional.of(new SetupStatement(null, all));
   }
 }

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.StringJoiner;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,12 +92,6 @@ public final class Transaction {
     List<SetupStatement> all = new ArrayList<>(first.size() + 1);
     all.addAll(first);
     all.add(last);
-    return all;
-  }
-
-  private static StringJoiner joinSql(List<SetupStatement> statements) {
-    StringJoiner all = new StringJoiner("; ");
-    statements.forEach(statement -> all.add(statement.sql()));
     return all;
   }
 
@@ -190,7 +183,7 @@ public final class Transaction {
     if (queryToSendWithNext != null && !statementsToSendWithNext.isEmpty()) {
       execute("select 1"); // takes the deferred statements along, and reads their results
     } else if (!statementsToSendWithNext.isEmpty()) {
-      Dialect.execute(connection, joinSql(statementsToSendWithNext).toString());
+      Dialect.execute(connection, SetupStatement.join(statementsToSendWithNext));
       statementsToSendWithNext = List.of();
     }
   }
@@ -209,7 +202,7 @@ public final class Transaction {
       String sql, Object[] values, boolean alsoCommits, ResultReader<T> resultReader)
       throws SQLException {
     List<SetupStatement> settings = statementsToSendWithNext;
-    String all = settings.isEmpty() ? sql : joinSql(settings).add(sql).toString();
+    String all = settings.isEmpty() ? sql : SetupStatement.join(settings, sql);
     statementsToSendWithNext = List.of();
     try (PreparedStatement statement = prepare(alsoCommits ? all + "; commit" : all, values)) {
       if (alsoCommits) {
