@@ -51,7 +51,6 @@ module io.bowline.core {
       io.bowline.cli,
       io.bowline.jdbc,
       io.bowline.mongodb,
-      io.bowline.rocketmq,
       io.bowline.spring;
   exports io.bowline.consumer.engine.framework to
       io.bowline.spring;

@@ -2,8 +2,8 @@
 package io.bowline.rocketmq;
 
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.engine.store.AtRisk;
 import io.bowline.rocketmq.engine.admin.RocketTopicAdmin;
 import io.bowline.rocketmq.engine.connect.NamespaceCheck;
 import io.bowline.rocketmq.engine.connect.ProxyTopicRoute;

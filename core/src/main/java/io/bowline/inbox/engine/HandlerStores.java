@@ -2,7 +2,7 @@
 package io.bowline.inbox.engine;
 
 import io.bowline.dedupe.Remembers;
-import io.bowline.engine.store.Purging;
+import io.bowline.engine.Purging;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.message.Received;
 import io.bowline.move.engine.PlacementStore;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.LastMeasurement;
 import io.bowline.engine.Plural;
+import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.engine.store.AtRisk;
-import io.bowline.engine.store.Purging;
 import io.bowline.machine.Machine;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.RelayBrokerChangeHold;

@@ -3,7 +3,7 @@ package io.bowline.producer.engine;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.engine.store.Purging;
+import io.bowline.engine.Purging;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Message;
 import io.bowline.message.engine.MessageInterceptorChain;

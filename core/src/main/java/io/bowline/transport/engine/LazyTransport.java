@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport.engine;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Threads;
-import io.bowline.engine.store.AtRisk;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Growable;

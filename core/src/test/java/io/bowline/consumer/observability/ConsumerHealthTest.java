@@ -9,7 +9,7 @@ import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.store.AtRisk;
+import io.bowline.engine.AtRisk;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.retry.Retry;

@@ -3,9 +3,9 @@ package io.bowline.jdbc;
 
 import io.bowline.attempt.AttemptKey;
 import io.bowline.attempt.AttemptStore;
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
-import io.bowline.engine.store.AtRisk;
-import io.bowline.engine.store.Purging;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.PurgeScheduler;

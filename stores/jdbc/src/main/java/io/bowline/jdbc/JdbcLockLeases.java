@@ -3,7 +3,7 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
-import io.bowline.engine.store.Purging;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.lease.LeaseOwnerCodec;
 import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;

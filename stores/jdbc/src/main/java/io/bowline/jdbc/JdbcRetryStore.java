@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
-import io.bowline.engine.store.AtRisk;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
 import io.bowline.jdbc.engine.retry.JdbcRetryKeyAdmin;
 import io.bowline.jdbc.engine.retry.JdbcRetryQueues;

@@ -4,7 +4,7 @@ package io.bowline.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.Internal;
-import io.bowline.engine.store.Purging;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.sent.SentLogRows;
 import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;

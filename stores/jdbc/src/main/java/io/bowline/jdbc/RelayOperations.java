@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
-import io.bowline.engine.store.AtRisk;
-import io.bowline.engine.store.Purging;
+import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.deferred.AbandonedAppendRecovery;
 import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;

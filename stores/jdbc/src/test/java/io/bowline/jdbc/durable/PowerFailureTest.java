@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.engine.store.AtRisk;
+import io.bowline.engine.AtRisk;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.durable.SimulatedDisk.Moment;

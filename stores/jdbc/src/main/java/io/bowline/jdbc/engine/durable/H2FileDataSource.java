@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.durable;
 
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.engine.store.AtRisk;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.durable.FileDamageDetector.Findings;
 import io.bowline.jdbc.engine.sql.Dialect;

@@ -2,8 +2,8 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
+import io.bowline.engine.AtRisk;
 import io.bowline.engine.Threads;
-import io.bowline.engine.store.AtRisk;
 import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.engine.store.Purging;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.engine.store;
+package io.bowline.engine;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** A store that deletes its expired rows in the background. Thread-safe. */
+// Public stores implement this, so programs compiled against a release may name its package.
 public interface Purging {
   /**
    * How far the store's purge was behind at its latest attempt; zero if it keeps up. Makes no

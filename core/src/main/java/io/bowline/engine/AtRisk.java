@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.engine.store;
+package io.bowline.engine;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A store or a transport that works, but may have a setting under which it can lose data. Consumers
  * and relays that use it are DEGRADED. Thread-safe.
  */
+// Public stores implement this, so programs compiled against a release may name its package.
 public interface AtRisk {
   /** The unsafe settings found so far, one sentence each. Makes no request to a server. */
   List<String> risks();
