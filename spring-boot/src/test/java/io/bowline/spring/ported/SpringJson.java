@@ -16,7 +16,8 @@ final class SpringJson {
     return new String[] {
       "spring.kafka.producer.value-serializer=" + json + "Serializer",
       "spring.kafka.consumer.value-deserializer=" + json + "Deserializer",
-      "spring.kafka.consumer.properties.spring.json.trusted.packages=io.bowline.spring"
+      "spring.kafka.consumer.properties.spring.json.trusted.packages="
+          + SpringJson.class.getPackageName()
     };
   }
 
