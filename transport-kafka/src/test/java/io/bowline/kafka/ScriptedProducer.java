@@ -35,6 +35,9 @@ public final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   /** What a lookup of partitions throws. */
   public volatile @Nullable RuntimeException lookupFailure;
 
+  /** Runs first in each lookup of partitions. */
+  public volatile Runnable beforeLookup = () -> {};
+
   /** The callback of each message, by the first byte of its body, to answer out of turn. */
   private final Map<Character, Callback> callbacks = new ConcurrentHashMap<>();
 
@@ -70,6 +73,7 @@ public final class ScriptedProducer extends MockProducer<byte[], byte[]> {
   /** Two on different brokers: without any, the sender would wait for them. */
   @Override
   public List<PartitionInfo> partitionsFor(String topic) {
+    beforeLookup.run();
     RuntimeException failure = lookupFailure;
     if (failure != null) {
       throw failure;

@@ -181,11 +181,15 @@ final class PartitionSenderTest {
 
   @Test
   void aLoginThatIsRefusedDuringALookupEndsTheProducerAndTheNextOneSends() {
-    fixture.producer().lookupFailure = new SaslAuthenticationException("who?");
-    fixture.producer().answer =
-        callback -> callback.onCompletion(null, new TimeoutException("1 s"));
+    // A send that is still open when the producer ends would be UNKNOWN.
+    CompletableFuture<Boolean> sendEnded = new CompletableFuture<>();
+    ScriptedProducer refused = fixture.producer();
+    refused.beforeLookup = sendEnded::join;
+    refused.lookupFailure = new SaslAuthenticationException("who?");
+    refused.answer = callback -> callback.onCompletion(null, new TimeoutException("1 s"));
     assertEquals(Verdict.NOT_STORED, failure(fixture.send("a")).verdict());
-    await(fixture.producer()::closed);
+    sendEnded.complete(true);
+    await(refused::closed);
     assertEquals(List.of("lost publishing: SaslAuthenticationException"), fixture.reported);
     fixture.sendUntilTaken("a").clear();
   }
