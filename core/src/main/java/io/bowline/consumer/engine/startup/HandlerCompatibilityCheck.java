@@ -56,7 +56,8 @@ public final class HandlerCompatibilityCheck {
    * For each inbox or version guard that this consumer has registered with, the action that
    * deregisters it.
    */
-  private final Map<HandlerStores.Database, Runnable> deregistrations = new ConcurrentHashMap<>();
+  private final Map<HandlerStores.ConsumerRegistry, Runnable> deregistrations =
+      new ConcurrentHashMap<>();
 
   /** The stores and purges of this consumer, as far as they are known. */
   private final Set<Object> stores = new CopyOnWriteArraySet<>();
@@ -104,7 +105,8 @@ public final class HandlerCompatibilityCheck {
   /** Registers the consumer with an inbox or a version guard. */
   private void registerWith(HandlerStores handler, HandlerStores.Database database) {
     deregistrations.put(
-        database, database.consumers().registerConsumer(settings.topic(), settings.group()));
+        database.consumers(),
+        database.consumers().registerConsumer(settings.topic(), settings.group()));
     stores.addAll(List.of(database.store(), database.purge()));
     if (handler.isVersionGuard() && !hasVersionGuard) {
       recordVersionGuard();
@@ -253,7 +255,7 @@ public final class HandlerCompatibilityCheck {
   private synchronized void checkNestedHandler(
       HandlerStores nested, HandlerStores.Database database) {
     if (closed
-        || deregistrations.containsKey(database)
+        || deregistrations.containsKey(database.consumers())
         || deregistrations.size() >= MAX_NESTED_HANDLERS) {
       return;
     }
@@ -291,7 +293,7 @@ public final class HandlerCompatibilityCheck {
         HandlerStores.Database database = Objects.requireNonNull(called.database());
         handlerDatabase = database.store();
         isDeduplicated |= called.isInbox();
-        if (!deregistrations.containsKey(database)) {
+        if (!deregistrations.containsKey(database.consumers())) {
           checkNestedHandler(called, database);
         }
       }
