@@ -42,7 +42,7 @@ final class BenchmarksIT {
   void readersOfKafkaAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("consume", "kafka");
     assertEquals(1, BenchmarksTest.lines(printed, "bare"), printed);
-    assertEquals(2, BenchmarksTest.lines(printed, "hand-written"), printed);
+    assertEquals(4, BenchmarksTest.lines(printed, "hand-written"), printed);
     assertEquals(2, BenchmarksTest.lines(printed, "Bowline"), printed);
     assertEquals(1, BenchmarksTest.lines(printed, "ceiling"), printed);
   }
@@ -108,9 +108,10 @@ final class BenchmarksIT {
             "Bowline's starter, immediate appends",
             "gruelbox",
             "Spring Modulith",
-            "Bowline's starter, JPA",
             "Bowline in plain Java",
-            "hand-written, again");
+            "hand-written, again",
+            "hand-written, JPA",
+            "Bowline's starter, JPA");
     List<String> backlogs =
         List.of(
             "hand-written", "Bowline's starter", "Bowline's starter, 16 messages in a transaction");

@@ -18,6 +18,7 @@ import java.util.Map;
 final class KafkaConsumeFixture implements ConsumeBenchmarkFixture {
   private static final String SPRING_LABEL = "Spring";
   private static final String AUTO_COMMIT_LABEL = "bare, automatic commits";
+  private static final int DEFAULT_CONCURRENCY = 16;
   private static final int WORKERS = 64;
   private static final Duration HANDLER_DURATION = Duration.ofMillis(5);
 
@@ -53,6 +54,10 @@ final class KafkaConsumeFixture implements ConsumeBenchmarkFixture {
                     AUTO_COMMIT_LABEL,
                     PlainKafkaConsumerAdapter.opener(kafka.address, Commits.BLOCKING)),
                 new NamedContestant<>(
+                    "hand-written, 16 ordered workers",
+                    AUTO_COMMIT_LABEL,
+                    OrderedWorkersKafkaConsumer.opener(kafka.address, DEFAULT_CONCURRENCY)),
+                new NamedContestant<>(
                     SPRING_LABEL, AUTO_COMMIT_LABEL, SpringConsumerAdapters.kafka(kafka.address)),
                 new NamedContestant<>(
                     "Bowline", AUTO_COMMIT_LABEL, BowlineConsumerAdapter.opener(kafka.address)))));
@@ -68,6 +73,10 @@ final class KafkaConsumeFixture implements ConsumeBenchmarkFixture {
                     "ceiling: 64 threads that wait 5 ms",
                     parallel,
                     InMemoryBaselineConsumer.opener(WORKERS)),
+                new NamedContestant<>(
+                    "hand-written, 64 ordered workers",
+                    parallel,
+                    OrderedWorkersKafkaConsumer.opener(kafka.address, WORKERS)),
                 new NamedContestant<>(
                     "Bowline, 64 handlers",
                     parallel,

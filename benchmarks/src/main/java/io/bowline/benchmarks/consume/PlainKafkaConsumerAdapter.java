@@ -41,13 +41,18 @@ final class PlainKafkaConsumerAdapter implements ConsumerUnderTest {
   }
 
   static Opener opener(String address, Commits commits) {
-    return task -> {
-      Map<String, Object> settings =
-          new HashMap<>(KafkaBenchmarkBroker.consumerSettings(address, task.topicAndGroup.group()));
-      settings.put("receive.buffer.bytes", -1);
-      settings.put("enable.auto.commit", commits == Commits.AUTOMATIC);
-      return new PlainKafkaConsumerAdapter(new KafkaConsumer<>(settings), task, commits);
-    };
+    return task ->
+        new PlainKafkaConsumerAdapter(
+            newClient(address, task, commits == Commits.AUTOMATIC), task, commits);
+  }
+
+  static KafkaConsumer<String, byte[]> newClient(
+      String address, ConsumeBenchmarkTask task, boolean commitsAutomatically) {
+    Map<String, Object> settings =
+        new HashMap<>(KafkaBenchmarkBroker.consumerSettings(address, task.topicAndGroup.group()));
+    settings.put("receive.buffer.bytes", -1);
+    settings.put("enable.auto.commit", commitsAutomatically);
+    return new KafkaConsumer<>(settings);
   }
 
   private void pollUntilClosed() {

@@ -2,7 +2,6 @@
 package io.bowline.benchmarks.headline;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -11,7 +10,6 @@ record ParsedResultTable(String title, List<String> lines) {
   static final int RATE_COLUMN = 0;
   static final int RATIO_COLUMN = 1;
   static final int CPU_COLUMN = 2;
-  private static final String BASELINE_RATIO = "1.00 (1.00 to 1.00)";
 
   /**
    * Finds the first table whose title has the given prefix. The result has no lines if there is no
@@ -45,17 +43,23 @@ record ParsedResultTable(String title, List<String> lines) {
   }
 
   /** The ratio as printed. A division of the rounded rates could give another one. */
-  double ratio(String rowLabel) {
-    return number(rowLabel, RATIO_COLUMN);
+  RatioRange ratio(String rowLabel) {
+    return RatioRange.parse(cell(rowLabel, RATIO_COLUMN));
   }
 
-  /** Compares two lines. A ratio to the table's baseline is taken as printed. */
-  String formatRatio(String rowLabel, String otherLabel) {
-    double ratio =
-        cell(otherLabel, RATIO_COLUMN).equals(BASELINE_RATIO)
-            ? ratio(rowLabel)
-            : number(rowLabel, RATE_COLUMN) / number(otherLabel, RATE_COLUMN);
-    return String.format(Locale.ROOT, "%.2f", ratio);
+  /**
+   * Compares two lines that have the same baseline. The table lacks the single rounds, so unless
+   * the other line is that baseline, the range is the widest that their printed ranges allow.
+   */
+  RatioRange ratio(String rowLabel, String otherLabel) {
+    RatioRange own = ratio(rowLabel);
+    RatioRange other = ratio(otherLabel);
+    return other.equals(RatioRange.OF_BASELINE)
+        ? own
+        : new RatioRange(
+            number(rowLabel, RATE_COLUMN) / number(otherLabel, RATE_COLUMN),
+            own.least() / other.most(),
+            own.most() / other.least());
   }
 
   private Optional<String> findCell(String rowLabel, int column) {

@@ -69,6 +69,13 @@ record ReadmePerformanceTable(String resultsMarkdown) {
               "1,024 | Spring"),
           new Row(
               "The same",
+              "hand-written code with 16 ordered workers",
+              "consume-kafka",
+              "nothing to do",
+              BOWLINE_1_KIB,
+              "1,024 | hand-written, 16 ordered workers"),
+          new Row(
+              "The same",
               "the bare client, automatic commits",
               "consume-kafka",
               "nothing to do",
@@ -95,7 +102,7 @@ record ReadmePerformanceTable(String resultsMarkdown) {
             row.workload,
             table.cell(row.line, RATE_COLUMN),
             row.baseline,
-            table.formatRatio(row.line, row.baselineLine))
+            table.ratio(row.line, row.baselineLine).format())
         + " |\n";
   }
 
@@ -103,13 +110,10 @@ record ReadmePerformanceTable(String resultsMarkdown) {
     ParsedResultTable orders = findResultTable("spring", "An order");
     return String.format(
         Locale.ROOT,
-        "A Spring service with an outbox and an inbox reaches %.0f %% of the rate of hand-written"
-            + " JDBC code, and an order costs %.1f ms of processor time instead of %.1f ms."
-            + " With JPA, it reaches %.0f %%.\n",
-        orders.ratio(STARTER) * 100,
+        "In a Spring service with an outbox and an inbox, an order costs %.1f ms of processor time,"
+            + " against %.1f ms with hand-written JDBC code.\n",
         orders.number(STARTER, CPU_COLUMN) / 1_000,
-        orders.number("hand-written", CPU_COLUMN) / 1_000,
-        orders.ratio(STARTER + ", JPA") * 100);
+        orders.number("hand-written", CPU_COLUMN) / 1_000);
   }
 
   private String describeDelays() {

@@ -10,8 +10,8 @@ import java.util.Locale;
  */
 @SuppressWarnings("InlineFormatString") // the templates are easier to read apart
 final class ThroughputBarChart {
-  private static final int BARS_LEFT_X = 440;
-  private static final int BARS_WIDTH = 390;
+  private static final int BARS_LEFT_X = 510;
+  private static final int BARS_WIDTH = 230;
   private static final int BARS_TOP_Y = 64;
   private static final int ROW_HEIGHT = 36;
 
@@ -31,6 +31,7 @@ final class ThroughputBarChart {
           <text x="-12" y="28" font-size="11" fill="#556070" text-anchor="end">against %s</text>
           <rect y="8" width="%.0f" height="20" rx="2" fill="#7fb0ea"/>
           <text x="%d" y="23" font-weight="bold" text-anchor="end">%.2f</text>
+          <text x="%d" y="23" font-size="11" fill="#556070">%s</text>
         </g>
       """;
 
@@ -39,7 +40,7 @@ final class ThroughputBarChart {
   static String renderSvg(List<ThroughputRatio> figures) {
     double unit =
         BARS_WIDTH
-            / Math.max(1, figures.stream().mapToDouble(ThroughputRatio::ratio).max().orElse(1));
+            / Math.max(1, figures.stream().mapToDouble(one -> one.rate().ratio()).max().orElse(1));
     int bottom = BARS_TOP_Y + ROW_HEIGHT * figures.size();
     StringBuilder svg =
         new StringBuilder(
@@ -60,9 +61,11 @@ final class ThroughputBarChart {
               y,
               one.row().workloadLabel().replace("`", ""),
               one.row().baselineLabel().replace("`", "") + one.formatPeerRatios(),
-              unit * one.ratio(),
+              unit * one.rate().ratio(),
               BARS_WIDTH + 50,
-              one.ratio()));
+              one.rate().ratio(),
+              BARS_WIDTH + 56,
+              one.rate().formatRange()));
       y += ROW_HEIGHT;
     }
     return svg.append("</svg>\n").toString();

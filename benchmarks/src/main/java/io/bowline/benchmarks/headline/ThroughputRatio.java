@@ -2,15 +2,15 @@
 package io.bowline.benchmarks.headline;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Bowline's median rate divided by that of the baseline, for one bar of the chart.
  *
  * @param peerRatioLabels each as its name and its ratio, for readers
  */
-record ThroughputRatio(ChartBarSpec row, double ratio, List<String> peerRatioLabels) {
+record ThroughputRatio(ChartBarSpec row, RatioRange rate, List<String> peerRatioLabels) {
 
   /**
    * Computes the ratio from the printed output of a benchmark; empty if a needed table row is
@@ -24,16 +24,13 @@ record ThroughputRatio(ChartBarSpec row, double ratio, List<String> peerRatioLab
     }
     List<String> peers =
         row.otherLibraryLabels().stream()
-            .map(peer -> String.format(Locale.ROOT, "%s %.2f", peer, table.ratio(peer)))
+            .map(peer -> peer + " " + table.ratio(peer).format())
             .toList();
     return Optional.of(new ThroughputRatio(row, table.ratio(row.bowlineLinePrefix()), peers));
   }
 
-  /**
-   * Formats the names and ratios of the other compared libraries in parentheses, after a space;
-   * empty if there are none.
-   */
+  /** Formats the names and ratios of the other compared libraries, each after a semicolon. */
   String formatPeerRatios() {
-    return peerRatioLabels.isEmpty() ? "" : " (" + String.join(", ", peerRatioLabels) + ")";
+    return peerRatioLabels.stream().map(label -> "; " + label).collect(Collectors.joining());
   }
 }

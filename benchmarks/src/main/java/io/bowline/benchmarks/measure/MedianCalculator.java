@@ -28,7 +28,7 @@ public final class MedianCalculator {
   /** Formats the same ratios for results of any type, whose rates this function returns. */
   public static <T> String formatRateRatios(
       List<T> contestantResults, List<T> baselineResults, ToDoubleFunction<T> rate) {
-    double[] ratios = new double[contestantResults.size()];
+    double[] ratios = new double[Math.min(contestantResults.size(), baselineResults.size())];
     for (int i = 0; i < ratios.length; i++) {
       ratios[i] =
           rate.applyAsDouble(contestantResults.get(i)) / rate.applyAsDouble(baselineResults.get(i));

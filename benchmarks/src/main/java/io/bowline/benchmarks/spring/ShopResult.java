@@ -3,6 +3,7 @@ package io.bowline.benchmarks.spring;
 
 import io.bowline.benchmarks.measure.MedianCalculator;
 import java.io.PrintStream;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -14,6 +15,7 @@ import java.util.List;
  */
 record ShopResult(
     String name,
+    boolean usesJpa,
     ShopWarmUp warmUp,
     List<ShopTurn> rounds,
     long databaseRoundTrips,
@@ -25,7 +27,7 @@ record ShopResult(
       """;
   private static final String FIRST_MINUTE_HEADER =
       """
-      | who | orders/s | ratio | CPU us | compiler us | warm after s |
+      | who | orders/s | ratio (least to most) | CPU us | compiler us | warm after s |
       |---|--:|--:|--:|--:|--:|
       """;
   private static final String REQUESTS_HEADER =
@@ -34,16 +36,24 @@ record ShopResult(
       |---|--:|--:|--:|
       """;
 
-  /** Prints the tables of these services as Markdown. The first service is the baseline. */
-  static void printTables(String title, List<ShopResult> results, PrintStream out) {
-    ShopResult baseline = results.get(0);
+  /**
+   * Prints the tables of these services as Markdown. Those with JPA come last, and the first
+   * service of each sort is the baseline of that sort.
+   */
+  static void printTables(String title, List<ShopResult> measured, PrintStream out) {
+    List<ShopResult> results =
+        measured.stream().sorted(Comparator.comparing(ShopResult::usesJpa)).toList();
     out.printf("%n### %s%n%n%s", title, WARM_HEADER);
-    results.forEach(one -> out.print(one.formatWarmRow(baseline)));
+    results.forEach(one -> out.print(one.formatWarmRow(one.findBaseline(results))));
     out.printf("%n%s", REQUESTS_HEADER);
     results.forEach(one -> out.print(one.formatRequestsRow()));
     out.printf("%n#### The first minute%n%n%s", FIRST_MINUTE_HEADER);
-    results.forEach(one -> out.print(one.formatFirstMinuteRow(baseline)));
+    results.forEach(one -> out.print(one.formatFirstMinuteRow(one.findBaseline(results))));
     out.flush();
+  }
+
+  private ShopResult findBaseline(List<ShopResult> results) {
+    return results.stream().filter(one -> one.usesJpa == usesJpa).findFirst().orElseThrow();
   }
 
   private String formatWarmRow(ShopResult baseline) {
@@ -69,12 +79,13 @@ record ShopResult(
   }
 
   private String formatFirstMinuteRow(ShopResult baseline) {
-    ShopTurn minute = warmUp.firstMinute();
-    return "| %s | %,.0f | %.2f | %,.0f | %,.0f | %s%d |%n"
+    ShopTurn minute = ShopTurn.sumOf(warmUp.firstMinute());
+    return "| %s | %,.0f | %s | %,.0f | %,.0f | %s%d |%n"
         .formatted(
             name,
-            minute.ordersPerSecond(),
-            minute.ordersPerSecond() / baseline.warmUp.firstMinute().ordersPerSecond(),
+            MedianCalculator.of(warmUp.firstMinute(), ShopTurn::ordersPerSecond),
+            MedianCalculator.formatRateRatios(
+                warmUp.firstMinute(), baseline.warmUp.firstMinute(), ShopTurn::ordersPerSecond),
             minute.cpuMicrosPerOrder(),
             minute.compilerMicrosPerOrder(),
             warmUp.isWarm() ? "" : ShopScenario.NOT_WARM + " after ",

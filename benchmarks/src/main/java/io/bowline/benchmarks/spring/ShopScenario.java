@@ -39,8 +39,9 @@ public final class ShopScenario {
               "bowline.outbox.immediate-appends=true"),
           new Variant("gruelbox", "gruelbox"),
           new Variant("Spring Modulith", "modulith"),
-          new Variant("Bowline's starter, JPA", "starter-jpa"),
           new Variant("Bowline in plain Java", "plain-java"),
+          new Variant("hand-written, JPA", "hand-written-jpa"),
+          new Variant("Bowline's starter, JPA", "starter-jpa"),
           // This row shows how much the speed of the machine has changed during the run.
           new Variant("hand-written, again", "hand-written"));
 
@@ -126,6 +127,7 @@ public final class ShopScenario {
       }
       return new ShopResult(
           service.name(),
+          service.usesJpa(),
           warmUp,
           rounds,
           shop.databaseRoundTrips() - roundTrips,

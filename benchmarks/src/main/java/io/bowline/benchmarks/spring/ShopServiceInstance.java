@@ -56,6 +56,10 @@ final class ShopServiceInstance implements AutoCloseable {
       return kind.startsWith("starter");
     }
 
+    boolean usesJpa() {
+      return kind.endsWith("-jpa");
+    }
+
     boolean usesBowline() {
       return usesStarter() || kind.equals("plain-java");
     }

@@ -26,7 +26,7 @@ final class ShopWarmUp {
   boolean isWarm() {
     List<ShopTurn> newestFirst = new ArrayList<>(turns);
     Collections.reverse(newestFirst);
-    ShopTurn lately = sumOfFirst(QUIET_TIME, newestFirst);
+    ShopTurn lately = ShopTurn.sumOf(turnsWithin(QUIET_TIME, newestFirst));
     return elapsed().compareTo(FIRST_MINUTE) >= 0
         && lately.compilerNanos() < IDLE_COMPILER_SHARE * lately.elapsedNanos();
   }
@@ -35,16 +35,16 @@ final class ShopWarmUp {
     return Duration.ofNanos(ShopTurn.sumOf(turns).elapsedNanos());
   }
 
-  /** The sum of the turns that began in the first minute. */
-  ShopTurn firstMinute() {
-    return sumOfFirst(FIRST_MINUTE, turns);
+  /** The turns that began in the first minute. */
+  List<ShopTurn> firstMinute() {
+    return turnsWithin(FIRST_MINUTE, turns);
   }
 
-  private static ShopTurn sumOfFirst(Duration time, List<ShopTurn> turns) {
+  private static List<ShopTurn> turnsWithin(Duration time, List<ShopTurn> turns) {
     int count = 0;
     for (long nanos = 0; count < turns.size() && nanos < time.toNanos(); count++) {
       nanos += turns.get(count).elapsedNanos();
     }
-    return ShopTurn.sumOf(turns.subList(0, count));
+    return List.copyOf(turns.subList(0, count));
   }
 }

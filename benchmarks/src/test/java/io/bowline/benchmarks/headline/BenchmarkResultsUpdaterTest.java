@@ -55,7 +55,8 @@ final class BenchmarkResultsUpdaterTest {
         .measureAndUpdateResults(List.of("send-rabbitmq", "--rounds", "9"));
     assertEquals(
         Files.readString(REPOSITORY.resolve("README.md"))
-            .replaceFirst("to RabbitMQ \\|.*", "to RabbitMQ | 930 | the bare client | 9.31 |"),
+            .replaceFirst(
+                "to RabbitMQ \\|.*", "to RabbitMQ | 930 | the bare client | 9.31 (9.30 to 9.32) |"),
         Files.readString(copy.resolve("README.md")));
     assertTrue(Files.readString(copy.resolve(FILES.get(1))).contains("--rounds 9`\n\n" + PRINTED));
     assertTrue(Files.readString(copy.resolve(FILES.get(2))).contains(">9.31<"));
@@ -86,6 +87,7 @@ final class BenchmarkResultsUpdaterTest {
         """
         ### nothing to do
         | 1,024 | bare, automatic commits | 1,000 | 1.00 (1.00 to 1.00) | 1 |
+        | 1,024 | hand-written, 16 ordered workers | 200 | 0.20 (0.15 to 0.25) | 1 |
         | 1,024 | Spring | 400 | 0.40 (0.30 to 0.50) | 1 |
         | 1,024 | Bowline | 100 | 0.10 (0.05 to 0.15) | 1 |
         """;
@@ -93,8 +95,9 @@ final class BenchmarkResultsUpdaterTest {
         .measureAndUpdateResults(List.of("consume-kafka"));
 
     String readme = Files.readString(copy.resolve("README.md"));
-    assertTrue(readme.contains("| 100 | Spring Kafka | 0.25 |"));
-    assertTrue(readme.contains("automatic commits | 0.10 |"));
+    assertTrue(readme.contains("| 100 | Spring Kafka | 0.25 (0.10 to 0.50) |"));
+    assertTrue(readme.contains("ordered workers | 0.50 (0.20 to 1.00) |"));
+    assertTrue(readme.contains("automatic commits | 0.10 (0.05 to 0.15) |"));
   }
 
   @Test

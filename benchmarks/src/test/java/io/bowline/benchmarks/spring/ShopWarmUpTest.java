@@ -41,6 +41,6 @@ final class ShopWarmUpTest {
   void theFirstMinuteLeavesOutLaterTurns() {
     addTurnsOfTenSeconds(90, 90, 90, 90, 90, 90, 0, 0);
 
-    assertEquals(1.0, warmUp.firstMinute().ordersPerSecond());
+    assertEquals(1.0, ShopTurn.sumOf(warmUp.firstMinute()).ordersPerSecond());
   }
 }

@@ -8,6 +8,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** A listener of Spring Kafka with a table of seen ids, and as many threads as the starter's. */
 class HandWrittenBillingListener {
+  static final String INSERT_SEEN_ID = "insert into seen (id) values (?) on conflict do nothing";
+
   private final JdbcTemplate jdbc;
   private final JsonMapper json;
   private final CountingInvoiceWriter invoices;
@@ -25,7 +27,7 @@ class HandWrittenBillingListener {
       concurrency = "${shop.handlers}")
   public void bill(byte[] body) {
     PlacedOrder order = json.readValue(body, PlacedOrder.class);
-    if (jdbc.update("insert into seen (id) values (?) on conflict do nothing", order.id()) == 1) {
+    if (jdbc.update(INSERT_SEEN_ID, order.id()) == 1) {
       invoices.create(order);
     }
   }

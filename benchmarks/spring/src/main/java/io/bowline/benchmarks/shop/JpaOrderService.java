@@ -3,11 +3,7 @@ package io.bowline.benchmarks.shop;
 
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.TransactionalOutbox;
-import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
-import jakarta.persistence.Id;
-import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -17,19 +13,6 @@ class JpaOrderService implements ShopOrderService {
   private final TransactionalOutbox outbox;
   private final CountingInvoiceWriter invoices;
   private final String topic;
-
-  @Entity(name = "orders")
-  static class Order {
-    @Id @Nullable UUID id;
-    String customer = "";
-    long cents;
-  }
-
-  @Entity(name = "invoices")
-  static class Invoice {
-    @Id @Nullable UUID orderId;
-    long cents;
-  }
 
   JpaOrderService(
       EntityManager entities,
@@ -45,11 +28,7 @@ class JpaOrderService implements ShopOrderService {
   @Override
   @Transactional
   public void place(PlacedOrder placed) {
-    Order order = new Order();
-    order.id = placed.id();
-    order.customer = placed.customer();
-    order.cents = placed.cents();
-    entities.persist(order);
+    entities.persist(OrderEntity.of(placed));
     outbox.append(topic, placed.customer(), placed);
   }
 
@@ -59,10 +38,7 @@ class JpaOrderService implements ShopOrderService {
       deadLetters = "${shop.topic}.dead",
       inbox = true)
   public void bill(PlacedOrder placed) {
-    Invoice invoice = new Invoice();
-    invoice.orderId = placed.id();
-    invoice.cents = placed.cents();
-    entities.persist(invoice);
+    entities.persist(InvoiceEntity.of(placed));
     invoices.recordCreation();
   }
 }

@@ -41,7 +41,7 @@ public final class Shop implements AutoCloseable {
    * Starts a service.
    *
    * @param kind {@code starter}, {@code starter-jpa}, {@code plain-java}, {@code hand-written},
-   *     {@code gruelbox} or {@code modulith}
+   *     {@code hand-written-jpa}, {@code gruelbox} or {@code modulith}
    * @param givenProperties properties, each as {@code name=value}
    */
   public Shop(String kind, List<String> givenProperties) {
@@ -49,20 +49,27 @@ public final class Shop implements AutoCloseable {
     SpringApplicationBuilder application =
         new SpringApplicationBuilder(Application.class, CountingInvoiceWriter.class);
     if (usesSpringKafka(kind)) {
-      application.sources(SpringKafkaOrderSender.class, HandWrittenBillingListener.class);
+      application.sources(SpringKafkaOrderSender.class);
       properties.addAll(SPRING_KAFKA_PROPERTIES);
     }
     switch (kind) {
       case "starter" -> application.sources(StarterOrderService.class);
       case "starter-jpa" -> application.sources(JpaOrderService.class);
       case "plain-java" -> application.sources(PlainJavaOrderService.class);
-      case "hand-written" -> application.sources(HandWrittenOrderService.class);
+      case "hand-written" ->
+          application.sources(
+              HandWrittenOrderService.class,
+              HandWrittenOutbox.class,
+              HandWrittenBillingListener.class);
+      case "hand-written-jpa" ->
+          application.sources(HandWrittenJpaOrderService.class, HandWrittenOutbox.class);
       case "gruelbox" -> {
-        application.sources(GruelboxOrders.class);
+        application.sources(GruelboxOrders.class, HandWrittenBillingListener.class);
         properties.add(NO_LINGER);
       }
       case "modulith" -> {
-        application.sources(ModulithOrders.class, ModulithOrders.Sending.class);
+        application.sources(
+            ModulithOrders.class, ModulithOrders.Sending.class, HandWrittenBillingListener.class);
         properties.add(NO_LINGER);
         properties.add("spring.modulith.events.jdbc.schema-initialization.enabled=true");
         properties.add("spring.modulith.events.completion-mode=delete");
@@ -107,7 +114,7 @@ public final class Shop implements AutoCloseable {
                 (name.startsWith("io.bowline.") && !starter)
                     || (name.contains(".boot.kafka.") && !usesSpringKafka(kind))
                     || (name.matches(".*[.]boot[.](hibernate|jpa|data)[.].*")
-                        && !kind.equals("starter-jpa"))
+                        && !kind.endsWith("-jpa"))
                     || (name.contains(".modulith.") && !kind.equals("modulith")))
         .collect(Collectors.joining(","));
   }

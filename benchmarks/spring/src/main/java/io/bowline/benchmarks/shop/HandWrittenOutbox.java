@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.shop;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.support.TransactionTemplate;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * An outbox table with a poller. Messages of a key can overtake each other: in concurrent
+ * transactions, and with a second instance.
+ */
+final class HandWrittenOutbox implements AutoCloseable {
+  private static final int BATCH_SIZE = 500;
+  private static final int POLL_INTERVAL_MILLIS = 40;
+  private static final String APPEND_SQL = "insert into unsent (key_name, body) values (?, ?)";
+  private static final String TAKE_BATCH_SQL =
+      "delete from unsent where id in (select id from unsent order by id limit "
+          + BATCH_SIZE
+          + " for update skip locked) returning key_name, body";
+
+  private final JdbcTemplate jdbc;
+  private final JsonMapper json;
+  private final SpringKafkaOrderSender kafka;
+  private final TransactionTemplate transactions;
+  private final ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor();
+  private final Future<?> pollTask;
+
+  HandWrittenOutbox(
+      JdbcTemplate jdbc,
+      JsonMapper json,
+      SpringKafkaOrderSender kafka,
+      TransactionTemplate transactions) {
+    this.jdbc = jdbc;
+    this.json = json;
+    this.kafka = kafka;
+    this.transactions = transactions;
+    pollTask =
+        poller.scheduleWithFixedDelay(
+            this::drainOutbox, 0, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Inserts the order's message in the current transaction. */
+  void append(PlacedOrder order) {
+    jdbc.update(APPEND_SQL, order.customer(), json.writeValueAsBytes(order));
+  }
+
+  private void drainOutbox() {
+    int sent = BATCH_SIZE;
+    while (sent == BATCH_SIZE) {
+      sent = Objects.requireNonNull(transactions.execute(status -> sendBatch()));
+    }
+  }
+
+  private int sendBatch() {
+    List<CompletableFuture<?>> sends =
+        jdbc.query(TAKE_BATCH_SQL, (row, at) -> kafka.send(row.getString(1), row.getBytes(2)));
+    sends.forEach(CompletableFuture::join);
+    return sends.size();
+  }
+
+  @Override
+  public void close() {
+    pollTask.cancel(false);
+    poller.shutdown();
+  }
+}
