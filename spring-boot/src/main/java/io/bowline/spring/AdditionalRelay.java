@@ -34,6 +34,7 @@ final class AdditionalRelay implements SmartLifecycle {
 
   private final OutboxStore relayedStore;
   private final ConfigurableListableBeanFactory beans;
+  private final BooleanSupplier lacksOutboxTable;
   private final BooleanSupplier canRelay;
   private final Function<OutboxStore, RelayLifecycle> relayFactory;
   private boolean storesAreChecked;
@@ -44,14 +45,17 @@ final class AdditionalRelay implements SmartLifecycle {
    * Looks at the stores only when it starts, once all beans have got theirs.
    *
    * @param relayedStore the store of the starter's relay
+   * @param lacksOutboxTable asks the database; called only if the starter's store is still unused
    */
   AdditionalRelay(
       OutboxStore relayedStore,
       ConfigurableListableBeanFactory beans,
+      BooleanSupplier lacksOutboxTable,
       BooleanSupplier canRelay,
       Function<OutboxStore, RelayLifecycle> relayFactory) {
     this.relayedStore = relayedStore;
     this.beans = beans;
+    this.lacksOutboxTable = lacksOutboxTable;
     this.canRelay = canRelay;
     this.relayFactory = relayFactory;
   }
@@ -73,7 +77,9 @@ final class AdditionalRelay implements SmartLifecycle {
   /** The starter's store, or the application's bean that has taken its place. */
   private Optional<String> findStoreBean() {
     if (beans.containsLocalBean(STORE_BEAN)) {
-      return Optional.of(STORE_BEAN);
+      // Creating a lazy store would make the service need a table that it does not use.
+      boolean isUnused = !beans.containsSingleton(STORE_BEAN) && lacksOutboxTable.getAsBoolean();
+      return isUnused ? Optional.empty() : Optional.of(STORE_BEAN);
     }
     if (beans.containsLocalBean(TRANSACTIONAL_OUTBOX_BEAN)) {
       beans.getBean(TRANSACTIONAL_OUTBOX_BEAN); // a lazy bean has no dependencies yet

@@ -11,6 +11,7 @@ import io.bowline.spring.engine.lifecycle.RelayCloseTimer;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
 import io.bowline.spring.engine.ported.SpringPropertyTranslation;
+import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
@@ -85,10 +86,15 @@ final class RelayConfiguration {
       BowlineProperties settings,
       Environment environment,
       ObjectProvider<RequiredTablesCheck> tables,
+      ObjectProvider<BowlineTableCreator> creator,
       ConfigurableListableBeanFactory beans) {
     return new AdditionalRelay(
         outbox,
         beans,
+        () -> {
+          creator.forEach(created -> {}); // it and the migrations before it may be lazy too
+          return tables.stream().anyMatch(RequiredTablesCheck::checkIfOutboxTableIsMissing);
+        },
         () ->
             relays.properties().isRelayEnabled()
                 && tables.stream().noneMatch(RequiredTablesCheck::isDatabaseUnsupported),

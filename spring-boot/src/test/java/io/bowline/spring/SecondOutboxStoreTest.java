@@ -22,6 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
@@ -120,6 +124,13 @@ final class SecondOutboxStoreTest {
     }
   }
 
+  static class LazyInitialization {
+    @Bean
+    static LazyInitializationBeanFactoryPostProcessor lazy() {
+      return new LazyInitializationBeanFactoryPostProcessor();
+    }
+  }
+
   private static void publishEvent(ApplicationContext context) {
     context
         .getBean(TransactionTemplate.class)
@@ -159,6 +170,27 @@ final class SecondOutboxStoreTest {
             });
     assertEquals(3, shop.broker.stored(Shop.TOPIC).size());
     assertEquals(List.of(), warnings());
+  }
+
+  @Test
+  void aLazyStoreOfTheStarterGetsARelay() {
+    shop.with(AsPrimary.class).with(LazyInitialization.class).run(this::awaitRowsOfBothStores);
+  }
+
+  @Test
+  void aLazyServiceThatUsesOnlyItsOwnStoreIsReadyWithoutTables() {
+    shop.with(AsPrimary.class)
+        .with(LazyInitialization.class)
+        .with(ApplicationAvailabilityBean.class)
+        .property("bowline.create-tables", "never")
+        .run(
+            context -> {
+              AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+              assertEquals(
+                  ReadinessState.ACCEPTING_TRAFFIC,
+                  context.getBean(ApplicationAvailabilityBean.class).getReadinessState());
+              assertEquals(Set.of("outbox"), relaysOf(context));
+            });
   }
 
   @ParameterizedTest

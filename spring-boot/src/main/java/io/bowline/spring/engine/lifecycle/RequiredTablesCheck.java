@@ -153,6 +153,12 @@ public final class RequiredTablesCheck
     }
   }
 
+  /** Looks for the outbox's table, without making the service need it. */
+  public boolean checkIfOutboxTableIsMissing() {
+    Map<String, String> missing = findMissingTables(List.of(OUTBOX_TABLE));
+    return missing != null && !missing.isEmpty();
+  }
+
   /** Whether a check has found a database in which none of Bowline's stores can work. */
   public boolean isDatabaseUnsupported() {
     return databaseUnsupported;
