@@ -14,6 +14,7 @@ import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.IsolationSettingWork;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.ConflictBackOff;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
@@ -271,9 +272,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     } else if (attempt < conflicts.maxTransactionAttempts(messages, now)
         && sinceFirstAttempt.compareTo(InboxFailureAction.RETRY_WINDOW) < 0) {
       log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown);
-      Threads.pause(
-          Machine.REAL,
-          TransactionConflictTracker.randomBackOffAfter(attempt, Machine.REAL.random()));
+      Threads.pause(Machine.REAL, ConflictBackOff.randomPauseAfter(attempt, Machine.REAL.random()));
     } else if (messages.size() == 1 && conflict.isSerializationFailure()) {
       // A long batch can lose for ever, and is split only after it has used its attempts.
       conflicts.recordSerializationFailure(messages);

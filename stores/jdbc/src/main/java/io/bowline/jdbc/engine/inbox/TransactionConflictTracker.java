@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import javax.transaction.xa.XAException;
 import org.jspecify.annotations.Nullable;
@@ -46,9 +45,6 @@ final class TransactionConflictTracker {
 
   /** How long after its first postponement the conflicts of a message count as failures: 1 min. */
   static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(1);
-
-  /** The longest pause before a transaction is retried: 128 ms. */
-  private static final long MAX_RETRY_PAUSE_NANOS = 128_000_000;
 
   /** The most postponed messages that are tracked. This is more than a consumer holds. */
   private static final int MAX_TRACKED_MESSAGES = 100_000;
@@ -134,12 +130,6 @@ final class TransactionConflictTracker {
   private static boolean isConflictType(Class<?> thrown) {
     return Stream.<Class<?>>iterate(thrown, type -> type != null, Class::getSuperclass)
         .anyMatch(type -> CONFLICT_CLASS_NAMES.contains(type.getName()));
-  }
-
-  /** A random pause that grows with the attempts, so that the same calls do not conflict again. */
-  static Duration randomBackOffAfter(int attempt, RandomGenerator random) {
-    long longest = Math.min(MAX_RETRY_PAUSE_NANOS, 2_000_000L << Math.min(attempt, 16));
-    return Duration.ofNanos(random.nextLong(longest));
   }
 
   /** How often one call may try the transaction for these messages. */

@@ -7,6 +7,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.OutboxWork;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.ConflictBackOff;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
@@ -71,6 +72,9 @@ public final class OutboxTransactionRunner {
         if (attempt == JdbcTransactionRunner.MAX_ATTEMPTS || !current.canRetry(failure, early)) {
           throw failure;
         }
+        if (current.isConflict(failure)) {
+          ConflictBackOff.pauseAfter(attempt);
+        }
       }
     }
   }
@@ -129,13 +133,19 @@ public final class OutboxTransactionRunner {
           .isPresent()) {
         return false;
       }
+      return isConflict(failure)
+          || (withinRetryWindow
+              && !committing
+              && findCause(failure).filter(dialect::needsNewConnection).isPresent());
+    }
+
+    boolean isConflict(Exception failure) {
+      return findCause(failure).filter(dialect::isConflict).isPresent();
+    }
+
+    private Optional<SQLException> findCause(Exception failure) {
       return Optional.ofNullable(transactionCheck.fatalFailure())
-          .or(() -> SqlFailureClassifier.findSqlException(failure))
-          .filter(
-              cause ->
-                  dialect.isConflict(cause)
-                      || (withinRetryWindow && !committing && dialect.needsNewConnection(cause)))
-          .isPresent();
+          .or(() -> SqlFailureClassifier.findSqlException(failure));
     }
   }
 

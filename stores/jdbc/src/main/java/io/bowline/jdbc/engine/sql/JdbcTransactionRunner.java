@@ -130,6 +130,9 @@ public final class JdbcTransactionRunner {
               false);
         }
         log.debug("{} is retried after attempt {}", operation, attempt, failure);
+        if (known != null && known.dialect.isConflict(failure)) {
+          ConflictBackOff.pauseAfter(attempt);
+        }
       }
     }
   }

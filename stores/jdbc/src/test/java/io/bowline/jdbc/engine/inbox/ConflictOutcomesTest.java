@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.inbox;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.engine.store.InboxFailureAction;
+import io.bowline.jdbc.engine.sql.ConflictBackOff;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.retry.Retry;
@@ -144,7 +145,7 @@ final class ConflictOutcomesTest {
       } else if (attempt < conflicts.maxTransactionAttempts(message, nowNanos)
           && nowNanos - callBegunNanos < InboxFailureAction.RETRY_WINDOW.toNanos()) {
         schedule(
-            TransactionConflictTracker.randomBackOffAfter(attempt, random),
+            ConflictBackOff.randomPauseAfter(attempt, random),
             () -> beginTransaction(attempt + 1, callBegunNanos));
         return;
       } else if (workload.failsSerialization) {

@@ -146,8 +146,8 @@ final class JdbcTransactionRunnerIT {
     AtomicInteger begun = new AtomicInteger();
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try {
-      Future<Integer> one = threads.submit(() -> crossing(1, 2, bothBegan, begun));
-      Future<Integer> other = threads.submit(() -> crossing(2, 1, bothBegan, begun));
+      Future<Integer> one = threads.submit(() -> addToBoth(1, 2, bothBegan, begun));
+      Future<Integer> other = threads.submit(() -> addToBoth(2, 1, bothBegan, begun));
       one.get();
       other.get();
       assertEquals(2, number(1));
@@ -158,14 +158,16 @@ final class JdbcTransactionRunnerIT {
     }
   }
 
-  private int crossing(int first, int second, CyclicBarrier bothBegan, AtomicInteger begun) {
+  /** A retry takes the rows in the order of the other transaction, so it loses no second time. */
+  private int addToBoth(int first, int second, CyclicBarrier bothBegan, AtomicInteger begun) {
     return transactions.run(
         "Crossing",
         transaction -> {
-          add(transaction, first);
-          if (begun.incrementAndGet() <= 2) {
-            await(bothBegan);
+          if (begun.incrementAndGet() > 2) {
+            return add(transaction, second) + add(transaction, first);
           }
+          add(transaction, first);
+          await(bothBegan);
           return add(transaction, second);
         });
   }
