@@ -122,6 +122,14 @@ final class InboxBatchesIT {
     assertEquals(6, inbox.duplicates());
   }
 
+  /** A repeated transaction would otherwise miss what the first one has removed. */
+  @Test
+  void theHandlerCannotChangeTheListOfItsCaller() {
+    BatchHandler removing = inbox.batchHandler((fresh, connection) -> fresh.remove(0));
+    List<Received> batch = new ArrayList<>(messages(ids(0, 3)));
+    assertThrows(UnsupportedOperationException.class, () -> removing.handle(batch));
+  }
+
   @Test
   void aFailedBatchLeavesNoRow() throws Exception {
     BatchHandler failing =

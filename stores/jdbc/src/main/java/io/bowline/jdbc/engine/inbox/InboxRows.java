@@ -91,7 +91,7 @@ public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
     messages.forEach(message -> entries.add(toEntry(message)));
     List<InboxEntry> inserted = insertBaseRows(transaction, entries);
     if (inserted.size() == entries.size() && entries.stream().allMatch(InboxEntry::hasOnePlainId)) {
-      return messages;
+      return List.copyOf(messages);
     }
     List<InboxEntry> fresh = recordAndReturnNewEntries(transaction, entries, inserted);
     return recordCloudEventsAndSkipRepeated(
