@@ -220,6 +220,21 @@ final class DurableFileTest {
   }
 
   @Test
+  void shortRunsShrinkTheFileOfAWaitingBacklog() throws Exception {
+    file.insteadOfForce = () -> {};
+    try (DurableProducer producer = openInOutage()) {
+      growFile(producer, 40 * MIB);
+    }
+    for (int run = 0; run < 8; run++) {
+      try (DurableProducer producer = openInOutage()) {
+        sendWithNewKey(producer);
+      }
+    }
+    assertTrue(file.size() < 10 * MIB, file.size() + " bytes");
+    checkThatExactlyTheAcceptedArrive();
+  }
+
+  @Test
   void aShortRunClosesOnAFullDiskAndLosesNothing() throws Exception {
     try (DurableProducer producer = openInOutage()) {
       growFile(producer, 3 * MIB);

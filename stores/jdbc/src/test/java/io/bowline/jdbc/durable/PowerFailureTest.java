@@ -46,6 +46,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -119,6 +120,21 @@ final class PowerFailureTest {
     acceptedMessagesSurviveWholeAndInOrder(forced, threads, bodyBytes);
   }
 
+  @Tag("long")
+  @ParameterizedTest(name = "forced {0}")
+  @ValueSource(booleans = {true, false})
+  void aBacklogSurvivesTheCompactionAtItsClose(boolean forced) throws Exception {
+    this.forced = forced;
+    this.bodyBytes = 200;
+    Run run = new Run(new byte[0], Map.of(), Map.of());
+    run.recordCloseInOutage();
+    assertTrue(run.hasCompacted);
+    for (Moment<Progress> moment : run.chooseMoments(FILES_PER_PHASE)) {
+      run.checkFile(moment, run.disk.fileAfterFailure(moment, forced, random));
+    }
+    assertEquals(List.of(), faults);
+  }
+
   private byte[] body(String id) {
     byte[] body = new byte[bodyBytes];
     new Random(id.hashCode()).nextBytes(body);
@@ -185,7 +201,7 @@ final class PowerFailureTest {
     }
 
     private Progress progress() {
-      if (phase == Phase.COMPACTION && ObservedFile.isCompacting()) {
+      if ((phase == Phase.COMPACTION || phase == Phase.CLOSING) && ObservedFile.isCompacting()) {
         hasCompacted = true;
       }
       return new Progress(phase, Map.copyOf(accepted), Map.copyOf(delivered));
@@ -210,10 +226,7 @@ final class PowerFailureTest {
     void recordAllPhases(int threads) throws Exception {
       try (file;
           DurableProducer producer = open()) {
-        ObservedFile.setRetention(producer, Duration.ofHours(1));
-        while (file.size() < 3 << 20) {
-          send(producer, threads, 2);
-        }
+        growFile(producer, threads);
         phase = Phase.COMPACTION;
         ObservedFile.setRetention(producer, SimulatedDisk.WRITE_BACK);
         if (bodyBytes < 1_000) { // large messages leave too little free space
@@ -228,6 +241,21 @@ final class PowerFailureTest {
         broker.limitMessages(1); // parks the keys, so that closing has messages to move
         send(producer, threads, 16 / threads);
         phase = Phase.CLOSING;
+      }
+    }
+
+    void recordCloseInOutage() throws Exception {
+      try (file;
+          DurableProducer producer = open()) {
+        growFile(producer, 1);
+        phase = Phase.CLOSING;
+      }
+    }
+
+    private void growFile(DurableProducer producer, int threads) throws Exception {
+      ObservedFile.setRetention(producer, Duration.ofHours(1));
+      while (file.size() < 3 << 20) {
+        send(producer, threads, 2);
       }
     }
 

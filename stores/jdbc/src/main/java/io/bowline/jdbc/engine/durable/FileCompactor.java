@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.durable;
 
 import io.bowline.engine.ThrottledLog;
+import io.bowline.jdbc.engine.sql.Dialect;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -48,6 +49,8 @@ final class FileCompactor {
   /** H2 copies a chunk whole or not at all, so a step has to be able to hold a large one. */
   private static final int MAX_STEP_BYTES = 16 << 20;
 
+  private static final int CLOSING_STEP_BYTES = 4 << 20;
+
   private static final String SELECT_FILL_RATES =
       "select setting_name, setting_value from information_schema.settings"
           + " where setting_name like 'info.%FILL_RATE%'";
@@ -64,7 +67,11 @@ final class FileCompactor {
    * @param ofAllChunks the share of live pages in the chunks
    * @param ofOldChunks their share in the chunks that have any, and are old enough to be copied
    */
-  private record FillRates(int ofFile, int ofAllChunks, int ofOldChunks) {}
+  private record FillRates(int ofFile, int ofAllChunks, int ofOldChunks) {
+    boolean isSparse() {
+      return Math.min(ofFile, ofOldChunks) < MIN_FILL_PERCENT;
+    }
+  }
 
   FileCompactor(H2FileDataSource file) {
     this.file = file;
@@ -104,7 +111,7 @@ final class FileCompactor {
       return;
     }
     FillRates fill = readFillRates(connection);
-    boolean isSparse = Math.min(fill.ofFile, fill.ofOldChunks) < MIN_FILL_PERCENT;
+    boolean isSparse = fill.isSparse();
     long begun = System.nanoTime();
     long copyNanos = 0;
     if (isSparse && store.copyLivePages(stepBytes)) {
@@ -122,6 +129,16 @@ final class FileCompactor {
       stepBytes = Math.max(MIN_STEP_BYTES, stepBytes / 2);
     } else if (copyNanos < MAX_COPY_TIME.toNanos() / 2) {
       stepBytes = Math.min(MAX_STEP_BYTES, stepBytes * 2);
+    }
+  }
+
+  /**
+   * Runs one large step in a file that is being closed, when no send waits for it. A short run has
+   * time for only one of the small steps.
+   */
+  static void runClosingStep(Connection connection, H2Store store) throws SQLException {
+    if (readFillRates(connection).isSparse() && store.copyLivePages(CLOSING_STEP_BYTES)) {
+      Dialect.execute(connection, "checkpoint sync");
     }
   }
 

@@ -565,6 +565,7 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
     forced.protectRecentCommits();
     forced.endRetention();
     if (sizeBytes() >= FileCompactor.MIN_FILE_BYTES) {
+      FileCompactor.runClosingStep(keepOpenConnection, forced);
       for (long left = forced.countCommitsUntilEarlierRunsAreFreed(); left > 0; left--) {
         forced.markChanged();
         Dialect.execute(keepOpenConnection, "checkpoint sync");
