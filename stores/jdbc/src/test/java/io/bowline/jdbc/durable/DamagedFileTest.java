@@ -99,7 +99,10 @@ final class DamagedFileTest {
       String skipped = file() + " could not be checked";
       assertEquals(5, pendingIn(sample(CLOSED)));
       assertFalse(warnings.contain(skipped));
-      assertThrows(JdbcStoreException.class, () -> pendingIn(new byte[HEADER]));
+      try (FileChannel ofOtherProgram = FileChannel.open(file(), StandardOpenOption.WRITE)) {
+        ofOtherProgram.lock(Long.MAX_VALUE - 1, 1, false);
+        assertThrows(JdbcStoreException.class, () -> pendingIn(sample(CLOSED)));
+      }
       assertTrue(warnings.contain(skipped));
     }
   }

@@ -114,7 +114,7 @@ public final class FileDamageDetector {
 
   private void checkLastCommit() throws SQLException {
     long commitFromHeader;
-    try (FileSnapshot snapshot = new FileSnapshot(file, Search.FROM_HEADER)) {
+    try (FileSnapshot snapshot = openCommitFromHeader()) {
       if (snapshot.wasClosedCleanly() && snapshot.commit() >= snapshot.commitInHeader()) {
         checkWaitingRows(snapshot);
         // Table number 0 is H2's own catalog, and is not counted.
@@ -137,6 +137,18 @@ public final class FileDamageDetector {
         recoveryWrites = snapshot.recoveryWrites(later.keySet());
       }
       checkWaitingRows(snapshot);
+    }
+  }
+
+  /** H2 would refuse a corrupt commit too, but can then keep the lock that salvaging needs. */
+  private FileSnapshot openCommitFromHeader() throws SQLException {
+    try {
+      return new FileSnapshot(file, Search.FROM_HEADER);
+    } catch (RuntimeException failure) {
+      if (FileSnapshot.reportsCorruption(failure) && !isCausedByMachine(failure)) {
+        throw new SQLException("its last commit is unreadable", null, CORRUPT_FILE_CODE, failure);
+      }
+      throw failure;
     }
   }
 

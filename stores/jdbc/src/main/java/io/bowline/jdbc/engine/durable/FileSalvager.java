@@ -74,14 +74,22 @@ public final class FileSalvager {
     }
   }
 
-  /** Opens the newest commit in which the table can be found. */
+  /**
+   * Opens the newest commit in which the table can be found. An earlier one without rows would only
+   * suggest that nothing waited.
+   */
   private static FileSnapshot openReadableCommit(Path file) {
     for (int skipped = 0; ; skipped++) {
       FileSnapshot snapshot = null;
       try {
         snapshot = new FileSnapshot(file, Search.NEWEST, skipped);
-        new WaitingRowScanner(snapshot).scan(row -> {});
-        return snapshot;
+        WaitingRowScanner scanner = new WaitingRowScanner(snapshot);
+        scanner.scan(row -> {});
+        if (skipped == 0 || scanner.rows() > 0) {
+          return snapshot;
+        }
+        snapshot.close();
+        break;
       } catch (RuntimeException | AssertionError failure) {
         if (snapshot != null) {
           snapshot.close();
@@ -91,6 +99,8 @@ public final class FileSalvager {
         }
       }
     }
+    throw new IllegalStateException(
+        "Its last commits are unreadable, and the one before them has no messages");
   }
 
   private void add(WaitingRow row) {

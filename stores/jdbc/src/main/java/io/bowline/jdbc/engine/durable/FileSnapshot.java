@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
 import org.h2.mvstore.Chunk;
 import org.h2.mvstore.DataUtils;
 import org.h2.mvstore.MVStore;
+import org.h2.mvstore.MVStoreException;
 import org.h2.mvstore.SFChunk;
 import org.h2.mvstore.SingleFileStore;
 
@@ -66,6 +67,11 @@ final class FileSnapshot implements AutoCloseable {
       file.close();
       throw failure;
     }
+  }
+
+  static boolean reportsCorruption(RuntimeException failure) {
+    return failure instanceof MVStoreException ofStore
+        && ofStore.getErrorCode() == DataUtils.ERROR_FILE_CORRUPT;
   }
 
   MVStore store() {
