@@ -25,6 +25,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer warns if it ignores what an earlier release of its service has stored. */
 final class ConsumerEarlierReleaseTest {
@@ -92,15 +94,16 @@ final class ConsumerEarlierReleaseTest {
     assertTrue(warning.contains("lacks: [billing]."), warning);
   }
 
-  @Test
-  void aServiceWithoutStoresLooksForUnreadRetriesOnlyAfterTenMinutes() {
+  @ParameterizedTest(name = "after {0} min")
+  @ValueSource(ints = {1, 10})
+  void aServiceWithoutStoresLooksForUnreadRetriesOnlyAfterItsStart(int minutes) {
     startService("mailing", message -> {});
     // Checks run in order, so one at the start of the first service would precede this warning.
     startService("shipping", database.inbox(message -> {}));
     awaitWarning("Group shipping of subscriptions has 3 messages in the retry store");
     assertEquals(List.of("shipping"), database.countedGroups);
 
-    time.runTasksDelayedBy(Duration.ofMinutes(10));
+    time.runTasksDelayedBy(Duration.ofMinutes(minutes));
 
     awaitWarning("Group mailing of subscriptions has 3 messages in the retry store");
   }

@@ -32,6 +32,9 @@ public final class EarlierReleaseCheck {
   /** How long a program gets to start its other groups. */
   private static final Duration START_OF_OTHER_GROUPS = Duration.ofSeconds(5);
 
+  /** How long a service without stores is left to start before its database is asked. */
+  private static final Duration END_OF_START = Duration.ofMinutes(1);
+
   /** During a rolling deployment, instances of the earlier release still store messages. */
   private static final Duration END_OF_DEPLOYMENT = Duration.ofMinutes(10);
 
@@ -114,6 +117,8 @@ public final class EarlierReleaseCheck {
       Runnable check = () -> readInBackground(retryLog, this::warnOfUnreadRetries);
       if (service == null || service.usesStores()) {
         check.run();
+      } else {
+        threads.runAfter(END_OF_START, check);
       }
       threads.runAfter(END_OF_DEPLOYMENT, check);
     }
