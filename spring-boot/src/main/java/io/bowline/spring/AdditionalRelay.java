@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Runs a relay for the store of {@link TransactionalOutbox}, if Spring has given the starter's
@@ -69,9 +70,32 @@ final class AdditionalRelay implements SmartLifecycle {
     running = true;
     if (!storesAreChecked) {
       storesAreChecked = true;
-      findStoreBean().ifPresent(this::createRelayOrWarn);
+      findUsableStoreBean().ifPresent(this::createRelayOrWarn);
     }
     relay.ifPresent(RelayLifecycle::start);
+  }
+
+  /**
+   * A lazy store that cannot be created must not fail the start, since the service may not use it.
+   */
+  private Optional<String> findUsableStoreBean() {
+    try {
+      Optional<String> storeBean = findStoreBean();
+      storeBean.ifPresent(beans::getBean);
+      return storeBean;
+    } catch (RuntimeException failure) {
+      if (canRelay.getAsBoolean()
+          && beans.getBeanNamesForType(OutboxStore.class, true, false).length > 1) {
+        log.warn(
+            "The starter's relay reads outbox {}, and the lazy store of TransactionalOutbox could"
+                + " not be checked, so it gets no relay of its own. If the service appends to that"
+                + " store, remove the cause and restart, or those messages are not sent. The cause:"
+                + " {}",
+            relayedStore.name(),
+            NestedExceptionUtils.getMostSpecificCause(failure).toString());
+      }
+      return Optional.empty();
+    }
   }
 
   /** The starter's store, or the application's bean that has taken its place. */

@@ -13,6 +13,8 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryOutboxStore;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
@@ -30,6 +33,8 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A service has the starter's outbox, and further beans of type {@link OutboxStore}. */
@@ -131,6 +136,43 @@ final class SecondOutboxStoreTest {
     }
   }
 
+  /** Leads to a database with Bowline's tables, but the starter refuses an outbox behind it. */
+  static class RoutingDatabase {
+    @Bean
+    DataSource dataSource(@Value("${spring.datasource.url}") String url) {
+      AbstractRoutingDataSource routing =
+          new AbstractRoutingDataSource() {
+            @Override
+            protected Object determineCurrentLookupKey() {
+              return "north";
+            }
+          };
+      routing.setTargetDataSources(
+          Map.of(
+              "north",
+              new DriverManagerDataSource(url),
+              "south",
+              new DriverManagerDataSource("jdbc:h2:mem:")));
+      return routing;
+    }
+  }
+
+  /** Is away while the starter looks for its tables. */
+  static class AbsentDatabase {
+    @Bean
+    DataSource dataSource(@Value("${spring.datasource.url}") String url) {
+      return new DriverManagerDataSource(url) {
+        @Override
+        public Connection getConnection() throws SQLException {
+          if (Thread.currentThread().getName().startsWith("bowline-table-check")) {
+            throw new SQLException("The database is away", "08001");
+          }
+          return super.getConnection();
+        }
+      };
+    }
+  }
+
   private static void publishEvent(ApplicationContext context) {
     context
         .getBean(TransactionTemplate.class)
@@ -191,6 +233,16 @@ final class SecondOutboxStoreTest {
                   context.getBean(ApplicationAvailabilityBean.class).getReadinessState());
               assertEquals(Set.of("outbox"), relaysOf(context));
             });
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {RoutingDatabase.class, AbsentDatabase.class})
+  void aLazyStoreThatCannotBeCheckedIsOnlyLogged(Class<?> database) {
+    shop.with(AsPrimary.class)
+        .with(LazyInitialization.class)
+        .with(database)
+        .run(context -> assertEquals(Set.of("outbox"), relaysOf(context)));
+    assertThat(log.warnings()).filteredOn(line -> line.contains("no relay of its own")).hasSize(1);
   }
 
   @ParameterizedTest

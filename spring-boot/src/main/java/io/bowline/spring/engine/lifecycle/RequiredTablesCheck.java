@@ -153,10 +153,17 @@ public final class RequiredTablesCheck
     }
   }
 
-  /** Looks for the outbox's table, without making the service need it. */
+  /**
+   * Looks for the outbox's table, without making the service need it.
+   *
+   * @throws IllegalStateException if the database does not answer, or no store can work with it
+   */
   public boolean checkIfOutboxTableIsMissing() {
     Map<String, String> missing = findMissingTables(List.of(OUTBOX_TABLE));
-    return missing != null && !missing.isEmpty();
+    if (missing == null) {
+      throw new IllegalStateException("The database did not say whether it has " + OUTBOX_TABLE);
+    }
+    return !missing.isEmpty();
   }
 
   /** Whether a check has found a database in which none of Bowline's stores can work. */
