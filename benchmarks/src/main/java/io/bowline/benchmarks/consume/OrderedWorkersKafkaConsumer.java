@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.consume;
 
-import java.time.Duration;
+import static io.bowline.benchmarks.consume.PlainKafkaConsumerAdapter.COMMIT_INTERVAL_NANOS;
+import static io.bowline.benchmarks.consume.PlainKafkaConsumerAdapter.POLL_TIMEOUT;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,9 +29,6 @@ import org.apache.kafka.common.TopicPartition;
  * other keys of its worker, and nothing is retried.
  */
 final class OrderedWorkersKafkaConsumer implements ConsumerUnderTest, ConsumerRebalanceListener {
-  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
-  private static final long COMMIT_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
-
   /** Bounds the memory: a poll has at most 500 records. */
   private static final int MAX_UNFINISHED_POLLS = 20;
 

@@ -13,8 +13,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 
 /** Kafka's own consumer on one thread, with the same socket buffer as Bowline's. */
 final class PlainKafkaConsumerAdapter implements ConsumerUnderTest {
-  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
-  private static final long COMMIT_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
+  static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+  static final long COMMIT_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
 
   /** How a reader commits. Those that commit by hand also check the numbers of each key. */
   enum Commits {
