@@ -269,7 +269,7 @@ class ConsumerRetryStoreFailuresTest {
     member.deliver("a1");
     member.awaitAccepted("a1");
 
-    member.consumer().pause(); // so that nobody retries the key while the hours pass
+    member.consumer().pause(); // so that the key is not retried while the hours pass
 
     Await.until(
         "both are reported",
