@@ -87,6 +87,16 @@ public final class OutboxRelay implements AutoCloseable {
   }
 
   /**
+   * Whether the last renewal of the leases found other relays of this outbox.
+   *
+   * @hidden for the shutdown of a Spring service
+   */
+  @Internal
+  public boolean hasPeers() {
+    return engine.hasPeers();
+  }
+
+  /**
    * Waits at most this long for messages in flight, deletes confirmed messages and releases its
    * lanes, so that other relays can continue at once. The last relay of an outbox first sends the
    * messages that wait, for up to four fifths of this time, and logs a warning with the number of

@@ -10,6 +10,7 @@ import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayCloseTimer;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import io.bowline.spring.engine.lifecycle.RunningRelays;
 import io.bowline.spring.engine.ported.SpringPropertyTranslation;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import io.bowline.spring.engine.transaction.OutboxProperties;
@@ -34,15 +35,25 @@ final class RelayConfiguration {
   }
 
   @Bean
+  RunningRelays bowlineRunningRelays() {
+    return new RunningRelays();
+  }
+
+  @Bean
   LateAppendCheck bowlineLateAppends(
-      OutboxProperties relay, ObjectProvider<ApplicationBrokerRegistry> brokers) {
-    return new LateAppendCheck(() -> relay.isRelayEnabled() && brokers.getObject().hasBroker());
+      OutboxProperties relay,
+      ObjectProvider<ApplicationBrokerRegistry> brokers,
+      RunningRelays running) {
+    return new LateAppendCheck(
+        () -> relay.isRelayEnabled() && brokers.getObject().hasBroker(), running);
   }
 
   @Bean
   RelayCloseTimer bowlineRelayCloseTimer(
-      ConfigurableApplicationContext context, ApplicationBrokerRegistry brokers) {
-    return new RelayCloseTimer(context, brokers.shutdownTime());
+      ConfigurableApplicationContext context,
+      ApplicationBrokerRegistry brokers,
+      RunningRelays running) {
+    return new RelayCloseTimer(context, brokers.shutdownTime(), running);
   }
 
   @Bean
@@ -54,6 +65,7 @@ final class RelayConfiguration {
   @Bean
   RelayFactory bowlineRelayFactory(
       ApplicationBrokerRegistry brokers,
+      RunningRelays running,
       OutboxProperties relay,
       ProducerProperties producer,
       SpringPropertyTranslation translation,
@@ -63,7 +75,7 @@ final class RelayConfiguration {
         translation
             .bindWithDefaults("bowline.producer", ProducerProperties.class, producer)
             .orderPerLane());
-    return new RelayFactory(brokers, relay, producer, logs, meters);
+    return new RelayFactory(brokers, running, relay, producer, logs, meters);
   }
 
   @Bean

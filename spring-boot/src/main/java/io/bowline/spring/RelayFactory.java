@@ -9,6 +9,7 @@ import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.OutboxBacklogMonitor;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.spring.engine.lifecycle.RunningRelays;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.springframework.beans.factory.ObjectProvider;
@@ -16,6 +17,7 @@ import org.springframework.beans.factory.ObjectProvider;
 /** Creates relays with the settings of the service. */
 record RelayFactory(
     ApplicationBrokerRegistry brokers,
+    RunningRelays runningRelays,
     OutboxProperties properties,
     ProducerProperties producerProperties,
     ObjectProvider<SentLog> sentLogs,
@@ -31,6 +33,7 @@ record RelayFactory(
     return new RelayLifecycle(
         label,
         brokers,
+        runningRelays,
         broker -> {
           OutboxRelayBuilder builder =
               properties.applyTo(

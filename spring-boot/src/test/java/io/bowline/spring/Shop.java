@@ -125,7 +125,7 @@ public final class Shop {
   static class WithJdbc {
     @Bean
     Trades trades(JdbcTemplate jdbc) {
-      jdbc.execute("create table trade (id varchar(100) primary key)");
+      jdbc.execute("create table if not exists trade (id varchar(100) primary key)");
       return new JdbcTrades(jdbc);
     }
   }

@@ -326,6 +326,11 @@ public final class RelayEngine implements AutoCloseable {
     }
   }
 
+  /** Peers that never left this relay a lane do not count, since they may be dead. */
+  public boolean hasPeers() {
+    return !leases.isLastRelay() && leases.hasEverHeldLane();
+  }
+
   public int countLeasedLanes() {
     return leases.countLeasedLanes();
   }

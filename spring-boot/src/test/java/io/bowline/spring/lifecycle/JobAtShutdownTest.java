@@ -4,14 +4,17 @@ package io.bowline.spring.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.engine.LateStart;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.spring.ConnectionLog;
 import io.bowline.spring.Shop;
 import io.bowline.spring.TransactionalOutbox;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.testkit.Patience;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -24,7 +27,7 @@ import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The only instance closes while Spring waits for a job that appends. */
+/** An instance closes while Spring waits for a job that appends. */
 final class JobAtShutdownTest {
   private static final String AWAIT_TERMINATION = "await-termination";
 
@@ -122,6 +125,15 @@ final class JobAtShutdownTest {
     Patience.until("the job runs", firstId::isDone);
   }
 
+  private static int lanesOf(ApplicationContext context) {
+    return context
+        .getBean(RelayLifecycle.class)
+        .relay()
+        .flatMap(LateStart::startedResource)
+        .map(OutboxRelay::lanes)
+        .orElse(0);
+  }
+
   private List<String> warnings() {
     return log.warnings().stream().filter(line -> line.contains("began to close")).toList();
   }
@@ -161,6 +173,26 @@ final class JobAtShutdownTest {
               context.start();
             });
     assertEquals(1, warnings().size());
+  }
+
+  @Test
+  void aRelayLeavesALongJobsMessagesToAnotherInstanceWithoutAWarning() {
+    String database = "jdbc:h2:mem:" + UUID.randomUUID();
+    Shop closing =
+        new Shop(false)
+            .with(LongJob.class)
+            .property("bowline.address", shop.broker.address())
+            .property("spring.datasource.url", database)
+            .property("spring.lifecycle.timeout-per-shutdown-phase", "1h");
+    shop.property("spring.datasource.url", database)
+        .run(
+            staying -> {
+              Patience.until("the first relay has lanes", () -> lanesOf(staying) > 0);
+              closing.run(
+                  context -> Patience.until("the relays share them", () -> lanesOf(context) > 0));
+              Patience.until("it is sent", () -> shop.broker.stored(Shop.TOPIC).size() == 1);
+            });
+    assertEquals(List.of(), warnings());
   }
 
   @Test

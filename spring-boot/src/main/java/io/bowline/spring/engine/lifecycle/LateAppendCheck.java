@@ -16,16 +16,19 @@ public final class LateAppendCheck extends PhasedLifecycle {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.warnings.late-append");
 
   private final BooleanSupplier runsRelay;
+  private final RunningRelays relays;
   private final AtomicBoolean isWarningDue = new AtomicBoolean();
+  private volatile boolean hadPeers;
 
   /**
    * A check that begins just before the relay stops.
    *
    * @param runsRelay whether this instance is meant to send its messages itself
    */
-  public LateAppendCheck(BooleanSupplier runsRelay) {
+  public LateAppendCheck(BooleanSupplier runsRelay, RunningRelays relays) {
     super(LIFECYCLE_PHASE);
     this.runsRelay = runsRelay;
+    this.relays = relays;
   }
 
   @Override
@@ -35,12 +38,22 @@ public final class LateAppendCheck extends PhasedLifecycle {
 
   @Override
   void onStop() {
+    hadPeers = relays.allHavePeers();
     isWarningDue.set(runsRelay.getAsBoolean());
   }
 
   /** To be called after the commit of a transaction that has appended. */
   public void warnIfRelayHasStopped(String outbox) {
-    if (isWarningDue.compareAndSet(true, false)) {
+    if (!isWarningDue.compareAndSet(true, false)) {
+      return;
+    }
+    if (hadPeers) {
+      log.info(
+          "Thread {} has committed messages to outbox {} after its relay began to close. The other"
+              + " instances send them, unless they stop too",
+          Thread.currentThread().getName(),
+          outbox);
+    } else {
       log.warn(
           "Thread {} has committed messages to outbox {} after its relay began to close. Unless"
               + " another instance runs a relay, they can stay there until the next start. Give"

@@ -22,7 +22,14 @@ public final class RelayCloseTimer extends PhasedLifecycle {
    */
   private static final int LIFECYCLE_PHASE = DEFAULT_PHASE - 4096;
 
+  /**
+   * How long relays wait for a job if other instances can send its messages. That is less than the
+   * 10 s that Docker grants, and leaves time to notice instances that have stopped too.
+   */
+  private static final Duration MAX_WAIT_WITH_PEERS = Duration.ofSeconds(5);
+
   private final ConfigurableApplicationContext context;
+  private final RunningRelays runningRelays;
   private final ShutdownTimeBudget shutdownTime;
   private final ScheduledExecutorService timer =
       Threads.newTimer("bowline-relay-close-timer", 1, Duration.ofSeconds(1));
@@ -46,10 +53,14 @@ public final class RelayCloseTimer extends PhasedLifecycle {
     }
   }
 
-  public RelayCloseTimer(ConfigurableApplicationContext context, ShutdownTimeBudget shutdownTime) {
+  public RelayCloseTimer(
+      ConfigurableApplicationContext context,
+      ShutdownTimeBudget shutdownTime,
+      RunningRelays runningRelays) {
     super(LIFECYCLE_PHASE);
     this.context = context;
     this.shutdownTime = shutdownTime;
+    this.runningRelays = runningRelays;
   }
 
   @Override
@@ -60,11 +71,18 @@ public final class RelayCloseTimer extends PhasedLifecycle {
   synchronized void onStop() {
     if (context.isClosed() && !timer.isShutdown()) {
       List<SmartLifecycle> relays = findRelaysAndTheirCheck();
-      var unused =
-          timer.schedule(
-              () -> stopUnlessCancelled(relays),
-              shutdownTime.remainingTimeForJobs().toNanos(),
-              TimeUnit.NANOSECONDS);
+      runAfter(shutdownTime.remainingTimeForJobs(), () -> stopUnlessCancelled(relays));
+      runAfter(MAX_WAIT_WITH_PEERS, () -> stopIfAllHavePeers(relays));
+    }
+  }
+
+  private void runAfter(Duration delay, Runnable task) {
+    var unused = timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private void stopIfAllHavePeers(List<SmartLifecycle> relays) {
+    if (runningRelays.allHavePeers()) {
+      stopUnlessCancelled(relays);
     }
   }
 

@@ -31,6 +31,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   private final String outboxLabel;
   private final ApplicationBrokerRegistry brokers;
+  private final RunningRelays runningRelays;
   private final Function<Bowline, OutboxRelayBuilder> builderFactory;
 
   private final Runnable requireTables;
@@ -40,12 +41,14 @@ public final class RelayLifecycle extends PhasedLifecycle {
   public RelayLifecycle(
       String outboxLabel,
       ApplicationBrokerRegistry brokers,
+      RunningRelays runningRelays,
       Function<Bowline, OutboxRelayBuilder> builderFactory,
       Runnable requireTables,
       OutboxBacklogMonitor backlogCheck) {
     super(LIFECYCLE_PHASE);
     this.outboxLabel = outboxLabel;
     this.brokers = brokers;
+    this.runningRelays = runningRelays;
     this.builderFactory = builderFactory;
 
     this.requireTables = requireTables;
@@ -67,6 +70,10 @@ public final class RelayLifecycle extends PhasedLifecycle {
     return relay.flatMap(LateStart::startedResource).map(OutboxRelay::health);
   }
 
+  boolean hasPeers() {
+    return relay.flatMap(LateStart::startedResource).filter(OutboxRelay::hasPeers).isPresent();
+  }
+
   /** The check that runs instead of the relay, if the relay is turned off. */
   public Optional<OutboxBacklogMonitor> backlogCheck() {
     return Optional.of(backlogCheck).filter(OutboxBacklogMonitor::isRelayOff);
@@ -83,6 +90,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
           Optional.of(
               brokers.startDaemonNowOrWhenReachable(
                   "relay of outbox " + outboxLabel, this::startRelay));
+      runningRelays.add(this);
     } else {
       log.warn("Outbox {}: {}", outboxLabel, NO_BROKER_MESSAGE);
     }
@@ -96,6 +104,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   /** Closes the relay, which may go on sending for this long. */
   public void closeWithin(Duration timeout) {
+    runningRelays.remove(this);
     backlogCheck.stop();
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
