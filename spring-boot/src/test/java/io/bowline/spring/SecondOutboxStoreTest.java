@@ -209,6 +209,7 @@ final class SecondOutboxStoreTest {
                   .allMatch(relay -> relay.relayHealth().isEmpty());
               context.start();
               publishEvent(context);
+              Patience.until("it is sent", () -> shop.broker.stored(Shop.TOPIC).size() >= 3);
             });
     assertEquals(3, shop.broker.stored(Shop.TOPIC).size());
     assertEquals(List.of(), warnings());

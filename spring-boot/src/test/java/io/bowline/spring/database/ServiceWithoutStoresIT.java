@@ -77,12 +77,12 @@ final class ServiceWithoutStoresIT {
   void onlyAServiceWithAStoreTakesConnectionsAtItsStart(String store) {
     runService(
         "bowline.create-tables=never",
-        withoutStores -> {
-          runService(
-              store,
-              withStore ->
-                  Patience.until("it is checked", () -> withStore.connectionsOfChecks.get() > 0));
-          assertEquals(0, withoutStores.connections.get());
-        });
+        withoutStores ->
+            runService(
+                store,
+                withStore -> {
+                  Patience.until("it is checked", () -> withStore.connectionsOfChecks.get() > 0);
+                  assertEquals(0, withoutStores.connections.get());
+                }));
   }
 }

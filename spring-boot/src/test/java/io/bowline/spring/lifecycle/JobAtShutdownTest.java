@@ -226,6 +226,7 @@ final class JobAtShutdownTest {
           context
               .getBean(TransactionTemplate.class)
               .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+          Patience.until("it is sent", () -> !shop.broker.stored(Shop.TOPIC).isEmpty());
         });
     assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
     assertEquals(List.of(), warnings());
