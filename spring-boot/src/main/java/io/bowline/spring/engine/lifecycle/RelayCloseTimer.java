@@ -24,7 +24,7 @@ public final class RelayCloseTimer extends PhasedLifecycle {
 
   /**
    * How long relays wait for a job if other instances can send its messages. That is less than the
-   * 10 s that Docker grants, and leaves time to notice instances that have stopped too.
+   * 10 s that Docker grants, and leaves time to notice relays that have just closed.
    */
   private static final Duration MAX_WAIT_WITH_PEERS = Duration.ofSeconds(5);
 
