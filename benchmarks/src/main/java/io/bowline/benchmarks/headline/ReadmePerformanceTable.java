@@ -47,6 +47,13 @@ record ReadmePerformanceTable(String resultsMarkdown) {
               "hand-written"),
           new Row("The same", "Spring Modulith", "spring", "An order", STARTER, "Spring Modulith"),
           new Row(
+              "The same, with JPA",
+              "hand-written code with JPA",
+              "spring",
+              "An order",
+              STARTER + ", JPA",
+              "hand-written, JPA"),
+          new Row(
               "Messages of 100 bytes sent to Kafka",
               "Spring Kafka",
               "send-kafka",
