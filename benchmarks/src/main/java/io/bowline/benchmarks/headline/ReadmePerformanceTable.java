@@ -117,8 +117,8 @@ record ReadmePerformanceTable(String resultsMarkdown) {
     ParsedResultTable orders = findResultTable("spring", "An order");
     return String.format(
         Locale.ROOT,
-        "In a Spring service with an outbox and an inbox, an order costs %.1f ms of processor time,"
-            + " against %.1f ms with hand-written JDBC code.\n",
+        "In a Spring service with an outbox and an inbox, an order costs %.2f ms of processor time,"
+            + " against %.2f ms with hand-written JDBC code.\n",
         orders.number(STARTER, CPU_COLUMN) / 1_000,
         orders.number("hand-written", CPU_COLUMN) / 1_000);
   }
