@@ -345,11 +345,8 @@ final class PowerFailureTest {
         for (String problem : AtRisk.of(recovered)) {
           assertTrue(!forced && problem.contains("is incomplete"), problem);
         }
-        try (Connection connection = recovered.getConnection();
-            Statement statement = connection.createStatement()) {
-          Map<String, Long> counters = checkTables(connection, moment);
-          statement.execute("shutdown immediately"); // closing would spend its time on compaction
-          return Optional.of(counters);
+        try (Connection connection = recovered.getConnection()) {
+          return Optional.of(checkTables(connection, moment));
         }
       } catch (SQLException | RuntimeException | AssertionError fault) {
         faults.add(
