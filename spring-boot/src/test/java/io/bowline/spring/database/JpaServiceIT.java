@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
@@ -512,9 +513,18 @@ public final class JpaServiceIT {
     @BowlineListener(topic = Shop.TOPIC, group = "beans", deadLetters = "dead", inbox = true)
     void reserve(String order) throws SQLException {
       if (calls.getAndIncrement() == 0) {
-        DataSourceUtils.getConnection(database).unwrap(Connection.class).close();
+        breakConnection();
       }
       findStock().orElseThrow(() -> new Unprocessable("There is no stock")).reserved++;
+    }
+
+    /** HikariCP does not know H2's error for a closed connection, and would lend it out again. */
+    private void breakConnection() throws SQLException {
+      DataSourceUtils.getConnection(database).unwrap(Connection.class).close();
+      HikariDataSource pool = database.unwrap(HikariDataSource.class);
+      if (pool.getJdbcUrl().startsWith("jdbc:h2:")) {
+        pool.getHikariPoolMXBean().softEvictConnections();
+      }
     }
 
     /** Hibernate 7 returns null by itself where Hibernate 6 throws. */
