@@ -11,11 +11,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.NestedExceptionUtils;
@@ -84,26 +86,46 @@ final class AdditionalRelay implements SmartLifecycle {
       storeBean.ifPresent(beans::getBean);
       return storeBean;
     } catch (RuntimeException failure) {
-      if (canRelay.getAsBoolean()
-          && beans.getBeanNamesForType(OutboxStore.class, true, false).length > 1) {
-        log.warn(
-            "The starter's relay reads outbox {}, and the lazy store of TransactionalOutbox could"
-                + " not be checked, so it gets no relay of its own. If the service appends to that"
-                + " store, remove the cause and restart, or those messages are not sent. The cause:"
-                + " {}",
-            relayedStore.name(),
-            NestedExceptionUtils.getMostSpecificCause(failure).toString());
-      }
+      warnWhenStoreIsCreated(
+          "it could not be checked: " + NestedExceptionUtils.getMostSpecificCause(failure));
       return Optional.empty();
     }
+  }
+
+  /** Only the creation of a lazy store shows that the service uses it. */
+  private void warnWhenStoreIsCreated(String causeAtStart) {
+    if (!canRelay.getAsBoolean()
+        || beans.getBeanNamesForType(OutboxStore.class, true, false).length <= 1) {
+      return;
+    }
+    AtomicBoolean hasWarned = new AtomicBoolean();
+    beans.addBeanPostProcessor(
+        new BeanPostProcessor() {
+          @Override
+          public Object postProcessAfterInitialization(Object bean, String name) {
+            if ((name.equals(STORE_BEAN) || name.equals(TRANSACTIONAL_OUTBOX_BEAN))
+                && hasWarned.compareAndSet(false, true)) {
+              log.warn(
+                  "The starter's relay reads outbox {}, and the lazy store of TransactionalOutbox"
+                      + " gets no relay of its own. Unless another relay reads that store, its"
+                      + " messages wait until you restart the service. At the start, {}",
+                  relayedStore.name(),
+                  causeAtStart);
+            }
+            return bean;
+          }
+        });
   }
 
   /** The starter's store, or the application's bean that has taken its place. */
   private Optional<String> findStoreBean() {
     if (beans.containsLocalBean(STORE_BEAN)) {
       // Creating a lazy store would make the service need a table that it does not use.
-      boolean isUnused = !beans.containsSingleton(STORE_BEAN) && lacksOutboxTable.getAsBoolean();
-      return isUnused ? Optional.empty() : Optional.of(STORE_BEAN);
+      if (!beans.containsSingleton(STORE_BEAN) && lacksOutboxTable.getAsBoolean()) {
+        warnWhenStoreIsCreated("its table was missing");
+        return Optional.empty();
+      }
+      return Optional.of(STORE_BEAN);
     }
     if (beans.containsLocalBean(TRANSACTIONAL_OUTBOX_BEAN)) {
       beans.getBean(TRANSACTIONAL_OUTBOX_BEAN); // a lazy bean has no dependencies yet

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
@@ -196,6 +197,10 @@ final class SecondOutboxStoreTest {
     return log.warnings().stream().filter(line -> line.contains("reads another bean")).toList();
   }
 
+  private List<String> warningsOfLazyStore() {
+    return log.warnings().stream().filter(line -> line.contains("no relay of its own")).toList();
+  }
+
   @ParameterizedTest
   @ValueSource(classes = {AsPrimary.class, NamedOutbox.class, BesideOwnJdbcOutbox.class})
   void eachOfTwoUnrelatedStoresGetsARelay(Class<?> beans) {
@@ -234,16 +239,40 @@ final class SecondOutboxStoreTest {
                   context.getBean(ApplicationAvailabilityBean.class).getReadinessState());
               assertEquals(Set.of("outbox"), relaysOf(context));
             });
+    assertEquals(List.of(), warningsOfLazyStore());
   }
 
   @ParameterizedTest
   @ValueSource(classes = {RoutingDatabase.class, AbsentDatabase.class})
-  void aLazyStoreThatCannotBeCheckedIsOnlyLogged(Class<?> database) {
+  void anUnusedLazyStoreThatCannotBeCheckedIsLeftAlone(Class<?> database) {
     shop.with(AsPrimary.class)
         .with(LazyInitialization.class)
         .with(database)
         .run(context -> assertEquals(Set.of("outbox"), relaysOf(context)));
-    assertThat(log.warnings()).filteredOn(line -> line.contains("no relay of its own")).hasSize(1);
+    assertEquals(List.of(), warningsOfLazyStore());
+  }
+
+  @Test
+  void aLazyStoreThatCouldNotBeCheckedIsLoggedWhenItIsUsed() {
+    shop.with(AsPrimary.class)
+        .with(LazyInitialization.class)
+        .with(AbsentDatabase.class)
+        .run(SecondOutboxStoreTest::publishEvent);
+    assertThat(warningsOfLazyStore()).singleElement().asString().contains("did not say");
+  }
+
+  @Test
+  void aLazyStoreWhoseTableCameAfterTheStartIsLoggedWhenItIsUsed() {
+    shop.with(AsPrimary.class)
+        .with(LazyInitialization.class)
+        .property("bowline.create-tables", "never")
+        .run(
+            context -> {
+              JdbcSchema.of(context.getBean(DataSource.class)).create();
+              publishEvent(context);
+              publishEvent(context);
+            });
+    assertThat(warningsOfLazyStore()).singleElement().asString().contains("table was missing");
   }
 
   @ParameterizedTest
