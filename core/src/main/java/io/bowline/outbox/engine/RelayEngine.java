@@ -326,9 +326,8 @@ public final class RelayEngine implements AutoCloseable {
     }
   }
 
-  /** Peers that never left this relay a lane do not count, since they may be dead. */
   public boolean hasPeers() {
-    return !leases.isLastRelay() && leases.hasEverHeldLane();
+    return leases.hasPeers();
   }
 
   public int countLeasedLanes() {

@@ -226,8 +226,7 @@ final class RelayShutdownDrain {
    * lane may be dead.
    */
   private long countRowsIfNoRelayRemains() {
-    boolean last =
-        leases.isLastRelay() || !leases.hasEverHeldLane() || leases.checkIfPeersHaveLeft();
+    boolean last = !leases.hasPeers() || leases.checkIfPeersHaveLeft();
     return last ? store.countPending(MAX_COUNTED_ROWS).rows() : 0;
   }
 

@@ -204,6 +204,11 @@ public final class RelayLeaseCoordinator {
     return everHeldLane;
   }
 
+  /** Peers that never left this relay a lane do not count, since they may be dead. */
+  public boolean hasPeers() {
+    return !isLastRelay() && everHeldLane;
+  }
+
   /** Asks the store whether no other relay is registered. Only for a relay that has closed. */
   public boolean checkIfPeersHaveLeft() {
     Standing standing = store.renewLeases(relayId, PEER_CHECK_LEASE);
