@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.jdbc.DurableProducer;
+import io.bowline.jdbc.DurableProducerBuilder;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.Warnings;
 import io.bowline.jdbc.engine.durable.FileDamageDetector;
@@ -145,6 +146,21 @@ final class DamagedFileTest {
   @Test
   void anUnreadableTableIsNotTakenForAnEmptyOne() throws IOException {
     assertEachErasedBlockIsHarmlessOrRefused(read("/durable-after-traffic.mv.db"), 19);
+  }
+
+  /** Block 17 of this sample has the list of tables, and the commit before it has no messages. */
+  @Test
+  void salvagingFailsInsteadOfReportingThatNothingWaited() throws IOException {
+    byte[] erased = read("/durable-after-traffic.mv.db");
+    Arrays.fill(erased, 17 * BLOCK, 18 * BLOCK, (byte) 0);
+    assertDamaged(assertThrows(JdbcStoreException.class, () -> pendingIn(erased)));
+
+    DurableProducerBuilder shop = DurableProducer.at(folder.resolve("shop"), "shop");
+    String failure =
+        assertThrows(JdbcStoreException.class, () -> shop.salvageTo(folder.resolve("salvaged")))
+            .toString();
+
+    assertTrue(failure.contains("Its last commits are unreadable"), failure);
   }
 
   /** A tool has left DB_CLOSE_DELAY=-1 in this sample, which keeps a database open. */
