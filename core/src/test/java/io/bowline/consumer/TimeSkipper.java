@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import java.lang.reflect.InvocationHandler;
@@ -35,9 +37,11 @@ public final class TimeSkipper {
     periodicTasks.forEach(Runnable::run);
   }
 
-  /** Runs the tasks that were scheduled with this delay, which must be longer than any test. */
+  /** Runs the tasks that were scheduled with this delay, and fails if there is none. */
   public void runTasksDelayedBy(Duration delay) {
-    delayedTasks.stream().filter(one -> one.delay.equals(delay)).forEach(one -> one.task.run());
+    List<DelayedTask> due = delayedTasks.stream().filter(one -> one.delay.equals(delay)).toList();
+    assertFalse(due.isEmpty(), () -> "No task is delayed by " + delay);
+    due.forEach(one -> one.task.run());
   }
 
   public Machine machine() {

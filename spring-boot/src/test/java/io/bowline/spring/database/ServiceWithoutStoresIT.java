@@ -11,6 +11,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -29,7 +30,10 @@ final class ServiceWithoutStoresIT {
   }
 
   private static final class CountingDatabase extends DriverManagerDataSource {
-    final AtomicInteger connections = new AtomicInteger();
+    /** A service without stores is checked a minute after its start. */
+    private final long endOfFirstMinute = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+
+    final AtomicInteger connectionsInFirstMinute = new AtomicInteger();
     final AtomicInteger connectionsOfChecks = new AtomicInteger();
 
     CountingDatabase() {
@@ -38,7 +42,9 @@ final class ServiceWithoutStoresIT {
 
     @Override
     public Connection getConnection() throws SQLException {
-      connections.incrementAndGet();
+      if (System.nanoTime() - endOfFirstMinute < 0) {
+        connectionsInFirstMinute.incrementAndGet();
+      }
       if (Thread.currentThread().getName().startsWith("bowline-release-check")) {
         connectionsOfChecks.incrementAndGet();
       }
@@ -82,7 +88,7 @@ final class ServiceWithoutStoresIT {
                 store,
                 withStore -> {
                   Patience.until("it is checked", () -> withStore.connectionsOfChecks.get() > 0);
-                  assertEquals(0, withoutStores.connections.get());
+                  assertEquals(0, withoutStores.connectionsInFirstMinute.get());
                 }));
   }
 }

@@ -163,7 +163,13 @@ final class DurableFileTest {
   @ValueSource(booleans = {true, false})
   void aBacklogClosesWithFewFsyncsAndShrinksAfterTheNextOpen(boolean forced) throws Exception {
     AtomicInteger forces = new AtomicInteger();
-    file.insteadOfForce = forces::incrementAndGet;
+    // The writer compacts once a second, for as long as this thread takes to reach the close.
+    file.insteadOfForce =
+        () -> {
+          if (!Thread.currentThread().getName().startsWith("bowline-durable-writer")) {
+            forces.incrementAndGet();
+          }
+        };
     try (DurableProducer producer = openInOutage(forced)) {
       growFile(producer, 8 * MIB);
       forces.set(0);
