@@ -140,7 +140,11 @@ final class JobAtShutdownTest {
 
   @Test
   void theRelaySendsWhatAJobCommitsDuringTheShutdown() {
-    shop.run(JobAtShutdownTest::startAppendingJob);
+    shop.run(
+        context -> {
+          Patience.until("the relay has lanes", () -> lanesOf(context) > 0);
+          startAppendingJob(context);
+        });
     assertEquals(2, shop.broker.stored(Shop.TOPIC).size());
     assertEquals(List.of(), warnings());
   }
