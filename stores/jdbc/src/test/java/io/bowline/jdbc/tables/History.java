@@ -111,9 +111,11 @@ public final class History {
     return String.join(", ", values);
   }
 
+  /** A hash of 16 bytes. MySQL 9.7 has no {@code md5}. */
   private String hash(String of) {
-    String hex = "md5(concat(" + of + "))";
-    return dialect == Dialects.POSTGRESQL ? "decode(" + hex + ", 'hex')" : "unhex(" + hex + ")";
+    return dialect == Dialects.POSTGRESQL
+        ? "decode(md5(concat(" + of + ")), 'hex')"
+        : "unhex(left(sha2(concat(" + of + "), 256), 32))";
   }
 
   private String bytes(byte[] key) {
