@@ -11,7 +11,7 @@
 
   <artifactId>bowline-example-spring-boot-3-checks</artifactId>
   <name>Bowline example: Spring Boot, its tests on Boot 3</name>
-  <description>Runs the unchanged jars of Bowline and of the reference service on Boot 3</description>
+  <description>Runs the jars of Bowline and of the reference service on Boot 3</description>
 
   <properties>
     <spring-boot.version>3.5.16</spring-boot.version>
@@ -92,6 +92,47 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- EndpointRequest has another package on Boot 3. This copy of Logins hides the jar's. -->
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>logins</id>
+            <phase>generate-test-sources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <copy file="${project.basedir}/../src/main/java/io/bowline/examples/spring/Logins.java" todir="${project.build.directory}/logins/io/bowline/examples/spring">
+                  <filterchain>
+                    <replacestring from="boot.security.autoconfigure.actuate.web.servlet" to="boot.actuate.autoconfigure.security.servlet" />
+                  </filterchain>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.build.testSourceDirectory}</root>
+                <root>${project.build.directory}/logins</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>

@@ -2,6 +2,7 @@
 package io.bowline.examples.spring;
 
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.annotation.Order;
@@ -25,8 +26,8 @@ class Logins {
     var operator =
         User.withUsername("operator").password("{noop}" + password).roles("OPERATOR").build();
     var logins = new DaoAuthenticationProvider(new InMemoryUserDetailsManager(operator));
-    String[] open = {"/actuator/health/**", "/actuator/prometheus", "/actuator/bowline"};
-    return http.securityMatcher("/actuator/**")
+    var open = EndpointRequest.to("health", "prometheus", "bowline");
+    return http.securityMatcher(EndpointRequest.toAnyEndpoint())
         .authorizeHttpRequests(
             paths -> paths.requestMatchers(open).permitAll().anyRequest().hasRole("OPERATOR"))
         .authenticationManager(new ProviderManager(logins))
