@@ -3,11 +3,13 @@ spring:
   application:
     name: shop
   datasource:
-    url: ${DATABASE_ADDRESS}
+    url: ${DATABASE_ADDRESS} # with a socketTimeout
     hikari:
-      maximum-pool-size: 20
+      maximum-pool-size: 30
+      minimum-idle: 10
       connection-timeout: 3000
       validation-timeout: 1000
+  flyway.locations: classpath:db/migration,classpath:db/vendor/{vendor}
   jpa.open-in-view: false
 bowline:
   address: ${BROKER_ADDRESS}
@@ -19,8 +21,10 @@ bowline:
       dead-letters: orders.dead
   outbox:
     name: shop
+    keep-sent: 3d
   listeners:
     billing:
+      concurrency: 10
       gap-store: true
       retry: { attempts: 8, backoff: 1s, max-backoff: 30s }
 management:

@@ -73,7 +73,7 @@ final class Replica implements AutoCloseable {
         JavaCommand.of(Main.class, arguments.toArray(String[]::new)).maxHeap("256m");
     ProcessBuilder builder =
         new ProcessBuilder(command.toList(log.resolveSibling(log.getFileName() + ".arguments")));
-    builder.environment().put("DATABASE_ADDRESS", database);
+    builder.environment().putAll(Manual.databaseVariables(database));
     builder.environment().put("BROKER_ADDRESS", broker);
     builder.environment().put("OPERATOR_PASSWORD", OPERATOR_PASSWORD);
     process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
