@@ -23,6 +23,7 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
+import io.bowline.gap.engine.CommitsLost;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
@@ -121,6 +122,7 @@ public final class ReceiveEngine
             parts.machine().clock(),
             parts.threads(),
             parts.meters().gapMeters());
+    parts.meters().registerStoreUnreachableGauge(gaps::isSaveFailing);
   }
 
   /**
@@ -276,7 +278,8 @@ public final class ReceiveEngine
       if (hasWorked(loop)) {
         rejoinAttempts = 0;
       }
-      if (shouldLog(broken)) {
+      // Lost commits are logged where they are found, which may be while the consumer closes.
+      if (!(broken instanceof CommitsLost) && shouldLog(broken)) {
         LevelLog.log(
             log,
             broken instanceof Error ? Level.ERROR : Level.WARN,

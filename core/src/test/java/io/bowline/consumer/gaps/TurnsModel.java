@@ -3,6 +3,7 @@ package io.bowline.consumer.gaps;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.consumer.engine.gap.ConfirmedSaveHistory;
 import io.bowline.consumer.engine.gap.GapProgressSaver;
 import io.bowline.consumer.engine.gap.RotatingLaneGapTracker;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
@@ -65,7 +66,8 @@ final class TurnsModel {
   private final class Member {
     final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
     final GapProgressSaver claims =
-        new GapProgressSaver(store, "orders", "billing", clock, () -> false);
+        new GapProgressSaver(
+            store, "orders", "billing", clock, () -> false, new ConfirmedSaveHistory());
     final GapDetector detector = new GapDetector("orders", "billing", GRACE, claims);
     final RotatingLaneGapTracker turns =
         new RotatingLaneGapTracker(new InTurns(), detector, claims, held);

@@ -8,6 +8,9 @@ import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.ChainRetentionPolicy;
+import io.bowline.gap.engine.CommitsLost;
+import io.bowline.gap.engine.ConfirmedSave;
+import io.bowline.gap.engine.VerifyingGapStore;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RequiredTable;
@@ -28,20 +31,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores which sequence numbers of each chain a group has completed, in the tables {@code
  * bowline_gap_lane} and {@code bowline_gap_chain} ({@link JdbcSchema}). It keeps all chains of a
  * lane that have missing numbers, and about {@value #MAX_CHAINS_OF_LANE} others. A save of up to
- * 512 lanes is one transaction of two round trips and a commit. Thread-safe.
+ * 512 lanes is one transaction of two round trips and a commit. A consumer adds one more, to notice
+ * if the database has lost commits. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if a table is missing,
  * an IllegalStateException names the statements to run. A statement may take 5 s. The data source
  * itself limits how long getting a connection takes; set it to a few seconds, since the consumer
  * waits for it.
  */
-@SuppressWarnings("exports") // the placement store is for Bowline's own modules
-public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Source {
+@SuppressWarnings(
+    "exports") // the placement store and the verified save are for Bowline's own modules
+public final class JdbcGapStore
+    implements GapStore, VerifyingGapStore, AtRisk, PlacementStore.Source {
   /**
    * How many chains of a lane are kept when old ones are deleted, besides those with missing
    * numbers.
@@ -64,8 +71,9 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
    */
   private static final int MAX_LANES_PER_SAVE = 512;
 
-  private static final String LOCK_LANE =
-      "select claim from " + LANE_TABLE + " where lane_key = ? for update";
+  private static final String SELECT_CLAIM_NUMBER =
+      "select claim from " + LANE_TABLE + " where lane_key = ?";
+  private static final String LOCK_LANE = SELECT_CLAIM_NUMBER + " for update";
   private static final String LOCK_LANES =
       "select lane_key, claim from "
           + LANE_TABLE
@@ -82,6 +90,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
       "select chain_key from " + CHAIN_TABLE + " where lane_key = ?";
   private static final String SELECT_CHAINS_BY_KEY =
       "select state from " + CHAIN_TABLE + " where lane_key = ? and chain_key in (%s)";
+  private static final String SELECT_CHAIN = SELECT_CHAINS_BY_KEY.formatted("?");
   private static final String DELETE_CHAINS =
       "delete from " + CHAIN_TABLE + " where lane_key = ? and chain_key in (%s)";
   private static final String SELECT_CHAINS_OF_GROUP =
@@ -147,15 +156,16 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
 
   @Override
   public Optional<ChainState> find(Gap.Chain chain) {
-    byte[] lane = laneKey(new GroupLane(chain.topic(), chain.group(), chain.lane()));
+    GroupLane lane = new GroupLane(chain.topic(), chain.group(), chain.lane());
     return transactions.run(
         "Reading " + chain,
-        transaction ->
-            transaction.queryFirst(
-                SELECT_CHAINS_BY_KEY.formatted("?"),
-                JdbcGapStore::readChainState,
-                lane,
-                chainKey(chain.source(), chain.epoch())));
+        transaction -> readChain(transaction, lane, chain.source(), chain.epoch()));
+  }
+
+  private static Optional<ChainState> readChain(
+      Transaction transaction, GroupLane lane, String source, long epoch) throws SQLException {
+    return transaction.queryFirst(
+        SELECT_CHAIN, JdbcGapStore::readChainState, laneKey(lane), chainKey(source, epoch));
   }
 
   @Override
@@ -293,13 +303,49 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
 
   @Override
   public Set<GroupLane> saveAll(List<Change> changes) {
+    return saveInParts(changes, null, false);
+  }
+
+  /**
+   * Saves as {@link #saveAll} does, unless the database has lost commits.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public Set<GroupLane> verifyAndSaveAll(@Nullable ConfirmedSave earlier, List<Change> changes) {
+    return saveInParts(changes, earlier, true);
+  }
+
+  private Set<GroupLane> saveInParts(
+      List<Change> changes, @Nullable ConfirmedSave earlier, boolean verifiesClaims) {
     Set<GroupLane> refused = new HashSet<>();
-    for (List<Change> some : SqlInClause.partition(changes, MAX_LANES_PER_SAVE)) {
+    List<List<Change>> parts = SqlInClause.partition(changes, MAX_LANES_PER_SAVE);
+    for (int i = 0; i < parts.size(); i++) {
+      List<Change> some = parts.get(i);
+      ConfirmedSave toVerify = i == 0 ? earlier : null;
       String what = "Saving " + some.get(0).claim().lane() + (some.size() > 1 ? " and others" : "");
       refused.addAll(
-          transactions.run(what, transaction -> saveAndReturnRefusedLanes(transaction, some)));
+          transactions.run(
+              what,
+              transaction -> {
+                if (toVerify != null) {
+                  requireNotLost(transaction, toVerify);
+                }
+                return saveAndReturnRefusedLanes(transaction, some, verifiesClaims);
+              }));
     }
     return refused;
+  }
+
+  private static void requireNotLost(Transaction transaction, ConfirmedSave save)
+      throws SQLException {
+    GroupLane lane = save.claim().lane();
+    Optional<ChainState> stored =
+        readChain(transaction, lane, save.chain().source(), save.chain().epoch());
+    if (!save.isContainedIn(stored.orElse(null))) {
+      save.throwIfLost(transaction.queryLong(SELECT_CLAIM_NUMBER, laneKey(lane)));
+    }
   }
 
   /**
@@ -307,7 +353,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
    * taken over by another claim.
    */
   private static Set<GroupLane> saveAndReturnRefusedLanes(
-      Transaction transaction, List<Change> changes) throws SQLException {
+      Transaction transaction, List<Change> changes, boolean verifiesClaims) throws SQLException {
     List<byte[]> keys = changes.stream().map(change -> laneKey(change.claim().lane())).toList();
     Map<ByteBuffer, Long> claims = new HashMap<>();
     SqlInClause.queryInParts(
@@ -318,7 +364,11 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     for (int i = 0; i < keys.size(); i++) {
       byte[] key = keys.get(i);
       Change change = changes.get(i);
-      if (claims.getOrDefault(ByteBuffer.wrap(key), 0L) != change.claim().number()) {
+      long storedClaim = claims.getOrDefault(ByteBuffer.wrap(key), 0L);
+      if (verifiesClaims) {
+        CommitsLost.throwIfClaimLost(change.claim(), storedClaim);
+      }
+      if (storedClaim != change.claim().number()) {
         refused.add(change.claim().lane());
         continue;
       }

@@ -23,6 +23,9 @@ import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.ChainRetentionPolicy;
+import io.bowline.gap.engine.CommitsLost;
+import io.bowline.gap.engine.ConfirmedSave;
+import io.bowline.gap.engine.VerifyingGapStore;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import io.bowline.mongodb.engine.move.MongoBrokerPlacementStore;
@@ -39,6 +42,7 @@ import java.util.stream.Collectors;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.bson.types.Binary;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores which numbers a group has completed, in the collections {@code bowline_gap_lane} and
@@ -48,7 +52,7 @@ import org.bson.types.Binary;
  * if MongoDB fails, and an IllegalStateException if the server is standalone or {@link MongoSchema}
  * has not run. Thread-safe.
  */
-public final class MongoGapStore implements GapStore, PlacementStore.Source {
+public final class MongoGapStore implements GapStore, VerifyingGapStore, PlacementStore.Source {
   private final MongoStoreDatabase mongo;
   private final MongoCollection<Document> lanes;
   private final MongoCollection<Document> chains;
@@ -206,6 +210,49 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
         : mongo.runTransaction(
             "Saving " + changes.get(0).claim().lane(),
             session -> saveAndReturnRefusedLanes(session, changes));
+  }
+
+  /**
+   * Saves as {@link #saveAll} does, unless the database has lost commits.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public Set<GroupLane> verifyAndSaveAll(@Nullable ConfirmedSave earlier, List<Change> changes) {
+    if (changes.isEmpty()) {
+      return Set.of();
+    }
+    return mongo.runTransaction(
+        "Saving " + changes.get(0).claim().lane(),
+        session -> {
+          if (earlier != null) {
+            requireNotLost(session, earlier);
+          }
+          Set<GroupLane> refused = saveAndReturnRefusedLanes(session, changes);
+          for (Change change : changes) {
+            Claim claim = change.claim();
+            if (refused.contains(claim.lane())) {
+              CommitsLost.throwIfClaimLost(claim, readClaimNumber(session, claim.lane()));
+            }
+          }
+          return refused;
+        });
+  }
+
+  private void requireNotLost(ClientSession session, ConfirmedSave save) {
+    GroupLane lane = save.claim().lane();
+    Binary id = chainId(lane, save.chain().source(), save.chain().epoch());
+    Document stored = chains.find(session, eq(id)).first();
+    if (!save.isContainedIn(stored == null ? null : decodeState(stored))) {
+      save.throwIfLost(readClaimNumber(session, lane));
+    }
+  }
+
+  /** The number of a lane's latest claim; 0 if the lane is unknown. */
+  private long readClaimNumber(ClientSession session, GroupLane lane) {
+    Document stored = lanes.find(session, eq(laneId(lane))).first();
+    return stored == null ? 0 : stored.getLong("claim");
   }
 
   private Set<GroupLane> saveAndReturnRefusedLanes(ClientSession session, List<Change> changes) {

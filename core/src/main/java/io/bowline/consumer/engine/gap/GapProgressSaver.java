@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import io.bowline.engine.CauseChain;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
@@ -8,6 +9,9 @@ import io.bowline.gap.GapStore;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.gap.engine.ChainStateLoader;
+import io.bowline.gap.engine.CommitsLost;
+import io.bowline.gap.engine.ConfirmedSave;
+import io.bowline.gap.engine.VerifyingGapStore;
 import io.bowline.machine.Machine;
 import io.bowline.message.Stamp;
 import io.bowline.retry.SteadyClock;
@@ -17,6 +21,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -59,6 +64,7 @@ public final class GapProgressSaver implements ChainStateLoader {
   private final String group;
   private final SteadyClock clock;
   private final BooleanSupplier storeIsUnresponsive;
+  private final ConfirmedSaveHistory history;
   private final Map<Integer, Claim> claimsByLane = new HashMap<>();
   private final Map<Integer, List<ChainState>> unsavedChainsByLane = new HashMap<>();
   private final Set<Integer> lanesClaimedByOthers = new HashSet<>();
@@ -80,6 +86,9 @@ public final class GapProgressSaver implements ChainStateLoader {
   private long saveFailedAtNanos;
   private boolean lastSaveFailed;
 
+  /** Once this is set, nothing is saved: the state in memory is ahead of the database's. */
+  private @Nullable CommitsLost commitsLost;
+
   /** The lane of the last request to the store for a single lane, if that request has thrown. */
   @Nullable Integer laneOfFailedRequest;
 
@@ -89,13 +98,16 @@ public final class GapProgressSaver implements ChainStateLoader {
    * @param storeIsUnresponsive whether the store has not answered its last probe. After a failed
    *     save the store is not called meanwhile, since each call could block the polling thread for
    *     a connection timeout
+   * @param history outlasts the subscription
    */
   public GapProgressSaver(
       GapStore store,
       String topic,
       String group,
       SteadyClock clock,
-      BooleanSupplier storeIsUnresponsive) {
+      BooleanSupplier storeIsUnresponsive,
+      ConfirmedSaveHistory history) {
+    this.history = history;
     this.storeIsUnresponsive = storeIsUnresponsive;
     this.store = store;
     this.topic = topic;
@@ -164,7 +176,43 @@ public final class GapProgressSaver implements ChainStateLoader {
         lane, new Claim(claim.lane(), claim.number(), List.of()));
     unsavedChainsByLane.remove(lane);
     lanesClaimedByOthers.remove(lane);
+    if (store instanceof VerifyingGapStore && commitsLost == null) {
+      try {
+        history.recordClaim(claim);
+      } catch (CommitsLost lost) {
+        stopSaving(lost);
+      }
+    }
     return claim;
+  }
+
+  private void stopSaving(CommitsLost lost) {
+    commitsLost = lost;
+    history.clear();
+    log.warn(
+        "The database of the gap store of group {} of {} has lost commits, as after a restore or a"
+            + " failover to a replica that was behind: {}. Effects in that database may be gone"
+            + " too. The consumer joins its group again, and reports the affected messages of a"
+            + " lane as missing when the lane's next message arrives. See"
+            + " docs/operation/database-failures.md",
+        group,
+        topic,
+        lost.getMessage());
+  }
+
+  /**
+   * Throws if the database has lost commits. The consumer must then drop its messages and join its
+   * group again, which loads what the database still has.
+   */
+  void throwIfCommitsLost() {
+    if (commitsLost != null) {
+      throw commitsLost;
+    }
+  }
+
+  /** Whether changes wait because the store has failed to save them. */
+  boolean isSaveFailing() {
+    return lastSaveFailed && !unsavedChainsByLane.isEmpty();
   }
 
   @Override
@@ -217,6 +265,9 @@ public final class GapProgressSaver implements ChainStateLoader {
   /** Saves all changed chains, and returns whether nothing is left unsaved. */
   public boolean trySaveAllLanes() {
     awaitBackgroundSave();
+    if (commitsLost != null) {
+      return false;
+    }
     if (lastSaveFailed
         && (clock.nanos() - saveFailedAtNanos < SAVE_RETRY_DELAY_NANOS
             || storeIsUnresponsive.getAsBoolean())) {
@@ -225,8 +276,8 @@ public final class GapProgressSaver implements ChainStateLoader {
     if (unsavedChainsByLane.isEmpty()) {
       return lanesClaimedByOthers.isEmpty();
     }
-    applySaveResult(() -> saveAll(collectUnsavedChanges()));
-    return !lastSaveFailed && lanesClaimedByOthers.isEmpty();
+    applySaveResult(() -> saveAll(findLastSave(), collectUnsavedChanges()));
+    return !lastSaveFailed && commitsLost == null && lanesClaimedByOthers.isEmpty();
   }
 
   /**
@@ -234,12 +285,16 @@ public final class GapProgressSaver implements ChainStateLoader {
    * failed; whether it did. The next {@link #trySaveAllLanes} returns the result.
    */
   boolean saveInBackground(Machine machine, Executor thread) {
-    if (lastSaveFailed || unsavedChainsByLane.isEmpty() || !lanesClaimedByOthers.isEmpty()) {
+    if (lastSaveFailed
+        || commitsLost != null
+        || unsavedChainsByLane.isEmpty()
+        || !lanesClaimedByOthers.isEmpty()) {
       return false;
     }
     List<GapStore.Change> changes = collectUnsavedChanges();
+    ConfirmedSave earlier = findLastSave();
     CompletableFuture<SaveResult> result =
-        CompletableFuture.supplyAsync(() -> saveAll(changes), thread);
+        CompletableFuture.supplyAsync(() -> saveAll(earlier, changes), thread);
     runningSave = result;
     backgroundSaveAwaiter = () -> machine.join(result);
     return true;
@@ -263,7 +318,12 @@ public final class GapProgressSaver implements ChainStateLoader {
       SaveResult saved = call.get();
       saved.refusedLanes.forEach(lane -> lanesClaimedByOthers.add(lane.lane()));
       unsavedChainsByLane.keySet().retainAll(lanesClaimedByOthers);
-      saved.changes.forEach(change -> deleteOldChainsIfDue(change.claim()));
+      for (GapStore.Change change : saved.changes) {
+        if (!saved.refusedLanes.contains(change.claim().lane())) {
+          history.recordSave(change);
+        }
+        deleteOldChainsIfDue(change.claim());
+      }
       nextSaveNanos =
           saved.endNanos
               + Math.min(
@@ -271,6 +331,11 @@ public final class GapProgressSaver implements ChainStateLoader {
                   PAUSE_TO_SAVE_TIME_RATIO * (saved.endNanos - saved.startNanos));
       lastSaveFailed = false;
     } catch (RuntimeException failure) {
+      Optional<CommitsLost> lost = CauseChain.find(failure, CommitsLost.class);
+      if (lost.isPresent()) {
+        stopSaving(lost.get());
+        return;
+      }
       lastSaveFailed = true;
       saveFailedAtNanos = clock.nanos();
       throttledLog.warn(
@@ -295,10 +360,17 @@ public final class GapProgressSaver implements ChainStateLoader {
   }
 
   /** Writes the changes to the store. It changes no field, so any thread may call it. */
-  private SaveResult saveAll(List<GapStore.Change> changes) {
+  private SaveResult saveAll(@Nullable ConfirmedSave earlier, List<GapStore.Change> changes) {
     long began = clock.nanos();
-    Set<GroupLane> ofOthers = store.saveAll(changes);
+    Set<GroupLane> ofOthers =
+        store instanceof VerifyingGapStore verifying
+            ? verifying.verifyAndSaveAll(earlier, changes)
+            : store.saveAll(changes);
     return new SaveResult(changes, ofOthers, began, clock.nanos());
+  }
+
+  private @Nullable ConfirmedSave findLastSave() {
+    return history.findLastSave(claimsByLane.keySet());
   }
 
   private void deleteOldChainsIfDue(Claim claim) {
@@ -308,6 +380,7 @@ public final class GapProgressSaver implements ChainStateLoader {
     }
     newChainCountByLane.remove(lane);
     lanesWithManyChains.add(lane);
+    history.forgetSaves(lane);
     try {
       store.trim(claim);
     } catch (RuntimeException failure) {
@@ -327,7 +400,7 @@ public final class GapProgressSaver implements ChainStateLoader {
   }
 
   /**
-   * Saves a lane; false if another member has claimed it.
+   * Saves a lane; false if another member has claimed it, or the database has lost commits.
    *
    * @throws RuntimeException if the store fails
    */
@@ -335,12 +408,25 @@ public final class GapProgressSaver implements ChainStateLoader {
     Claim claim = claimsByLane.get(lane);
     List<ChainState> chains = unsavedChainsByLane.get(lane);
     beginLaneRequest(lane);
-    boolean saved = claim == null || chains == null || store.save(claim, chains);
+    boolean saved = claim == null || chains == null || trySave(new GapStore.Change(claim, chains));
     laneOfFailedRequest = null;
     if (saved) {
       unsavedChainsByLane.remove(lane);
     }
     return saved;
+  }
+
+  private boolean trySave(GapStore.Change change) {
+    try {
+      if (commitsLost != null || !saveAll(findLastSave(), List.of(change)).refusedLanes.isEmpty()) {
+        return false;
+      }
+    } catch (CommitsLost lost) {
+      stopSaving(lost);
+      return false;
+    }
+    history.recordSave(change);
+    return true;
   }
 
   /** Whether no other member has claimed the lane since; also true if the store does not answer. */

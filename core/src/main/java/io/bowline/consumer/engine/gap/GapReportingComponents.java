@@ -12,6 +12,8 @@ public final class GapReportingComponents {
   final OpenGapView view;
   final GapReporter reporter;
   final BrokerLossTracker losses;
+  final ConfirmedSaveHistory confirmedSaves = new ConfirmedSaveHistory();
+  volatile boolean isSaveFailing;
 
   public GapReportingComponents(
       GapSettings settings, SteadyClock clock, HandlerThreadPool threads, GapMeters meters) {
@@ -27,6 +29,11 @@ public final class GapReportingComponents {
   /** The open gaps, for any thread. */
   public OpenGapView view() {
     return view;
+  }
+
+  /** Whether nothing is acknowledged because the gap store fails to save; for any thread. */
+  public boolean isSaveFailing() {
+    return isSaveFailing;
   }
 
   /**

@@ -55,6 +55,7 @@ public final class GapTracker {
   /** How often the store is asked for dismissals while a gap is open: every 10 s. */
   private static final long DISMISSAL_CHECK_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
+  private final GapReportingComponents consumerGaps;
   private final GapSettings settings;
   private final SteadyClock clock;
   private final Machine machine;
@@ -105,6 +106,7 @@ public final class GapTracker {
             1,
             Threads.daemonFactory("bowline-gaps-" + gaps.settings.group()),
             (save, closed) -> save.run());
+    this.consumerGaps = gaps;
     this.settings = gaps.settings;
     this.clock = gaps.clock;
     this.view = gaps.view;
@@ -119,7 +121,12 @@ public final class GapTracker {
         store == null
             ? null
             : new GapProgressSaver(
-                store, settings.topic(), settings.group(), clock, storeIsUnresponsive);
+                store,
+                settings.topic(),
+                settings.group(),
+                clock,
+                storeIsUnresponsive,
+                gaps.confirmedSaves);
   }
 
   /** Starts to detect gaps, as far as the subscription allows that. */
@@ -287,9 +294,13 @@ public final class GapTracker {
    * Reports gaps, and changes of reported ones.
    *
    * @throws IllegalStateException if another member has claimed a lane that the broker still
-   *     assigns to this one: the consumer must join the group again
+   *     assigns to this one, or the store has lost commits: the consumer must join the group again
    */
   public void reportGaps() {
+    if (progressSaver != null) {
+      progressSaver.throwIfCommitsLost();
+      consumerGaps.isSaveFailing = progressSaver.isSaveFailing();
+    }
     failIfLaneClaimedByOthers();
     losses.syncIfDue();
     if (detectsGaps
@@ -530,6 +541,7 @@ public final class GapTracker {
   /** Stops tracking, because the subscription has given up all its lanes. */
   public void stopTracking() {
     saveExecutor.shutdown();
+    consumerGaps.isSaveFailing = false;
     detectsGaps = false;
     delayedLossReporter.publishLossesOf(lane -> true);
     unsavedDismissals.forEach(one -> one.request.complete(Dismissal.NOT_HELD));
