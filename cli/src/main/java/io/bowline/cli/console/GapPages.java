@@ -10,6 +10,7 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapResendHistory;
+import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.jdbc.Resent;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -301,7 +302,10 @@ final class GapPages {
     }
     if (!result.missing().isEmpty()) {
       warnings.add(
-          "The outbox has not kept the numbers " + LogSafeText.formatList(result.missing()));
+          "The outbox has not kept the numbers "
+              + LogSafeText.formatList(result.missing())
+              + ". "
+              + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
     }
     return warnings;
   }

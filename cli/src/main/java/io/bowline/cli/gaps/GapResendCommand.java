@@ -15,6 +15,7 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapResendHistory;
+import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.Resent;
 import io.bowline.producer.Outcome;
@@ -176,7 +177,9 @@ public final class GapResendCommand extends GapCommand {
                 changeOptions.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
                 resent >= lost
                     ? "Whether they include all lost ones cannot be known"
-                    : "More were lost: they were sent at another time, or are not kept"));
+                    : "More were lost: they were sent at another time, or are not kept. Try an"
+                        + " earlier --since. If that finds no more, the others cannot be resent. "
+                        + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE));
   }
 
   private List<String> findProcessedIds(Gap gap, List<String> ids) {
@@ -200,7 +203,15 @@ public final class GapResendCommand extends GapCommand {
                 changeOptions.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
                 Plural.of(result.waiting().size(), "still waits", "still wait"));
     boolean complete = result.missing().isEmpty();
-    return new Outcome(complete, complete ? detail : detail + "; not kept: " + result.missing());
+    return new Outcome(
+        complete,
+        complete
+            ? detail
+            : detail
+                + "; not kept: "
+                + result.missing()
+                + ". Those cannot be resent. "
+                + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
   }
 
   private String sourceOf(Gap gap) {

@@ -185,6 +185,24 @@ final class RepairCommandsTest {
   }
 
   @Test
+  void aResendSaysWhatToDoAboutMessagesThatAreNoLongerKept() throws Exception {
+    Message message = Message.to("beans").key("user-7").text("1");
+    outbox.inTransaction(connection -> outbox.append(connection, Collections.nCopies(5, message)));
+    outbox.beat("relay", LEASE);
+    assertEquals(5, relay().size());
+    Stores.miss(gaps, "beans", "service", true, 6);
+
+    Result partly =
+        run("gap resend", "beans service --all --outbox trades --key-sequences trade-service");
+
+    assertEquals(ExitStatus.PROBLEMS_FOUND, partly.status());
+    assertEquals(2, relay().size());
+    assertTrue(
+        partly.out().matches("(?s).*not kept: .*user-7.*apply the missing effects by hand.*"),
+        partly::toString);
+  }
+
+  @Test
   void aGapWithoutKeysIsResentByTimeExceptWhatTheInboxHas() throws Exception {
     Message order = Message.to("beans").key("user-7").text("1");
     List<Message> all = new ArrayList<>(Stream.of("done", "a", "b", "c").map(order::id).toList());
@@ -205,6 +223,7 @@ final class RepairCommandsTest {
     assertTrue(
         early.status() == ExitStatus.PROBLEMS_FOUND && early.out().contains("More were lost"),
         early::toString);
+    assertTrue(early.out().contains("apply the missing effects by hand"), early::toString);
     assertEquals(
         ExitStatus.PROBLEMS_FOUND, run("gap resend", resend + "-typo --since 1h").status());
     assertEquals(ExitStatus.WRONG_USAGE, run("gap resend", resend + " --until 1h").status());
@@ -230,6 +249,7 @@ final class RepairCommandsTest {
     Result refused = run("gap resend", "beans service --all --outbox trades " + option);
     assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status());
     assertTrue(refused.out().contains("has kept no sent messages"), refused::toString);
+    assertTrue(refused.out().contains("apply the missing effects by hand"), refused::toString);
     assertFalse(refused.out().contains("--since"), refused::toString);
   }
 

@@ -25,6 +25,12 @@ import java.util.function.Predicate;
  * them while it has an open gap.
  */
 public final class GapStoreAdmin {
+  /** What an operator can do about lost messages that no outbox has kept. */
+  public static final String UNKEPT_MESSAGES_ADVICE =
+      "Compare the sender's data with the receiver's, apply the missing effects by hand, and then"
+          + " dismiss the gap. Messages that are sent anew have new ids, so the other groups of the"
+          + " topic would process them twice";
+
   /** Precedes the name of the group, to form the name under which dismissals are stored. */
   private static final String GROUP_PREFIX = "bowline-dismissed:";
 

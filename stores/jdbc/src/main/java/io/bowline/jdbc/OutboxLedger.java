@@ -6,6 +6,7 @@ import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
+import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.SentLaneNumberRows;
 import io.bowline.jdbc.engine.outbox.SentMessageRows;
@@ -167,8 +168,8 @@ public final class OutboxLedger {
       throw cannotResendError(
           gap,
           "the outbox has kept no sent messages. Relays keep them only with keepSent"
-              + " (bowline.outbox.keep-sent), and only for that time. Let the sender append the"
-              + " lost messages again from its own data, and then dismiss the gap");
+              + " (bowline.outbox.keep-sent), and only for that time. "
+              + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
     }
   }
 
