@@ -21,6 +21,8 @@ public final class HandlerCallContext {
 
     void recordHandlerSkipped();
 
+    void recordDatabaseFailure(String description);
+
     void warnOfSeparateTransaction(String outbox, boolean joinsManagedTransaction, String remedy);
 
     @Nullable Class<?> fatalClassOf(Throwable failure);
@@ -61,6 +63,19 @@ public final class HandlerCallContext {
     CallingConsumer consumer = CURRENT_CONSUMER.get();
     if (consumer != null) {
       consumer.recordHandlerSkipped();
+    }
+  }
+
+  /**
+   * Records that an inbox or version guard postpones this call because its database fails, so that
+   * health and the alerts name the database and not the handler.
+   *
+   * @param description the failure's class and codes; health shows it, so it has no other text
+   */
+  public static void recordDatabaseFailure(String description) {
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    if (consumer != null) {
+      consumer.recordDatabaseFailure(description);
     }
   }
 

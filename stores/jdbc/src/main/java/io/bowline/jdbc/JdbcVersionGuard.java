@@ -204,6 +204,7 @@ public final class JdbcVersionGuard {
             return true;
           });
     } catch (JdbcStoreException unrecorded) {
+      transactionRunner.reportRecordingFailure(unrecorded);
       unrecorded.addSuppressed(failure);
       throw new Postponed(DESCRIPTION_IN_ERRORS + ": " + unrecorded.getMessage(), unrecorded);
     } finally {

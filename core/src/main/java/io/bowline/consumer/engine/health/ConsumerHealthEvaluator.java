@@ -293,6 +293,15 @@ final class ConsumerHealthEvaluator {
   private static void addCallFailureReasons(
       HealthSnapshot.RecentCalls calls, long nowNanos, List<String> degradedReasons) {
     BlockReason postponed = calls.postponement();
+    if (postponed != null && calls.failedStore() != null && calls.consecutiveFailures() > 0) {
+      degradedReasons.add(
+          "%s has been failing for %s by %s. Messages wait for it, and no attempt is spent; the log has the reason"
+              .formatted(
+                  calls.failedStore(),
+                  formatDuration(nowNanos - postponed.sinceNanos()),
+                  calls.lastFailureClass()));
+      return;
+    }
     if (postponed != null) {
       degradedReasons.add(
           "its handler has been postponing messages for "

@@ -48,6 +48,12 @@ public final class ConsumerHealthMonitor {
   private static final int MAX_REMEMBERED_LANE_LOSSES = 100;
   private static final int MAX_FAILURE_CHARS = 500;
 
+  /**
+   * How long a store's failure counts if its messages wait in the retry store. Another member may
+   * finish them, so no call here need end the report.
+   */
+  private static final long STORED_FAILURE_MEMORY_NANOS = Duration.ofMinutes(1).toNanos();
+
   private final String consumerName;
   private final long checkIntervalNanos;
   private final long stuckAfterNanos;
@@ -60,7 +66,7 @@ public final class ConsumerHealthMonitor {
   /** Messages of parked keys that were dead-lettered since the last successful call. */
   private final AtomicInteger consecutiveParkedKeyMessages = new AtomicInteger();
 
-  private volatile LastFailure lastFailure = new LastFailure("", null);
+  private volatile LastFailure lastFailure = new LastFailure("", null, 0);
   private volatile @Nullable Postponement postponement;
   private final StuckMessageScanner messageScan = new StuckMessageScanner();
   private Supplier<List<InFlightMessage>> runningRetryStoreMessages = List::of;
@@ -101,7 +107,8 @@ public final class ConsumerHealthMonitor {
   /** The status at the last {@link #checkAndLogHealth}, which alone writes it. */
   private Status lastStatus = Status.UP;
 
-  private record LastFailure(String failureClassName, @Nullable String failedStoreName) {}
+  private record LastFailure(
+      String failureClassName, @Nullable String failedStoreName, long atNanos) {}
 
   /**
    * Creates the monitor of one consumer.
@@ -176,22 +183,35 @@ public final class ConsumerHealthMonitor {
         consecutiveParkedKeyMessages.set(0);
       }
     } else if (call.firstMessage.lane.isOpen() && !(failure instanceof ClaimBusy)) {
-      String store = failure instanceof Deferral deferral ? deferral.failedStoreName() : null;
-      Throwable cause = store == null ? null : failure.getCause();
-      String type = failure.getClass().getName();
-      lastFailure =
-          new LastFailure(
-              cause == null ? type : cause.getClass().getName() + " (" + type + ")", store);
+      lastFailure = toLastFailure(call, failure);
       postponement = failure instanceof Postponed later ? toPostponement(later) : null;
       consecutiveFailures.incrementAndGet();
     }
   }
 
-  /** Whether messages wait because the last call could not use its dedupe or attempt store. */
+  private LastFailure toLastFailure(HandlerInvocation call, Throwable failure) {
+    long now = nanoClock.getAsLong();
+    if (call.databaseFailure != null && failure instanceof Postponed) {
+      return new LastFailure(call.databaseFailure, "its database", now);
+    }
+    String store = failure instanceof Deferral deferral ? deferral.failedStoreName() : null;
+    Throwable cause = store == null ? null : failure.getCause();
+    String type = failure.getClass().getName();
+    return new LastFailure(
+        cause == null ? type : cause.getClass().getName() + " (" + type + ")", store, now);
+  }
+
+  /**
+   * Whether messages wait because the last call could not use its inbox, version guard, dedupe
+   * store or attempt store.
+   */
   public boolean isBlockedByStore() {
+    LastFailure latest = lastFailure;
     return consecutiveFailures.get() > 0
-        && lastFailure.failedStoreName != null
-        && heldMessageCount > 0;
+        && latest.failedStoreName != null
+        && (heldMessageCount > 0
+            || (hasRetryStoreMessages.getAsBoolean()
+                && nanoClock.getAsLong() - latest.atNanos < STORED_FAILURE_MEMORY_NANOS));
   }
 
   /** A message is dead-lettered without a call, since its key is parked. */

@@ -6,6 +6,7 @@ import io.bowline.message.Received;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One call of the handler, with one or more messages of one lane. The messages stay at the front of
@@ -24,6 +25,9 @@ public final class HandlerInvocation {
 
   /** Whether the handler was not needed, since the messages were duplicates or unwanted. */
   public boolean handlerSkipped;
+
+  /** How the database of the handler's inbox or version guard has failed; null if it has not. */
+  public @Nullable String databaseFailure;
 
   /** Whether the user's code gets its messages one at a time, in one transaction. */
   public boolean sharesTransaction;

@@ -304,6 +304,11 @@ public final class HandlerCompatibilityCheck {
       }
 
       @Override
+      public void recordDatabaseFailure(String description) {
+        call.databaseFailure = description;
+      }
+
+      @Override
       public void warnOfSeparateTransaction(
           String outbox, boolean joinsManagedTransaction, String remedy) {
         if (handlerDatabase != null

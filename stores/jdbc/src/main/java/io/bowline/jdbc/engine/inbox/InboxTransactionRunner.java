@@ -242,7 +242,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       switch (InboxFailureAction.of(failure.phase, failure.kind, attempt, sinceFirstAttempt)) {
         case REPEAT ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
-        case POSTPONE -> throw toPostponed(failure, attempt);
+        case POSTPONE -> throw reportAndCreatePostponed(failure, attempt);
         case THROW -> rethrow(failure.thrown);
       }
     }
@@ -342,10 +342,41 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     if (checkFailure.phase == TransactionPhase.HANDLER || recordStillLocked) {
       throw timeoutError;
     }
-    throw toPostponed(checkFailure, attempt + 1);
+    throw reportAndCreatePostponed(checkFailure, attempt + 1);
   }
 
-  private Postponed toPostponed(AttemptFailure failure, int attempt) {
+  /** Reports to the consumer why a transaction of its own could not record a message. */
+  public void reportRecordingFailure(Throwable thrown) {
+    reportUnlessContention(
+        classifyFailure(
+            TransactionPhase.BEFORE_HANDLER, thrown, transactions.cachedDatabaseInfo()));
+  }
+
+  /**
+   * Reports a failure of the database to the consumer. A conflict or a wait for a lock is none: it
+   * concerns one row, and an operator must look for the other transaction.
+   */
+  private static void reportUnlessContention(AttemptFailure failure) {
+    SQLException cause =
+        failure.observedFailure != null
+            ? failure.observedFailure
+            : SqlFailureClassifier.findSqlException(failure.thrown).orElse(null);
+    boolean waitedForLock =
+        failure.kind == DatabaseFailureKind.OTHER
+            && cause != null
+            && LockWaitTimeout.isCancelledStatement(cause);
+    if (failure.kind != DatabaseFailureKind.CONFLICT
+        && !waitedForLock
+        && !(failure.thrown instanceof Postponed)) {
+      HandlerCallContext.recordDatabaseFailure(
+          cause == null
+              ? failure.thrown.getClass().getName()
+              : SqlFailureClassifier.describeWithoutMessage(cause));
+    }
+  }
+
+  private Postponed reportAndCreatePostponed(AttemptFailure failure, int attempt) {
+    reportUnlessContention(failure);
     String problem =
         switch (failure.phase) {
           case CONNECT -> "the data source returned no connection";

@@ -84,6 +84,12 @@ public record LockWaitTimeout(String settingName, int seconds) {
     }
   }
 
+  /** Whether a statement was cancelled at its time limit. */
+  public static boolean isCancelledStatement(SQLException failure) {
+    return failure instanceof SQLTimeoutException
+        || CANCELLED_SQL_STATE.equals(failure.getSQLState());
+  }
+
   /**
    * Whether work that began at this time failed by the limit of a statement. Drivers report that in
    * too many ways, so the time decides.

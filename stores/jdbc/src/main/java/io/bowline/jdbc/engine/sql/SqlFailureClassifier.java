@@ -107,6 +107,13 @@ public final class SqlFailureClassifier {
     return CauseChain.find(failure, SQLException.class);
   }
 
+  /** Names a failure by its class and codes. Its message is left out, since it may quote data. */
+  public static String describeWithoutMessage(SQLException failure) {
+    return failure.getClass().getName()
+        + (failure.getSQLState() == null ? "" : ", SQL state " + failure.getSQLState())
+        + (failure.getErrorCode() == 0 ? "" : ", error code " + failure.getErrorCode());
+  }
+
   /**
    * Returns advice to append to the message of a failure that a database or driver setting causes;
    * empty for other failures.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.mongodb.engine.client;
 
+import com.mongodb.MongoBulkWriteException;
 import com.mongodb.MongoException;
 import com.mongodb.MongoNodeIsRecoveringException;
 import com.mongodb.MongoNotPrimaryException;
@@ -58,6 +59,19 @@ public final class MongoFailureClassifier {
    */
   public static Optional<MongoException> findServerAbort(Throwable failure) {
     return findMongoException(failure).filter(mongo -> mongo.getCode() == NO_SUCH_TRANSACTION_CODE);
+  }
+
+  /** Names a failure by its class and code. Its message is left out, since it may quote data. */
+  public static String describeWithoutMessage(Throwable failure) {
+    MongoException cause = findMongoException(failure).orElse(null);
+    if (cause == null) {
+      return failure.getClass().getName();
+    }
+    int code =
+        cause instanceof MongoBulkWriteException bulk && !bulk.getWriteErrors().isEmpty()
+            ? bulk.getWriteErrors().get(0).getCode()
+            : cause.getCode();
+    return cause.getClass().getName() + (code > 0 ? ", error code " + code : "");
   }
 
   /** Says why the server aborts a transaction, which its error does not. */

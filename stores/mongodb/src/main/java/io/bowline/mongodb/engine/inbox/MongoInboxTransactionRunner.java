@@ -125,6 +125,10 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
         }
         if (verdict != InboxFailureAction.REPEAT
             || !MongoTransactionRunner.backOffUnlessInterrupted(++conflicts)) {
+          if (!lost) {
+            HandlerCallContext.recordDatabaseFailure(
+                MongoFailureClassifier.describeWithoutMessage(failure));
+          }
           throw toPostponed(failure);
         }
         log.debug("{} is repeated", messages, failure);
