@@ -12,19 +12,26 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.OutboxWork;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.Warnings;
+import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
 import io.bowline.message.Message;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A message is not acknowledged if an application's transaction manager has not done its part. */
 final class FaultyTransactionsTest {
   private final InboxFixture fixture = new InboxFixture(TestDatabases.h2());
   private final IOException planned = new IOException("planned");
+
+  /** The connection of the running transaction, as a framework's other parts can reach it. */
+  private Connection unguarded;
 
   FaultyTransactionsTest() throws SQLException {}
 
@@ -45,6 +52,7 @@ final class FaultyTransactionsTest {
       }
       try (Connection connection = fixture.database.getConnection()) {
         connection.setAutoCommit(defect == Defect.BEGINS_NO_TRANSACTION);
+        unguarded = connection;
         boolean commit = defect != Defect.ROLLS_BACK_SILENTLY;
         try {
           work.in(connection);
@@ -89,6 +97,30 @@ final class FaultyTransactionsTest {
     assertEquals(0, fixture.remembered());
     handle(defect, fixture::deduct);
     assertEquals(1, fixture.effects("m1"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aFailedCallIsLoggedAsAnErrorIfSomebodyHasCommittedItsRow(boolean commits) throws Exception {
+    String id = "order-" + UUID.randomUUID();
+    InboxHandler failing =
+        (message, connection) -> {
+          if (commits) {
+            unguarded.commit();
+          }
+          throw planned;
+        };
+
+    try (Warnings errors = new Warnings(InboxTransactionRunner.class);
+        JdbcInbox inbox =
+            JdbcInbox.in(fixture.database, "billing").transactions(manager(Defect.NONE)).open()) {
+      assertSame(
+          planned,
+          assertThrows(
+              IOException.class, () -> inbox.handler(failing).handle(fixture.message(id))));
+
+      assertEquals(commits ? 1 : 0, errors.count("message " + id + " of key user-7 failed, but"));
+    }
   }
 
   @ParameterizedTest

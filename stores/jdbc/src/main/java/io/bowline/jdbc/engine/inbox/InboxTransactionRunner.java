@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.AtRisk;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Threads;
 import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
@@ -535,6 +536,9 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       return null;
     } catch (Throwable thrown) { // the manager may throw whatever a handler throws
       AttemptFailure failure = attempt.classifyThrown(thrown);
+      if (!transactionManager.isConformant() && failure.phase == TransactionPhase.HANDLER) {
+        attempt.logIfRecordedDespiteFailure();
+      }
       return attempt.handlerCall == null ? failure : attempt.handlerCall.withObservations(failure);
     }
   }
@@ -645,11 +649,45 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
           transactionManager, timeouts.networkTimeout(), this::requireMessagesRecorded);
     }
 
-    private void requireMessagesRecorded(Connection connection) throws SQLException {
+    private Optional<NoRollbackEvidence> recordExistenceCheck(Connection connection)
+        throws SQLException {
       Transaction transaction =
           new Transaction(connection, transactions.detectDialectAndCheckTables(connection));
-      Optional<NoRollbackEvidence> recordEvidence =
-          task.messageRecorder.recordExistenceCheck(transaction, newMessages);
+      return task.messageRecorder.recordExistenceCheck(transaction, newMessages);
+    }
+
+    /**
+     * Logs if the messages of a failed call are recorded after its rollback, since their retry is
+     * then skipped. It only logs, because another member may have processed them meanwhile.
+     */
+    void logIfRecordedDespiteFailure() {
+      try {
+        ManagedTransactionGuard.runInTransaction(
+            transactionManager, timeouts.networkTimeout(), this::logIfRecorded);
+      } catch (Exception unknown) {
+        log.debug("Whether {} was rolled back is not known", newMessages, unknown);
+      }
+    }
+
+    private void logIfRecorded(Connection connection) throws SQLException {
+      Optional<NoRollbackEvidence> recordEvidence = recordExistenceCheck(connection);
+      if (recordEvidence.isPresent() && recordEvidence.get().exists()) {
+        log.error(
+            "{}: the handler of {} failed, but the record is still there after the rollback, so a"
+                + " retry is skipped as a duplicate. Either another member has processed it"
+                + " meanwhile, or something has committed the transaction during the handler, such"
+                + " as a repository with a transaction manager of its own. The effect is then"
+                + " incomplete: check it. {} must begin the transaction that the handler's code"
+                + " joins{}",
+            descriptionInErrors,
+            LogSafeText.escape(describeMessages(newMessages)),
+            ManagedTransactionGuard.describeManager(transactionManager),
+            ManagedTransactionGuard.FAULTY_MANAGER_ADVICE);
+      }
+    }
+
+    private void requireMessagesRecorded(Connection connection) throws SQLException {
+      Optional<NoRollbackEvidence> recordEvidence = recordExistenceCheck(connection);
       if (recordEvidence.isPresent() && !recordEvidence.get().exists()) {
         throw new IllegalStateException(
             ("%s returned normally, but has not committed the changes of %s. The handler may have"
