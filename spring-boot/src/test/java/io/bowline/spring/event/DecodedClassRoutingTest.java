@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.event;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.consumer.Postponed;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.spring.Billing;
@@ -11,8 +13,11 @@ import io.bowline.spring.BowlineListener;
 import java.nio.BufferUnderflowException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.serialization.Deserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.serializer.ParseStringDeserializer;
 import org.springframework.util.ClassUtils;
@@ -165,6 +170,67 @@ public final class DecodedClassRoutingTest {
                 "bowline.listener.unknown-types=skip");
     billing.run(
         context -> assertEquals(List.of(new Placed()), billing.handle(Billing.order("placed"))));
+  }
+
+  /** Reads the class from a header, as Apicurio does. An empty body is a value with defaults. */
+  public static final class ByHeader implements Deserializer<Object> {
+    private final AtomicBoolean wasAway = new AtomicBoolean();
+
+    @Override
+    public Object deserialize(String topic, byte[] body) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Object deserialize(String topic, Headers headers, byte[] body) {
+      String schema = new String(headers.lastHeader("schema").value(), UTF_8);
+      if (schema.equals("late") && !wasAway.getAndSet(true)) {
+        throw new Postponed("the registry is away");
+      }
+      if (schema.equals("broken")) {
+        throw new IllegalStateException("no schema");
+      }
+      return ByBody.parse(schema.equals("late") ? "placed" : schema);
+    }
+  }
+
+  private static Billing serviceWithHeaders() {
+    return new Billing(Each.class).with("bowline.values.deserializer=" + ByHeader.class.getName());
+  }
+
+  private static Message empty(String schema) {
+    return Billing.order("").header("schema", schema);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "bowline.ported=false",
+        "bowline.ported=true",
+        "bowline.listener.unknown-types=skip"
+      })
+  void anEmptyBodyReachesTheMethodOfItsClassAlsoAfterAnOutage(String property) {
+    Billing billing = serviceWithHeaders().with(property, "bowline.ported-from=kafka");
+    billing.run(
+        context ->
+            assertEquals(
+                List.of(new Cancelled(), new Placed()),
+                billing.handle(empty("cancelled"), empty("late"))));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"skip, 0", "dead-letter, 3"})
+  void aTombstoneOrAnUnreadableEmptyBodyIsOfUnknownType(String unknownTypes, int deadLetters) {
+    Billing billing = serviceWithHeaders().with("bowline.listener.unknown-types=" + unknownTypes);
+    billing.run(
+        context -> {
+          assertEquals(
+              List.of(),
+              billing.handle(empty("garbage"), empty("broken"), empty("placed").withoutBody()));
+          assertThat(billing.deadLetters())
+              .hasSize(deadLetters)
+              .allMatch(reason -> reason.contains("there are handlers only for"));
+        });
   }
 
   @Test

@@ -41,7 +41,9 @@ record DecodedClassRouter(
   }
 
   private MethodInvoker chooseMethod(Received message) {
-    if (message.type().isPresent() || message.body().length == 0) {
+    // Protobuf writes no byte for a value whose fields all have their defaults.
+    boolean isEmpty = message.body().length == 0;
+    if (message.type().isPresent() || (isEmpty && !message.raw().hasBody())) {
       return methodsByType.of(message);
     }
     Class<?> decoded;
@@ -50,7 +52,8 @@ record DecodedClassRouter(
     } catch (Postponed outage) {
       throw outage;
     } catch (RuntimeException unreadable) {
-      if (countsAsUnknownType(unreadable)) {
+      // On a broker without tombstones, an empty body may be a delete marker.
+      if (isEmpty || countsAsUnknownType(unreadable)) {
         return methodsByType.of(message);
       }
       throw unreadable;
