@@ -23,6 +23,7 @@ import io.bowline.jdbc.engine.outbox.ScheduledMessageRows;
 import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.KeyCountScope;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
@@ -402,6 +403,9 @@ public final class JdbcOutbox extends RelayOperations {
       // The commit tracks the table: once for all appends, and where a read starts no snapshot.
       appender.append(transaction, deferral.get(), messages);
       return true;
+    }
+    if (settings.keySequenceSource() != null) {
+      KeyCountScope.counterOf(connection).countKeysOf(name, messages);
     }
     return writeAndTrackTargetTable(
         transaction,

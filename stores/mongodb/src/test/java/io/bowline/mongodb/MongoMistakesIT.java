@@ -11,6 +11,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.mongodb.MongoClientSettings;
 import com.mongodb.MongoException;
+import com.mongodb.TransactionOptions;
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
@@ -25,6 +28,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.bson.BsonReader;
 import org.bson.BsonWriter;
 import org.bson.Document;
@@ -61,6 +65,41 @@ final class MongoMistakesIT {
     database.drop();
     append(Message.to("orders"));
     assertEquals(1, outbox.pending().rows());
+  }
+
+  /** The large lists lose a conflict at their first key, so that the server need not write them. */
+  @Test
+  void aTransactionOfManyKeysIsReportedButNotASessionThatCommitsInParts() {
+    MongoOutbox numbered = MongoOutbox.in(TestDatabase.client(), name, name).keySequences("shop");
+    List<Message> most =
+        IntStream.range(0, 10_000).mapToObj(key -> Message.to("orders").key("c" + key)).toList();
+    Message oneMore = Message.to("orders").key("anna");
+    Logger log = (Logger) LoggerFactory.getLogger("io.bowline.warnings.large-transaction");
+    ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    logged.start();
+    log.addAppender(logged);
+    try (ClientSession holder = TestDatabase.client().startSession();
+        ClientSession job = TestDatabase.client().startSession()) {
+      TransactionOptions majority =
+          TransactionOptions.builder().writeConcern(WriteConcern.MAJORITY).build();
+      holder.startTransaction(majority);
+      numbered.append(holder, most.get(0));
+
+      job.startTransaction(majority);
+      numbered.append(job, oneMore);
+      job.commitTransaction();
+      job.startTransaction(majority);
+      assertThrows(MongoException.class, () -> numbered.append(job, most));
+      job.abortTransaction();
+      assertEquals(List.of(), logged.list);
+
+      job.startTransaction(majority);
+      numbered.append(job, oneMore);
+      assertThrows(MongoException.class, () -> numbered.append(job, most));
+      assertEquals(1, logged.list.size());
+    } finally {
+      log.detachAppender(logged);
+    }
   }
 
   @Test

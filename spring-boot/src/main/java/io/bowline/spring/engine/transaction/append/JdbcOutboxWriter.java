@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction.append;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxFull;
 import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.KeyCountScope;
 import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.message.Message;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
@@ -80,7 +81,11 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     return changeInTransaction(
         "Appending to",
         (outbox, connection) -> {
-          List<String> ids = outbox.append(connection, messages);
+          List<String> ids =
+              KeyCountScope.run(
+                  connection,
+                  TrackedTransaction.current().appendedKeys(),
+                  () -> outbox.append(connection, messages));
           if (!ids.isEmpty()) {
             recordWrites(
                 outbox, new OutboxWrites(connection, messages.get(0).id(ids.get(0)), Map.of()));

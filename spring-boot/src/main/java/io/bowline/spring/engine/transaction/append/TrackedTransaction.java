@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction.append;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
+import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import io.bowline.producer.engine.warnings.DirectSendTracker;
 import io.bowline.spring.engine.transaction.connection.JpaConnectionTakeoverGuard;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
@@ -68,6 +69,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private @Nullable Runnable commitObserver;
   private @Nullable DirectSendTracker directSends;
   private @Nullable DoubleSendDetector events;
+  private @Nullable AppendedKeyCounter appendedKeys;
   private @Nullable String sharingTopic;
 
   /** What {@link #prepareCommit} has thrown, which Hibernate wraps in types of its own. */
@@ -217,6 +219,12 @@ public final class TrackedTransaction implements TransactionSynchronization {
     Map<JdbcOutbox, OutboxWrites> all = new HashMap<>(state.writes);
     all.merge(outbox, writes, OutboxWrites::followedBy);
     state = new UndoableState(all, state.refusal);
+  }
+
+  /** The keys that appends have locked at once. The commit counts the others. */
+  AppendedKeyCounter appendedKeys() {
+    appendedKeys = Objects.requireNonNullElseGet(appendedKeys, AppendedKeyCounter::new);
+    return appendedKeys;
   }
 
   public boolean hasOutboxWrites() {

@@ -9,6 +9,7 @@ import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -113,6 +114,8 @@ public final class DeferringOutboxAppender {
   }
 
   void numberRows(Connection connection, UnnumberedRows rows) throws SQLException {
+    AppendedKeyCounter counter = new AppendedKeyCounter();
+    rows.keys().forEach(key -> counter.countKey(outboxName, key));
     statementRunner.run(
         connection,
         () ->

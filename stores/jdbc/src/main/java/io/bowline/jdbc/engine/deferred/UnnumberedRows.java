@@ -50,7 +50,7 @@ sealed interface UnnumberedRows permits RowsNumberedByUpdate, RowsNumberedByCopy
   /** Whether the row of this message is known to have survived. */
   boolean hasRow(Transaction transaction, String messageId) throws SQLException;
 
-  /** The key of each row, for error messages. */
+  /** The key of each row, for errors and warnings. */
   List<SequenceKey> keys();
 
   static SequenceKey keyOf(Message message) {

@@ -4,7 +4,9 @@ package io.bowline.jdbc.engine.jta;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sql.KeyCountScope;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import jakarta.transaction.RollbackException;
 import jakarta.transaction.Status;
 import jakarta.transaction.Synchronization;
@@ -14,7 +16,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +31,9 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
 
   private final JtaDatabase database;
 
-  /** The open transactions that have appended. */
-  private final Set<Transaction> openTransactionsWithAppends = ConcurrentHashMap.newKeySet();
+  /** The open transactions that have appended, each with its keys. */
+  private final Map<Transaction, AppendedKeyCounter> openTransactionsWithAppends =
+      new ConcurrentHashMap<>();
 
   public JtaOutboxTransactions(JtaDatabase database) {
     this.database = database;
@@ -64,11 +67,14 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
   /** Appends in the thread's transaction, and returns the ids. */
   public List<String> append(JdbcOutbox outbox, List<Message> messages) {
     try (Connection connection = openEnlistedConnection()) {
-      List<String> ids = outbox.append(connection, messages);
+      Transaction transaction = database.manager.getTransaction();
+      AppendedKeyCounter keys =
+          openTransactionsWithAppends.getOrDefault(transaction, new AppendedKeyCounter());
+      List<String> ids =
+          KeyCountScope.run(connection, keys, () -> outbox.append(connection, messages));
       if (!ids.isEmpty()) {
         registerCommitCheckOnce(
-            new AppendCommitCheck(
-                database.manager.getTransaction(), outbox, messages.get(0), ids.get(0)));
+            new AppendCommitCheck(transaction, outbox, messages.get(0), ids.get(0)), keys);
       }
       return ids;
     } catch (SQLException | SystemException failure) {
@@ -101,8 +107,8 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
                 : "the Jakarta transaction has ended, has timed out or is marked for rollback"));
   }
 
-  private void registerCommitCheckOnce(AppendCommitCheck firstAppend) {
-    if (!openTransactionsWithAppends.add(firstAppend.transaction)) {
+  private void registerCommitCheckOnce(AppendCommitCheck firstAppend, AppendedKeyCounter keys) {
+    if (openTransactionsWithAppends.putIfAbsent(firstAppend.transaction, keys) != null) {
       return;
     }
     try {

@@ -12,12 +12,14 @@ import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.KeyCountScope;
 import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.ManagedTransactionGuard;
 import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -104,7 +106,9 @@ public final class OutboxTransactionRunner {
     <T> T runAndCommit(OutboxWork<T> work) throws Exception {
       BorrowedConnection borrowed = borrowConnection();
       try (DirectSendTracker.Scope sends = DirectSendTracker.openScope()) {
-        T result = work.in(GuardedConnection.observingProxy(connection, dialect, transactionCheck));
+        T result =
+            runCountingKeys(
+                GuardedConnection.observingProxy(connection, dialect, transactionCheck), work);
         transactionCheck.verifyIntact();
         committing = true;
         connection.commit();
@@ -149,6 +153,10 @@ public final class OutboxTransactionRunner {
     }
   }
 
+  private static <T> T runCountingKeys(Connection connection, OutboxWork<T> work) throws Exception {
+    return KeyCountScope.run(connection, new AppendedKeyCounter(), () -> work.in(connection));
+  }
+
   /** Runs work in a manager's transaction, without retries, since the caller may have begun it. */
   public static <T> T runManaged(
       JdbcTransactionRunner transactions, ManagedTransactions manager, OutboxWork<T> work)
@@ -183,7 +191,7 @@ public final class OutboxTransactionRunner {
     check.beforeUnobservedAccess();
     MANAGED_CALL_NESTING_DEPTH.set(depth + 1);
     try {
-      T result = work.in(connection);
+      T result = runCountingKeys(connection, work);
       manager.beforeCommit(connection, same -> check.verifyIntact());
       return result;
     } finally {

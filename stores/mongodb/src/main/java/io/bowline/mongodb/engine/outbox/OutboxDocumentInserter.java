@@ -8,12 +8,15 @@ import io.bowline.message.Message;
 import io.bowline.mongodb.engine.client.MongoFailureClassifier;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
+import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import io.bowline.sequence.SequenceKey;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.WeakHashMap;
 import org.bson.Document;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,6 +28,12 @@ public final class OutboxDocumentInserter {
 
   private final MongoStoreDatabase mongo;
   private final String outboxName;
+
+  /** The last transaction that has appended in each session, as long as the session is in use. */
+  private final Map<ClientSession, TransactionKeys> keysBySession =
+      Collections.synchronizedMap(new WeakHashMap<>());
+
+  private record TransactionKeys(long transactionNumber, AppendedKeyCounter counter) {}
 
   public OutboxDocumentInserter(MongoStoreDatabase mongo, String outboxName) {
     this.mongo = mongo;
@@ -43,10 +52,21 @@ public final class OutboxDocumentInserter {
     List<Document> rows =
         messages.stream().map(one -> OutboxRowDocument.toNewDocument(outboxName, one)).toList();
     if (source != null) {
+      counterOf(session).countKeysOf(outboxName, messages);
       assignKeyNumbers(session, messages, rows, new MongoKeyNumberCounters(mongo, source));
     }
     mongo.collectionForTransaction(MongoStoreCollection.OUTBOX).insertMany(session, rows);
     return true;
+  }
+
+  private AppendedKeyCounter counterOf(ClientSession session) {
+    long number = session.getServerSession().getTransactionNumber();
+    TransactionKeys keys = keysBySession.get(session);
+    if (keys == null || keys.transactionNumber != number) {
+      keys = new TransactionKeys(number, new AppendedKeyCounter());
+      keysBySession.put(session, keys);
+    }
+    return keys.counter;
   }
 
   private static void assignKeyNumbers(
