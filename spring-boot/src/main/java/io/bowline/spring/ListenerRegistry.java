@@ -12,6 +12,7 @@ import io.bowline.spring.engine.listener.ListenerLifecycle;
 import io.bowline.spring.engine.listener.ListenerMethod;
 import io.bowline.spring.engine.listener.ListenerMethodScanner;
 import io.bowline.spring.engine.listener.RunningListener;
+import io.bowline.spring.engine.listener.UnknownListenerIdCheck;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -89,8 +90,8 @@ public class ListenerRegistry implements SmartLifecycle {
    * calls finish. The value replaces the configured one in this instance until the application
    * ends, also over a stop and start of the listener. It counts for all topics of the listener
    * together if that has an inbox or a configured concurrency, and otherwise for each. A warning is
-   * logged if listeners with an inbox can then take the whole connection pool. If the listeners of
-   * this id have different configured concurrencies, those with 1 keep it.
+   * logged if listeners with an inbox or a transaction can then take the whole connection pool. If
+   * the listeners of this id have different configured concurrencies, those with 1 keep it.
    *
    * @throws IllegalArgumentException if it is less than 1
    * @throws IllegalStateException if the listener was ported from Spring AMQP with one thread,
@@ -190,7 +191,7 @@ public class ListenerRegistry implements SmartLifecycle {
     if (!scanned) {
       registerListeners(scan.findAllMethods(this::registerLateListeners));
       scanned = true;
-      factory.properties().rejectUnknownListenerIds(ids());
+      UnknownListenerIdCheck.rejectOrWarn(factory.properties(), ids(), consumers.environment());
       consumers.brokers().topics().addEventTopicsAndValidate(events.topics());
     }
   }

@@ -158,7 +158,6 @@ final class ListenerRegistryTest {
   @CsvSource({
     "bowline.listener.retry.atempts=3, bowline.listener.retry.atempts",
     "bowline.listeners.billing.concurency=3, bowline.listeners.billing.concurency",
-    "bowline.listeners.biling.concurrency=3, no listener has this id. The ids are [billing]",
     "bowline.listener.concurrency=0, is wrong: ",
     "bowline.listener.rate-limit=-1, is wrong: ",
     "bowline.listener.fatal=java.lang.String, String",

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -206,22 +205,16 @@ public record ListenerProperties(
         .orElse(null);
   }
 
-  /** Fails for settings of an id that no listener has. */
-  public void rejectUnknownListenerIds(Set<String> ids) {
-    for (String id : listeners.keySet()) {
-      if (ids.stream().noneMatch(known -> normalizeId(known).equals(normalizeId(id)))) {
-        throw new IllegalStateException(
-            "bowline.listeners.%s would be ignored, since no listener has this id. The ids are %s; write one with dots as bowline.listeners[a.b]"
-                .formatted(id, ids));
-      }
-    }
+  /** How the names of the properties for this id begin. */
+  static String prefixOf(String id) {
+    return "bowline.listeners" + (id.matches("[\\w-]+") ? "." + id : "[" + id + "]");
   }
 
   /**
    * Ignores the case and separators of an id, which the name of an environment variable cannot
    * express.
    */
-  private static String normalizeId(String id) {
+  static String normalizeId(String id) {
     return id.toLowerCase(Locale.ROOT).replaceAll("[-_.]", "");
   }
 }

@@ -28,9 +28,8 @@ public final class ListenerRetryStoreSettings {
    */
   private record PrefixedProperties(String prefix, StoreUse use) {
     static PrefixedProperties of(String id, @Nullable StoreUse use) {
-      String listener = id.contains(".") ? "[" + id + "]" : "." + id;
       return new PrefixedProperties(
-          "bowline.listeners" + listener + ".retry-store",
+          ListenerProperties.prefixOf(id) + ".retry-store",
           use == null ? new StoreUse(null, null, null, null) : use);
     }
 
