@@ -20,6 +20,7 @@ import io.bowline.spring.engine.databases.RoutedDatabase;
 import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
 import io.bowline.spring.engine.listener.BeanListenerStoreProvider;
+import io.bowline.spring.engine.listener.ConnectionPool;
 import io.bowline.spring.engine.listener.DatabaseRoutingInboxFactory;
 import io.bowline.spring.engine.listener.InboxConnectionAllocator;
 import io.bowline.spring.engine.listener.JdbcListenerInboxFactory;
@@ -175,7 +176,7 @@ public final class BowlineJdbcAutoConfiguration {
             properties,
             SpringTransactions.unwrap(transactions),
             new ListenerTransactionAttributeReader(beans),
-            new InboxConnectionAllocator(pool, beans),
+            new InboxConnectionAllocator(ConnectionPool.find(database, pool, beans)),
             beans);
     return several.isEmpty()
         ? single

@@ -30,6 +30,7 @@ import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
 import io.bowline.spring.engine.lifecycle.ServiceTopicCreator;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
+import io.bowline.spring.engine.listener.ConnectionPoolCheck;
 import io.bowline.spring.engine.listener.Listener;
 import io.bowline.spring.engine.listener.ListenerArgumentResolver;
 import io.bowline.spring.engine.listener.ListenerConsumerStarter;
@@ -131,6 +132,7 @@ public final class BowlineListenerAutoConfiguration {
             beans.getBeanProvider(HandlerInterceptor.class),
             environment,
             new ListenerTopicOverlapCheck(),
+            new ConnectionPoolCheck(beans),
             new ListenerStartContext(
                 new TestContextStoreIsolation(
                     beans.getBeanProvider(TestContextStoreReservation.class)),

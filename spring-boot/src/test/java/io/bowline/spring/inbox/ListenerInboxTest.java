@@ -16,7 +16,6 @@ import io.bowline.spring.BowlineListener;
 import io.bowline.spring.ListenerRegistry;
 import io.bowline.spring.Shop;
 import io.bowline.spring.Shop.Trades;
-import io.bowline.spring.engine.listener.InboxConnectionAllocator;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -331,7 +330,7 @@ final class ListenerInboxTest {
       shop.property("bowline.listeners.beans.concurrency", set);
     }
     ListAppender<ILoggingEvent> warnings = new ListAppender<>();
-    Logger log = (Logger) LoggerFactory.getLogger(InboxConnectionAllocator.class);
+    Logger log = (Logger) LoggerFactory.getLogger("io.bowline.warnings.connection-pool");
     log.addAppender(warnings);
     warnings.start();
     try {

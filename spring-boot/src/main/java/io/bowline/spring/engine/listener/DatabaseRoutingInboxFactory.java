@@ -77,8 +77,8 @@ public record DatabaseRoutingInboxFactory(
   }
 
   @Override
-  public void onConcurrencyChanged(ListenerSettings settings, int calls) {
-    singleDatabaseFactory.onConcurrencyChanged(settings, calls);
+  public Optional<ConnectionPool> connectionPool() {
+    return singleDatabaseFactory.connectionPool();
   }
 
   @Override

@@ -72,8 +72,8 @@ public record JdbcListenerInboxFactory(
   }
 
   @Override
-  public void onConcurrencyChanged(ListenerSettings settings, int calls) {
-    connectionAllocator.onConcurrencyChanged(settings, calls);
+  public Optional<ConnectionPool> connectionPool() {
+    return connectionAllocator.pool();
   }
 
   @Override

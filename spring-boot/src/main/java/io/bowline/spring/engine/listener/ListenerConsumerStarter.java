@@ -40,6 +40,7 @@ public record ListenerConsumerStarter(
     ObjectProvider<HandlerInterceptor> interceptors,
     Environment environment,
     ListenerTopicOverlapCheck topicOverlapCheck,
+    ConnectionPoolCheck poolCheck,
     ListenerStartContext startContext) {
   private static final Logger log = LoggerFactory.getLogger(ListenerConsumerStarter.class);
 
@@ -72,6 +73,7 @@ public record ListenerConsumerStarter(
           .flatMap(one -> one.methods().stream())
           .forEach(RetryAnnotationCheck::warnIfFailedCallsCommit);
     }
+    poolCheck.registerListeners(listeners);
     listeners.stream()
         .filter(one -> one.settings().retryStore().isUsed())
         .forEach(this::requireUsableRetryStore);
@@ -255,9 +257,7 @@ public record ListenerConsumerStarter(
         continue;
       }
       run.limits.setConcurrency(calls);
-      if (run.listener.settings().hasInbox()) {
-        requireInboxFactory(run.listener).onConcurrencyChanged(run.listener.settings(), calls);
-      }
+      poolCheck.onConcurrencyChanged(run.listener.settings(), calls);
     }
   }
 
@@ -373,6 +373,7 @@ public record ListenerConsumerStarter(
                                 ? startWithoutInbox(builder, listener)
                                 : inbox.startConsumer(builder));
             limits.addConsumer(consumer);
+            poolCheck.onConsumerStarted(settings, consumer.concurrency());
             auditTopic(broker, topic, settings);
             return consumer;
           }

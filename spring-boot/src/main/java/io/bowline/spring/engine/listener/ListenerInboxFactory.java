@@ -40,8 +40,10 @@ public interface ListenerInboxFactory {
     return settings.concurrency();
   }
 
-  /** Warns if the new concurrency of a listener leaves the application no connection. */
-  default void onConcurrencyChanged(ListenerSettings settings, int calls) {}
+  /** The pool of which each call holds a connection; empty if there is none of a known size. */
+  default Optional<ConnectionPool> connectionPool() {
+    return Optional.empty();
+  }
 
   /** Whether an inbox can call a listener of single messages several times in one transaction. */
   default boolean canShareTransactions() {

@@ -105,8 +105,7 @@ public final class ListenerTransactionAttributeReader {
   }
 
   private IsolationAndTimeout attributesRequestedBy(ListenerMethod method, TransactionCheck check) {
-    TransactionAttribute declared =
-        attributes.getTransactionAttribute(method.declaredMethod(), method.beanClass());
+    TransactionAttribute declared = findAttribute(method);
     if (declared == null) {
       return new IsolationAndTimeout(
           TransactionDefinition.ISOLATION_DEFAULT, TransactionDefinition.TIMEOUT_DEFAULT);
@@ -123,6 +122,11 @@ public final class ListenerTransactionAttributeReader {
       throw method.declarationError("it has an inbox, and its @Transactional " + conflict);
     }
     return asked;
+  }
+
+  /** The {@code @Transactional} that applies to a method; null if there is none. */
+  @Nullable TransactionAttribute findAttribute(ListenerMethod method) {
+    return attributes.getTransactionAttribute(method.declaredMethod(), method.beanClass());
   }
 
   private static @Nullable String findUnsupportedAttribute(TransactionAttribute declared) {

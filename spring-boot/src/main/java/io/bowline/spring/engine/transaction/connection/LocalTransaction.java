@@ -21,16 +21,25 @@ public record LocalTransaction(
    * for a JDBC manager that has taken over the connection of JPA.
    */
   public static @Nullable LocalTransaction of(Object manager) {
-    JpaCommitHook jpa = SpringTransactionConnections.HAS_JPA ? JpaCommitHook.of(manager) : null;
-    DataSource database = jpa == null ? null : jpa.database();
-    if (manager instanceof DataSourceTransactionManager jdbc) {
-      database = jdbc.getDataSource();
-    }
+    DataSource database = findDatabaseOf(manager);
     if (database == null || SpringTransactionConnections.isJdbcTransactionInsideJpa(database)) {
       return null;
     }
     ConnectionHandle handle = findBoundHandle(database);
-    return handle == null ? null : new LocalTransaction(database, handle, jpa);
+    return handle == null ? null : new LocalTransaction(database, handle, findJpaHook(manager));
+  }
+
+  /** The data source of a manager of JDBC, JPA or Hibernate; null for other managers. */
+  public static @Nullable DataSource findDatabaseOf(Object manager) {
+    if (manager instanceof DataSourceTransactionManager jdbc) {
+      return jdbc.getDataSource();
+    }
+    JpaCommitHook jpa = findJpaHook(manager);
+    return jpa == null ? null : jpa.database();
+  }
+
+  private static @Nullable JpaCommitHook findJpaHook(Object manager) {
+    return SpringTransactionConnections.HAS_JPA ? JpaCommitHook.of(manager) : null;
   }
 
   /** Whether the thread's statements in this database go to this transaction. */
