@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -160,6 +161,48 @@ public abstract class ManagedTransactionsConformance {
     assertTrue(caught.get(), "The work did not reach its end");
     assertInboxAndEffectRowCounts(
         reported ? 0 : 1, reported ? "after run threw" : "after run returned normally");
+  }
+
+  /**
+   * Checks that a transaction whose rollback or commit has failed does not stay on its thread,
+   * where it would fail every later message.
+   */
+  @Test
+  final void theSameThreadWorksAfterABrokenConnection() throws SQLException {
+    runAndLoseConnection(
+        connection -> {
+          throw new SQLException("planned: the connection is broken", "08006");
+        });
+    assertDoesNotThrow(
+        () -> run(this::writeInboxAndEffectRows),
+        "The thread's next transaction, after a connection broke before its rollback");
+    assertInboxAndEffectRowCounts(1, "after a connection broke before its rollback");
+
+    runAndLoseConnection(connection -> {});
+    assertDoesNotThrow(
+        () -> run(this::writeInboxAndEffectRows),
+        "The thread's next transaction, after a connection broke before its commit");
+    assertInboxAndEffectRowCounts(2, "after a connection broke before its commit");
+  }
+
+  /**
+   * Closes the transaction's connection, so that each later call on it fails. Ending its session at
+   * the server would test the pool instead: one that does not validate its connections would hand
+   * the broken one to all later tests.
+   */
+  private void runAndLoseConnection(Work afterwards) {
+    AtomicBoolean begun = new AtomicBoolean();
+    try {
+      run(
+          connection -> {
+            begun.set(true);
+            connection.close();
+            afterwards.in(connection);
+          });
+    } catch (Exception expected) {
+      // Not required: a Jakarta transaction keeps its session when a connection is closed.
+    }
+    assertTrue(begun.get(), "The work was not called");
   }
 
   private void assertRolledBack(Throwable failure, Work work) throws SQLException {

@@ -39,7 +39,7 @@ final class BrokenManagedTransactions {
           work.in(connection);
         } catch (Throwable failure) {
           if (rollsBackAfter(failure)) {
-            connection.rollback();
+            rollback(connection);
           } else {
             connection.commit();
           }
@@ -60,6 +60,10 @@ final class BrokenManagedTransactions {
 
     void reportRollback() {
       throw new IllegalStateException("marked for rollback");
+    }
+
+    void rollback(Connection connection) throws SQLException {
+      connection.rollback();
     }
 
     void commit(Connection connection) throws SQLException {
@@ -142,6 +146,41 @@ final class BrokenManagedTransactions {
         super.run(work);
       } catch (Exception swallowed) {
         // the defect
+      }
+    }
+  }
+
+  /** As Hibernate's current session does, unless it is closed. */
+  @CaughtBy("theSameThreadWorksAfterABrokenConnection")
+  static final class KeepsTheTransactionAfterAFailedRollback extends Simple {
+    private boolean active;
+
+    @Override
+    protected void run(Work work) throws Exception {
+      if (active) {
+        throw new IllegalStateException("already active");
+      }
+      super.run(work);
+    }
+
+    @Override
+    void rollback(Connection connection) throws SQLException {
+      active = true;
+      connection.rollback();
+      active = false;
+    }
+  }
+
+  @CaughtBy("theSameThreadWorksAfterABrokenConnection")
+  static final class NeverCommitsAfterAFailedCommit extends Simple {
+    private boolean committing;
+
+    @Override
+    void commit(Connection connection) throws SQLException {
+      if (!committing) {
+        committing = true;
+        connection.commit();
+        committing = false;
       }
     }
   }
