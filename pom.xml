@@ -933,8 +933,12 @@
         </property>
       </activation>
       <modules>
-        <!-- Only here, so that no other tier downloads or builds Quarkus and ShardingSphere. -->
+        <!-- Only here, so that no other tier downloads or builds Quarkus, Micronaut, Kotlin and ShardingSphere. -->
         <module>examples/quarkus</module>
+        <module>checks/frameworks</module>
+        <module>checks/frameworks/kotlin</module>
+        <module>checks/frameworks/micronaut-jdbc</module>
+        <module>checks/frameworks/micronaut-jpa</module>
         <module>checks/mybatis</module>
         <module>checks/containers</module>
       </modules>

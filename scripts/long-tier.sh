@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154 # $log is set by stages.sh
 # Sourced by ./verify: the long tier, with its matrix of other servers, clients and systems.
 
-LONG_PARTS=(newest-rabbitmq mysql servers jdk25 demos clients launchers windows install release)
+LONG_PARTS=(newest-rabbitmq mysql servers frameworks jdk25 demos clients launchers windows install release)
 STORE_CONTRACTS=JdbcInboxIT,JdbcOutboxIT,JdbcDedupeStoreIT,DruidWallIT
 
 long_tier() {
@@ -37,6 +37,7 @@ long_part() {
     newest-rabbitmq) newest_rabbitmq ;;
     mysql) mysql ;;
     servers) other_servers ;;
+    frameworks) frameworks ;;
     jdk25) with_jdk25 ;;
     demos) all_demos ;;
     clients) other_clients ;;
@@ -192,6 +193,17 @@ other_servers() {
   maven dependency:build-classpath -pl testing/servers/kafka -Dkafka.version=3.9.2 "-Dmdep.outputFile=$jars"
   integration transport-kafka/checks -Dit.test=KafkaConformanceIT -Dbowline.long=false "-Dbowline.server.kafka.classpath=$jars"
   require_run KafkaConformanceIT
+}
+
+frameworks() {
+  local modules=checks/frameworks,checks/frameworks/kotlin,checks/frameworks/micronaut-jdbc,checks/frameworks/micronaut-jpa
+  local classes=JooqBillingIT,KotlinBillingIT each
+  for each in Hibernate Jdbi MicronautJdbc MicronautJpa; do
+    classes+=,${each}BillingIT,${each}TransactionsIT
+  done
+  step "The manual's samples for Hibernate, Jdbi, jOOQ, Kotlin and Micronaut"
+  integration "$modules" "-Dit.test=$classes"
+  require_run "$classes"
 }
 
 store_contracts() {

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.frameworks.plain;
+
+import io.bowline.frameworks.BillingContract;
+import io.bowline.frameworks.Shop;
+
+final class HibernateBillingIT extends BillingContract {
+  @Override
+  protected Shop start() {
+    return new HibernateShop(surroundings);
+  }
+}
