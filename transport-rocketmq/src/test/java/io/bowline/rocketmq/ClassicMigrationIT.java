@@ -2,21 +2,30 @@
 package io.bowline.rocketmq;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.groupingBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.message.Message;
+import io.bowline.retry.Retry;
+import io.bowline.retrystore.InMemoryRetryStore;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.retrystore.StoredKeys;
 import io.bowline.rocketmq.engine.broker.GroupQueueClient;
 import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.broker.LibraryMigrationScenario;
 import io.bowline.testkit.servers.Servers;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
@@ -32,7 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** From the classic client, which runs here on the jars that the transport brings. */
+/** From the classic client and back to it. It runs here on the jars that the transport brings. */
 final class ClassicMigrationIT {
   private static final String TAG = "placed";
   private static final String OTHER_TAG = "viewed";
@@ -80,6 +89,83 @@ final class ClassicMigrationIT {
   @Tag("long")
   void aConcurrentPairMovesProducerFirst() throws Exception {
     new LibraryMigrationScenario(bowline, new ClassicPair(false)).migrateProducerFirst();
+  }
+
+  /** Follows "The way back" in docs/migration/rocketmq-classic.md. */
+  @Test
+  @Tag("long")
+  @SuppressWarnings("try") // the consumers only have to run
+  void anOrderlyPairGoesBackWithoutTheLossOfAStoredRetry() throws Exception {
+    ClassicPair pair = new ClassicPair(true);
+    classic.topic(topic, "FIFO");
+    classic.group(group, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
+    RetryStore store = new InMemoryRetryStore();
+    StoredKeys stored = store.keys(topic, group);
+    Queue<String> byBowline = new ConcurrentLinkedQueue<>();
+    Queue<String> byClassic = new ConcurrentLinkedQueue<>();
+
+    try (var consumer =
+        slowlyRetryingConsumer()
+            .retryStore(store, Duration.ofSeconds(1))
+            .start(
+                message -> {
+                  if (message.text().equals("7")) {
+                    throw new IllegalStateException("planned");
+                  }
+                  byBowline.add(message.text());
+                })) {
+      try (var sender = bowline.producer("shop").open()) {
+        for (String order : orders(0, 20)) {
+          sender.send(pair.newMessage(order).key(keyOf(order))).join();
+        }
+      }
+      Patience.until(
+          "each order is handled or stored, and the group has no backlog",
+          () ->
+              byBowline.size() + stored.summary().messages() >= 20
+                  && bowline.admin().backlog(topic, group).messages() == 0);
+    }
+
+    assertEquals(1, stored.summary().keys(), "Keys that wait in the store, without a backlog");
+    try (var draining =
+        slowlyRetryingConsumer()
+            .drainRetryStore(store)
+            .start(message -> byBowline.add(message.text()))) {
+      stored.retry(keyOf("7"));
+      Patience.until("the store is empty", () -> stored.summary().messages() == 0);
+    }
+
+    classic.group(group, false, 16);
+    classic.topic(topic, "NORMAL");
+    try (var consumer = pair.startOldConsumer(byClassic::add)) {
+      for (String order : orders(20, 40)) {
+        pair.sendByOldProducer(keyOf(order), order);
+      }
+      Patience.until(
+          "the classic consumer has the new orders", () -> byClassic.containsAll(orders(20, 40)));
+    }
+
+    assertEquals(firstCallsByKey(orders(0, 20)), firstCallsByKey(byBowline));
+    assertEquals(firstCallsByKey(orders(20, 40)), firstCallsByKey(byClassic));
+  }
+
+  private ConsumerBuilder slowlyRetryingConsumer() {
+    return bowline
+        .consumer(topic, group)
+        .tags(TAG)
+        .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)));
+  }
+
+  private static List<String> orders(int from, int to) {
+    return IntStream.range(from, to).mapToObj(String::valueOf).toList();
+  }
+
+  private static String keyOf(String order) {
+    return "customer-" + Integer.parseInt(order) % 5;
+  }
+
+  private static Map<String, List<String>> firstCallsByKey(Collection<String> orders) {
+    return orders.stream().distinct().collect(groupingBy(ClassicMigrationIT::keyOf));
   }
 
   private final class ClassicPair implements LibraryMigrationScenario.OldAndNewClients {
