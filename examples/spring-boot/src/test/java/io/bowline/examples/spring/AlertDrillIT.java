@@ -100,8 +100,7 @@ final class AlertDrillIT {
         BrokerServer database,
         BrokerServer broker,
         TaxService taxes,
-        Prometheus prometheus)
-        throws IOException {
+        Prometheus prometheus) {
       this.logs = logs;
       this.database = database;
       this.broker = broker;
@@ -113,6 +112,7 @@ final class AlertDrillIT {
     /** The first replica has no relay. */
     void runWithoutRelay() throws IOException {
       startReplica("--bowline.outbox.relay.enabled=false");
+      Operator.createAccounts(database.address());
       prometheus.await("bowline_outbox_oldest_seconds == 0");
       assertEquals(Set.of(), prometheus.alerts("ALERTS"), "an idle outbox is quiet");
       order("espresso");

@@ -9,8 +9,8 @@ import io.bowline.testkit.Patience;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
@@ -18,29 +18,45 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Somebody on call, who has a shell and refuses every step that the runbook does not name. */
 final class Operator {
   static final String READ_HEALTH = "curl -s localhost:9081/actuator/health/bowline";
 
   private static final Logger log = LoggerFactory.getLogger(Operator.class);
-  private static final Path ROOT = Path.of(System.getProperty("bowline.root", "../.."));
   private static final String TRIAGE = "Find the cause";
   private static final Pattern ROW = Pattern.compile("(?m)^\\| (.*) \\| .* \\| \\[([^]]+)].*\\|$");
   private static final Pattern QUOTED = Pattern.compile("[\"`]([^\"`]+)[\"`]");
 
-  private final String page = Files.readString(ROOT.resolve("docs/operation/runbooks.md"));
-  private final Map<String, String> variables;
+  private final Map<String, String> variables = new HashMap<>();
   private final List<Replica> replicas;
 
   /** The list of the running replicas may change. */
-  Operator(String broker, String database, List<Replica> replicas) throws IOException {
+  Operator(String broker, String database, List<Replica> replicas) {
     this.replicas = replicas;
     String javaTools = Path.of(System.getProperty("java.home"), "bin").toString();
     String path =
-        String.join(
-            File.pathSeparator, ROOT.toAbsolutePath().toString(), javaTools, System.getenv("PATH"));
-    variables = Map.of("BROKER", broker, "STORE", database, "PATH", path);
+        String.join(File.pathSeparator, Manual.ROOT.toString(), javaTools, System.getenv("PATH"));
+    variables.putAll(Map.of("BROKER", broker, "STORE", as("operator", database), "PATH", path));
+  }
+
+  /** Creates the manual's accounts for operators, after the service has created its tables. */
+  static void createAccounts(String database) {
+    JdbcTemplate owner = new JdbcTemplate(new DriverManagerDataSource(database));
+    owner.execute("create role viewer login; create role operator login");
+    owner.execute(Manual.sql(Manual.page("operation/stores.md"), "do $$"));
+  }
+
+  /** The address of a database with the login of one of those accounts. */
+  static String as(String account, String database) {
+    return database.replace("user=postgres", "user=" + account);
+  }
+
+  /** Sets a variable of the shell for all later commands. */
+  void set(String variable, String value) {
+    variables.put(variable, value);
   }
 
   /** Waits until the table "Find the cause" leads from health to this runbook, and opens it. */
@@ -55,8 +71,14 @@ final class Operator {
   }
 
   Runbook open(String heading) {
+    return open("runbooks.md", heading);
+  }
+
+  /** Opens a section of a page in the folder {@code operation}. */
+  Runbook open(String file, String heading) {
+    String page = Manual.page("operation/" + file) + "\n##";
     int start = page.indexOf("### " + heading + "\n");
-    assertTrue(start >= 0, "runbooks.md has no heading " + heading);
+    assertTrue(start >= 0, file + " has no heading " + heading);
     return new Runbook(heading, page.substring(start, page.indexOf("\n##", start)));
   }
 
@@ -86,6 +108,10 @@ final class Operator {
     /** Checks that the runbook has these words, for a step that is done outside Bowline. */
     void require(String words) {
       assertTrue(text.contains(words), () -> name + " does not say: " + words);
+    }
+
+    String text() {
+      return text;
     }
 
     /** Runs a command of the runbook, and returns its output. */
@@ -134,7 +160,7 @@ final class Operator {
       process.getOutputStream().close();
       String output = new String(process.getInputStream().readAllBytes(), UTF_8);
       assertEquals(status, process.onExit().join().exitValue(), command + "\n" + output);
-      if (command.startsWith("bowline")) {
+      if (!command.matches("(curl|grep|jcmd) .*")) {
         log.info("$ {}\n{}", command, output);
       }
       return output;

@@ -48,8 +48,7 @@ final class Prometheus implements AutoCloseable {
   /** Starts the server, which keeps its configuration and its log in the first folder. */
   Prometheus(Path folder, Path data) throws IOException {
     this.folder = folder;
-    Path root = Path.of(System.getProperty("bowline.root", "../.."));
-    String rules = Files.readString(root.resolve("docs/operation/alerts/bowline-rules.yml"));
+    String rules = Manual.page("operation/alerts/bowline-rules.yml");
     Files.writeString(folder.resolve("rules.yml"), shortenTimes(rules));
     Files.writeString(folder.resolve("prometheus.yml"), CONFIGURATION);
     writeTargets();

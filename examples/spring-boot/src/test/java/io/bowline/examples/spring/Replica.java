@@ -2,6 +2,7 @@
 package io.bowline.examples.spring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
@@ -106,6 +107,15 @@ final class Replica implements AutoCloseable {
     } catch (UncheckedIOException away) {
       return NO_ANSWER;
     }
+  }
+
+  /** Pauses or resumes its listener. */
+  void setPaused(boolean paused) {
+    Request change =
+        new Request(managementPort(), "/actuator/bowlinelisteners/billing")
+            .post("{\"paused\":" + paused + "}")
+            .login("operator", OPERATOR_PASSWORD);
+    assertEquals(200, status(change));
   }
 
   boolean runs() {

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.examples.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.Bowline;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.faults.FaultProxy;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.LocalKafka;
+import io.bowline.testkit.servers.LocalPostgres;
+import io.bowline.testkit.servers.LocalPostgresReplica;
+import io.bowline.testkit.servers.LocalRabbit;
+import io.bowline.testkit.servers.LocalRocket;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/**
+ * The recommended service with servers of its own, a Prometheus, an operator and a ledger. It
+ * reaches PostgreSQL through an address that can move or go silent.
+ *
+ * <p>A restored shop gives out its order numbers again. So each order buys a product of its own,
+ * whose name is the order's id, and whose count of sales says how often it was billed.
+ */
+final class WatchedShop {
+  private static final String PAGES = "ALERTS{severity='page'}";
+
+  private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+  private final List<Replica> running = new ArrayList<>();
+  private final Map<String, Integer> expectedInvoices = new TreeMap<>();
+  private final Path logs;
+  private final String profile;
+  private final BrokerServer broker;
+  private final BrokerServer primary;
+  private final FaultProxy link;
+  private final Prometheus prometheus;
+  private final Operator operator;
+  private BrokerServer database;
+  private @Nullable Replica sender;
+  private @Nullable BrokerServer senderDatabase;
+  private int instancesStarted;
+  private int ordersPlaced;
+
+  /** Starts the servers. The profile names the broker. */
+  WatchedShop(Path logs, Path metrics, String profile) throws IOException {
+    this.logs = Files.createDirectories(logs);
+    this.profile = profile;
+    broker = closeLater(startBroker(profile));
+    primary = closeLater(LocalPostgres.startNew());
+    database = primary;
+    link = closeLater(FaultProxy.to("127.0.0.1", portOf(primary)));
+    prometheus = closeLater(new Prometheus(logs, metrics));
+    operator = new Operator(broker.address(), movingAddress(), running);
+    if (broker instanceof LocalRabbit rabbit) {
+      createOperatorOn(rabbit);
+    }
+    String limits = Manual.sql(Manual.page("operation/database-failures.md"), "alter role shop");
+    sql().execute(limits.replace("role shop", "role postgres"));
+  }
+
+  private static BrokerServer startBroker(String profile) {
+    return switch (profile) {
+      case "kafka" -> LocalKafka.startNew();
+      case "rabbitmq" -> LocalRabbit.startNewest();
+      default -> LocalRocket.startNew();
+    };
+  }
+
+  private void createOperatorOn(LocalRabbit rabbit) {
+    rabbit.control("add_user", "billing", "secret");
+    Manual.page("operation/rabbitmq.md")
+        .lines()
+        .filter(line -> line.matches("rabbitmqctl set_(permissions -p sales|user_tags) billing .*"))
+        .map(line -> line.replace("rabbitmqctl ", "").replace("sales", "/").replace("'", ""))
+        .forEach(arguments -> rabbit.control(arguments.split(" ")));
+    operator.set("BROKER", rabbit.address().replace("guest:guest", "billing:secret"));
+  }
+
+  private <T extends AutoCloseable> T closeLater(T resource) {
+    resources.push(resource);
+    return resource;
+  }
+
+  private static int portOf(BrokerServer postgres) {
+    return URI.create(postgres.address().substring("jdbc:".length())).getPort();
+  }
+
+  private String movingAddress() {
+    return primary.address().replace(":" + portOf(primary) + "/", ":" + link.port() + "/");
+  }
+
+  /** Starts one instance, whose database holds the orders and the invoices. */
+  void open() throws IOException {
+    startService();
+    Operator.createAccounts(database.address());
+    sql().update("insert into product select 'order-' || n, 0, 0 from generate_series(1, 99) n");
+  }
+
+  /** Starts an instance that only bills, and one with another database that takes the orders. */
+  void openWithSender() throws IOException {
+    senderDatabase = closeLater(LocalPostgres.startNew());
+    sender = launch(senderDatabase.address(), "--bowline.listeners.billing.auto-startup=false");
+    open();
+    sender.awaitHealthy();
+    Operator.createAccounts(senderDatabase.address());
+  }
+
+  /** Starts the instance that bills. */
+  void startService() throws IOException {
+    Replica service = launch(movingAddress());
+    running.add(service);
+    service.awaitHealthy();
+    prometheus.scrape(service);
+  }
+
+  private Replica launch(String address, String... settings) throws IOException {
+    List<String> all = new ArrayList<>(List.of(settings));
+    all.add("--spring.profiles.active=" + profile);
+    Path log = logs.resolve(instancesStarted++ + ".log");
+    return closeLater(new Replica(log, address, broker.address(), all.toArray(String[]::new)));
+  }
+
+  void stopService() {
+    running.remove(0).terminate();
+  }
+
+  Replica service() {
+    return running.get(0);
+  }
+
+  BrokerServer broker() {
+    return broker;
+  }
+
+  BrokerServer database() {
+    return database;
+  }
+
+  /** The address of the database that holds the outbox, with the operator's login. */
+  String outboxAddress() {
+    return Operator.as("operator", Objects.requireNonNullElse(senderDatabase, database).address());
+  }
+
+  FaultProxy link() {
+    return link;
+  }
+
+  Prometheus prometheus() {
+    return prometheus;
+  }
+
+  Operator operator() {
+    return operator;
+  }
+
+  /** Runs each statement on a new connection to the current primary. */
+  JdbcTemplate sql() {
+    return new JdbcTemplate(new DriverManagerDataSource(database.address()));
+  }
+
+  /** Starts a replica that has all commits so far, and gets no later one. */
+  LocalPostgresReplica startLaggingReplica() {
+    LocalPostgresReplica replica = closeLater(LocalPostgresReplica.startNew(primary));
+    replica.replication().freeze();
+    return replica;
+  }
+
+  void failOverTo(LocalPostgresReplica replica) {
+    primary.kill();
+    replica.promote();
+    database = replica.server();
+    link.leadTo("127.0.0.1", portOf(database));
+    link.cutAll();
+    Patience.until("the pool has new connections", () -> service().passes("db"));
+  }
+
+  /** Places an order for each customer, waits until the broker has them, and returns their ids. */
+  List<String> order(String... customers) {
+    Replica web = sender == null ? service() : sender;
+    List<String> ids = new ArrayList<>();
+    for (String customer : customers) {
+      String id = "order-" + ++ordersPlaced;
+      assertEquals(200, web.request("POST", "/customers/" + customer + "/orders?product=" + id));
+      expectedInvoices.put(id, 1);
+      ids.add(id);
+    }
+    awaitEmptyOutbox();
+    return ids;
+  }
+
+  /** Records that these orders must have no invoice. */
+  void expectNoInvoice(List<String> ids) {
+    ids.forEach(expectedInvoices::remove);
+  }
+
+  void awaitEmptyOutbox() {
+    awaitRows(outboxAddress(), "select message_id from bowline_outbox", List.of());
+  }
+
+  /** Waits until the ledger is right, and the group has acknowledged all that was sent. */
+  void awaitBilled() {
+    List<String> expected =
+        expectedInvoices.entrySet().stream().map(String::valueOf).sorted().toList();
+    String sales = "select name || '=' || sold from product where sold > 0";
+    awaitEmptyOutbox();
+    awaitRows(database.address(), sales, expected);
+    try (Bowline bowline = Patience.connect(broker.address())) {
+      Patience.until(
+          "all is acknowledged",
+          () -> bowline.admin().backlog("orders", "billing").messages() == 0);
+    }
+    awaitRows(database.address(), sales, expected);
+  }
+
+  /** Waits until a query has these rows, in any order. */
+  static void awaitRows(String address, String query, List<String> sortedRows) {
+    try (var connection = new SingleConnectionDataSource(address, true)) {
+      Supplier<List<String>> rows =
+          () ->
+              new JdbcTemplate(connection)
+                  .queryForList(query, String.class).stream()
+                      .map(String::valueOf)
+                      .sorted()
+                      .toList();
+      Patience.until(query + " has " + sortedRows, () -> sortedRows.equals(rows.get()), rows);
+    }
+  }
+
+  /** Waits for a page about the group. */
+  void awaitPage(String alert) {
+    prometheus.await(
+        "ALERTS{alertstate='firing', severity='page', group='billing', alertname='" + alert + "'}");
+  }
+
+  /** Waits until the ledger is right, no gap is open, and no page is even pending. */
+  void awaitRecovery() {
+    awaitBilled();
+    prometheus.await("sum(bowline_consumer_gaps_open_numbers) == 0");
+    Patience.until(
+        "the pages end", () -> prometheus.alerts(PAGES).isEmpty(), () -> prometheus.alerts(PAGES));
+    assertEquals(Set.of(), prometheus.alerts("ALERTS{alertname='BowlineDeadLetters'}"));
+  }
+
+  /** Ends the instances and the servers. */
+  void close() throws Exception {
+    while (!resources.isEmpty()) {
+      resources.pop().close();
+    }
+  }
+}
