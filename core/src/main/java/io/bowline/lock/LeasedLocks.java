@@ -133,7 +133,8 @@ public final class LeasedLocks implements KeyLock {
    */
   private Optional<LockLease> requestLease(String name, String owner) throws InterruptedException {
     if (Thread.interrupted()) {
-      throw new InterruptedException("Interrupted before the lock of " + name + " was requested");
+      throw new InterruptedException(
+          "Interrupted before the lock of " + LogSafeText.formatName(name) + " was requested");
     }
     try {
       return store.take(name, owner, leaseDuration);
@@ -143,7 +144,8 @@ public final class LeasedLocks implements KeyLock {
       }
       releaseForCancelledThread(() -> releaseInStore(new LockLease(name, owner, 0)));
       InterruptedException interrupted =
-          new InterruptedException("Interrupted while the lock of " + name + " was requested");
+          new InterruptedException(
+              "Interrupted while the lock of " + LogSafeText.formatName(name) + " was requested");
       interrupted.addSuppressed(failure);
       throw interrupted;
     }
@@ -151,7 +153,8 @@ public final class LeasedLocks implements KeyLock {
 
   private void requireOpen(String name) {
     if (closed.getCount() == 0) {
-      throw new IllegalStateException("Taking the lock of " + name + ": these locks are closed");
+      throw new IllegalStateException(
+          "Taking the lock of " + LogSafeText.formatName(name) + ": these locks are closed");
     }
   }
 

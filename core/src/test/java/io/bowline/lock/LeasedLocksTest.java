@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.machine.LastingWork;
 import io.bowline.transport.Await;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 final class LeasedLocksTest {
   private static final Duration LEASE = Duration.ofSeconds(30);
@@ -321,5 +323,19 @@ final class LeasedLocksTest {
       Await.until("the holder has ended", () -> !holder.isAlive());
     }
     Await.until("the release has gone on", store.leases::isEmpty);
+  }
+
+  @Test
+  void errorsEscapeTheNameOfALock() {
+    Executable taking = () -> locks.take("anna\nERROR", AT_ONCE);
+    Thread.currentThread().interrupt();
+    Exception before = assertThrows(InterruptedException.class, taking);
+    store.interrupts = true;
+    Exception during = assertThrows(InterruptedException.class, taking);
+    locks.close();
+    Exception closed = assertThrows(IllegalStateException.class, taking);
+    for (Exception failure : List.of(before, during, closed)) {
+      assertTrue(failure.toString().contains("anna\\x0aERROR"), failure::toString);
+    }
   }
 }

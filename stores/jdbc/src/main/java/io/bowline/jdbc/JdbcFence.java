@@ -2,6 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.CheckReturnValue;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
@@ -92,17 +93,17 @@ public final class JdbcFence {
    *     is over
    */
   public void pass(Connection businessConnection, HeldLock lock) throws SQLException {
+    String shownName = LogSafeText.formatName(lock.name());
     if (businessConnection.getAutoCommit()) {
       throw new IllegalStateException(
           "Comparing the token of lock "
-              + lock.name()
+              + shownName
               + ": the connection is in auto-commit mode, so the effect would be in another"
               + " transaction; call setAutoCommit(false) first");
     }
     byte[] key = RowKey.of(lockNamespace, lock.name());
     Dialect known = detectDialect(businessConnection);
-    Supplier<String> what =
-        () -> "Passing the fence " + lockNamespace + " under lock " + lock.name();
+    Supplier<String> what = () -> "Passing the fence " + lockNamespace + " under lock " + shownName;
     if (!lockWait.runWithLockTimeout(
         businessConnection, known, what, t -> tryRaiseFence(t, key, lock))) {
       throw new FencedOff(
@@ -110,7 +111,7 @@ public final class JdbcFence {
                + " fence with token %s. Roll this transaction back, take the lock again, and read"
                + " again")
               .formatted(
-                  lock.name(),
+                  shownName,
                   lock.token(),
                   readTokenText(new Transaction(businessConnection, known), SELECT_TOKEN, key)));
     }

@@ -108,7 +108,7 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
     purge.startPassIfDue();
     LockLease asked = new LockLease(name, owner, 0);
     return transactions.run(
-        "Taking the lock of " + name,
+        "Taking the lock of " + LogSafeText.formatName(name),
         transaction -> {
           transaction.requireDurableCommit();
           return tryAcquire(transaction, asked, leaseDuration);

@@ -112,7 +112,7 @@ public final class RedisLockLeases implements LockLeases {
   public Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
     List<Object> result =
         redis.runScript(
-            "Taking the lock of " + name,
+            "Taking the lock of " + LogSafeText.formatName(name),
             ACQUIRE_LOCK,
             redisKeysOfLock(name),
             owner,

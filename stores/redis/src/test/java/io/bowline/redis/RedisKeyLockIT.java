@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.lock.HeldLock;
@@ -39,5 +40,17 @@ final class RedisKeyLockIT extends KeyLockConformance {
         assertTrue(Thread.interrupted());
       }
     }
+  }
+
+  @Test
+  void aFailedRequestEscapesTheNameOfTheLock() {
+    RedisAccess closed = SharedRedis.connect();
+    RedisLockLeases leases = RedisLockLeases.in(closed, "closed");
+    closed.close();
+    Exception failure =
+        assertThrows(
+            RedisStoreException.class,
+            () -> leases.take("anna\nERROR", "owner", LeasedLocks.DEFAULT_LEASE));
+    assertTrue(failure.toString().contains("anna\\x0aERROR"), failure::toString);
   }
 }

@@ -94,7 +94,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
 
   @Override
   public Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
-    String what = "Taking the lock of " + name;
+    String what = "Taking the lock of " + LogSafeText.formatName(name);
     String place = lockNamespacePath + NodeNameEncoder.of(name);
     if (!expiredNodeRemover.deleteExpiredAndCheckLockFree(what, place)) {
       return Optional.empty(); // most calls end here, without a write

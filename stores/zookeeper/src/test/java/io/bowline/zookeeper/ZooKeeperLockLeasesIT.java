@@ -68,6 +68,15 @@ final class ZooKeeperLockLeasesIT {
   }
 
   @Test
+  void aFailedRequestEscapesTheNameOfTheLock() {
+    Exception failure =
+        assertThrows(
+            IllegalStateException.class,
+            () -> leases.take("anna\nERROR", "owner", Duration.ofSeconds(41)));
+    assertTrue(failure.toString().contains("anna\\x0aERROR"), failure::toString);
+  }
+
+  @Test
   void aFreeNameLeavesNoNodeAndTokensStillGrow() throws Exception {
     String place = "/bowline/lock/" + NodeNameEncoder.of(realm);
     LockLease first = taken();
