@@ -3,9 +3,9 @@ package io.bowline.transport;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.bowline.engine.KeyStoreContents;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -18,6 +18,7 @@ import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.TrustManagerFactory;
@@ -32,6 +33,11 @@ import org.jspecify.annotations.Nullable;
  * @param password of the file and its key, a secret; empty for none
  */
 public record KeyStoreFile(String property, String file, String type, String password) {
+  private static final String PEM_START = "-----BEGIN";
+
+  /** With the byte order mark of UTF-8, read as Latin-1. Joined files can have several. */
+  private static final String PEM_START_WITH_MARK = "\u00ef\u00bb\u00bf" + PEM_START;
+
   private static final Pattern PEM_PRIVATE_KEY =
       Pattern.compile(
           "-----BEGIN ([A-Z ]*)PRIVATE KEY-----(.*?)-----END[A-Z ]+-----", Pattern.DOTALL);
@@ -60,9 +66,13 @@ public record KeyStoreFile(String property, String file, String type, String pas
    */
   public KeyStore read() {
     try {
-      byte[] bytes = Files.readAllBytes(Path.of(file));
+      byte[] bytes = KeyStoreContents.read(Path.of(file));
+      Optional<String> defect = KeyStoreContents.findDefect(bytes);
+      if (defect.isPresent()) {
+        throw new TransportException(Verdict.REFUSED, "Cannot read " + this + ": " + defect.get());
+      }
       return type.equalsIgnoreCase("PEM")
-          ? parsePemStore(new String(bytes, ISO_8859_1))
+          ? parsePemStore(new String(bytes, ISO_8859_1).replace(PEM_START_WITH_MARK, PEM_START))
           : loadBinaryStore(bytes);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       String note =

@@ -1,22 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.kafka.engine.TlsFiles;
 import io.bowline.kafka.engine.connect.KafkaClientSettings;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Transports;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.cert.Certificate;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
@@ -90,6 +97,43 @@ final class TlsFilesTest {
   void aFileThatIsMissingAtTheStartIsAnError() throws IOException {
     Files.delete(mounted);
     assertThrows(KafkaException.class, () -> client(KafkaClientSettings.of(config)));
+  }
+
+  private void assertConnectIsRefused(String cause) throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "kafka://127.0.0.1:" + silent.getLocalPort() + "?security.protocol=SSL";
+      TransportConfig opened =
+          Patience.config(address)
+              .properties(config.properties())
+              .connectTimeout(Duration.ofSeconds(5));
+      Exception refused = assertThrows(TransportException.class, () -> Transports.open(opened));
+      assertTrue(refused.toString().contains(mounted + ": it is " + cause), refused::toString);
+    }
+  }
+
+  private void enlargeBeyondTheLimit() throws IOException {
+    Files.write(mounted, Arrays.copyOf(Files.readAllBytes(mounted), (16 << 20) + 1));
+  }
+
+  @Test
+  void aFileThatIsTooLargeIsRefusedWithItsName() throws IOException {
+    enlargeBeyondTheLimit();
+    assertConnectIsRefused("larger than 16 MiB");
+  }
+
+  @Test
+  void aFileInUtf16IsRefusedWithItsName() throws IOException {
+    Files.writeString(mounted, Files.readString(CERTIFICATES.authority()), UTF_16);
+    assertConnectIsRefused("text in UTF-16");
+  }
+
+  @Test
+  void aRenewedFileThatIsTooLargeIsNotLoaded() throws Exception {
+    SslEngineFactory client = client(KafkaClientSettings.of(config));
+    Certificate before = identity(client);
+    renew();
+    enlargeBeyondTheLimit();
+    assertEquals(before, identity(client));
   }
 
   @Test

@@ -2,18 +2,20 @@
 package io.bowline.kafka.engine;
 
 import io.bowline.engine.CauseChain;
+import io.bowline.engine.KeyStoreContents;
 import io.bowline.engine.ThrottledLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.security.auth.SslEngineFactory;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
@@ -77,12 +79,14 @@ public final class TlsFiles {
    * usable, since a later read may see a half-written file.
    */
   private synchronized SslEngineFactory reloadIfChanged() {
+    List<byte[]> contents = storePaths().stream().map(TlsFiles::readContent).toList();
     TlsContextInputs source =
-        new TlsContextInputs(settings, storePaths().stream().map(TlsFiles::readContent).toList());
+        new TlsContextInputs(settings, contents.stream().map(ByteBuffer::wrap).toList());
     if (loadedFactory != null && source.equals(loadedFrom)) {
       return loadedFactory;
     }
     try {
+      requireNoDefects(contents);
       SslEngineFactory next = new DefaultSslEngineFactory();
       next.configure(settings);
       if (loadedFactory != null) {
@@ -105,6 +109,15 @@ public final class TlsFiles {
     }
   }
 
+  private void requireNoDefects(List<byte[]> contents) {
+    for (int i = 0; i < contents.size(); i++) {
+      Optional<String> defect = KeyStoreContents.findDefect(contents.get(i));
+      if (defect.isPresent()) {
+        throw new KafkaException("Cannot read " + storePaths().get(i) + ": " + defect.get());
+      }
+    }
+  }
+
   private List<String> storePaths() {
     return STORE_LOCATION_SETTINGS.stream()
         .map(settings::get)
@@ -116,11 +129,11 @@ public final class TlsFiles {
   /**
    * Reads a store file. Returns no bytes if it is unreadable, which loading the store then reports.
    */
-  private static ByteBuffer readContent(String path) {
+  private static byte[] readContent(String path) {
     try {
-      return ByteBuffer.wrap(Files.readAllBytes(Path.of(path)));
+      return KeyStoreContents.read(Path.of(path));
     } catch (IOException unreadable) {
-      return ByteBuffer.allocate(0);
+      return new byte[0];
     }
   }
 
