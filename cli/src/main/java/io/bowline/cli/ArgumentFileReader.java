@@ -4,6 +4,7 @@ package io.bowline.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -29,6 +30,12 @@ final class ArgumentFileReader {
 
   private static final String ESCAPE_LETTERS = "abfnrtv";
   private static final String ESCAPED_CHARACTERS = "\007\b\f\n\r\t\013";
+
+  /** The characters with a meaning of their own, which a backslash takes away. */
+  private static final String SELF_ESCAPING_CHARACTERS = "\\\"'# \n";
+
+  /** The largest file, in MiB. */
+  private static final int MAX_MIB = 16;
 
   /** A part of the file. */
   sealed interface Token {}
@@ -58,20 +65,24 @@ final class ArgumentFileReader {
    * @throws IOException also if its content is wrong, with the cause and the cure
    */
   static List<Token> read(File file) throws IOException {
-    try (InputStream bytes = new BufferedInputStream(new FileInputStream(file))) {
-      refuseUtf16(bytes);
-      return new ArgumentFileReader(bytes).readTokens();
+    byte[] bytes;
+    try (InputStream in = new BufferedInputStream(new FileInputStream(file))) {
+      bytes = in.readNBytes((MAX_MIB << 20) + 1);
     }
+    if (bytes.length > MAX_MIB << 20) {
+      throw new IOException(
+          "it is larger than " + MAX_MIB + " MiB. Split it among several commands");
+    }
+    refuseUtf16(new ByteArrayInputStream(bytes));
+    return new ArgumentFileReader(new ByteArrayInputStream(bytes)).readTokens();
   }
 
   /** Looks for a byte order mark or a zero byte. */
   private static void refuseUtf16(InputStream bytes) throws IOException {
-    bytes.mark(2);
     int first = bytes.read();
     if (first >= 0xfe || first == 0 || bytes.read() == 0) {
       throw new IOException("it is binary, or saved as UTF-16. Save it as UTF-8");
     }
-    bytes.reset();
   }
 
   private List<Token> readTokens() throws IOException {
@@ -128,6 +139,9 @@ final class ArgumentFileReader {
     if (!isAtOctalDigit()) {
       char escaped = take();
       int letter = ESCAPE_LETTERS.indexOf(escaped);
+      if (letter < 0 && SELF_ESCAPING_CHARACTERS.indexOf(escaped) < 0) {
+        throw wrongLine("has an unknown escape between quotes. Write \\\\ for a backslash");
+      }
       return letter < 0 ? escaped : ESCAPED_CHARACTERS.charAt(letter);
     }
     int code = 0;

@@ -11,9 +11,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -27,6 +29,9 @@ final class ArgumentPreprocessor {
    * an {@code @FILE}.
    */
   private static final Set<String> FREE_TEXT_LABELS = Set.of("BODY", "KEY", "ID");
+
+  /** The labels of the positional parameters whose value never begins with {@code @}. */
+  private static final Set<String> ADDRESS_LABELS = Set.of("ADDRESS", "STORE", "OLD", "NEW");
 
   private final List<String> expandedWords = new ArrayList<>();
   private CommandSpec currentCommand;
@@ -76,7 +81,7 @@ final class ArgumentPreprocessor {
       return;
     }
     File file = word.startsWith("@") && word.length() > 1 ? new File(word.substring(1)) : null;
-    if (file == null || !file.canRead()) {
+    if (file == null || (!file.canRead() && mayNextWordBeginWithAtSign())) {
       addWord(word);
     } else if (filesRead.add(file.getAbsoluteFile())) {
       addWordsOf(file, filesRead);
@@ -111,12 +116,19 @@ final class ArgumentPreprocessor {
   }
 
   private boolean isNextWordFreeText() {
+    return expectsOptionValue || nextPositionalLabels().anyMatch(FREE_TEXT_LABELS::contains);
+  }
+
+  /** Whether a word that names no file can be meant literally, as the name of a topic can. */
+  private boolean mayNextWordBeginWithAtSign() {
     return expectsOptionValue
-        || currentCommand.positionalParameters().stream()
-            .anyMatch(
-                one ->
-                    one.index().contains(nextPositionalIndex)
-                        && FREE_TEXT_LABELS.contains(one.paramLabel()));
+        || nextPositionalLabels().anyMatch(label -> !ADDRESS_LABELS.contains(label));
+  }
+
+  private Stream<String> nextPositionalLabels() {
+    return currentCommand.positionalParameters().stream()
+        .filter(one -> one.index().contains(nextPositionalIndex))
+        .map(PositionalParamSpec::paramLabel);
   }
 
   private void addWord(String word) {

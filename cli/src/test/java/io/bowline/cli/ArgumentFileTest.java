@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -49,13 +50,20 @@ final class ArgumentFileTest {
   @Test
   void quotesKeepBlanksAndResolveEscapes() throws IOException {
     assertEquals(
-        List.of("a 'b'", "\"c\"", "", "\\ \" \7\b\f\n\r\t\13 A\0 \40" + "0 q", "C:\\new", "x\ny"),
+        List.of("a 'b'", "\"c\"", "", "\\ \" \7\b\f\n\r\t\13 A\0 \40" + "0 '# ", "C:\\new", "x\ny"),
         expand(
             """
             "a 'b'" '"c"' ""
-            "\\\\ \\" \\a\\b\\f\\n\\r\\t\\v \\101\\0 \\400 \\q" C:\\new 'x\\
+            "\\\\ \\" \\a\\b\\f\\n\\r\\t\\v \\101\\0 \\400 \\'\\#\\ " C:\\new 'x\\
             y'
             """));
+  }
+
+  @Test
+  void anUnknownEscapeIsRefused() throws IOException {
+    for (String key : List.of("'CORP\\s3cret'", "'a\\8'", "\"a\\_b\"", "'a\\.b'", "'\\\u00fc'")) {
+      assertRefused(write("--json\n--key " + key), "line 2", "Write \\\\ for a backslash");
+    }
   }
 
   @Test
@@ -116,6 +124,28 @@ final class ArgumentFileTest {
   @Test
   void anAtSignThatNamesNoFileStays() throws IOException {
     assertEquals(List.of("--key", "@bob", "@", "@nobody"), expand("--key @@bob @ @nobody"));
+  }
+
+  @Test
+  void aMissingFileIsNamedWhereTheWordCannotBeAName() {
+    Path missing = folder.resolve("missing");
+    assertRefused(missing, "cannot be read");
+    for (String command : List.of("", "dead-letters discard", "outbox list", "move")) {
+      Shell.Result result =
+          Shell.run(
+              Stream.concat(Stream.of(command.split(" ")), Stream.of("@" + missing))
+                  .filter(word -> !word.isEmpty())
+                  .toArray(String[]::new));
+      assertEquals(ExitStatus.WRONG_USAGE, result.status(), result::toString);
+      assertTrue(result.err().contains(missing + " cannot be read"), result::toString);
+    }
+  }
+
+  @Test
+  void aFileIsReadUpTo16MiB() throws IOException {
+    String most = "--json #" + "x".repeat((16 << 20) - 8);
+    assertEquals(List.of("--json"), expand(most));
+    assertRefused(write(most + "x"), "larger than 16 MiB");
   }
 
   @Test
