@@ -6,6 +6,7 @@ import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.TextFileReader;
 import io.bowline.cli.terminal.Unreachable;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Durations;
 import io.bowline.engine.SettingTextCleaner;
 import io.bowline.transport.TransportException;
 import java.nio.file.Path;
@@ -18,6 +19,8 @@ import picocli.CommandLine.Parameters;
 
 /** The command-line options that say how to connect to a broker. */
 public final class BrokerConnectionOptions {
+  /** The longest timeout that clients get: 20 days, since they count milliseconds in an int. */
+  static final Duration MAX_TIMEOUT = Duration.ofDays(20);
 
   @Parameters(
       index = "0",
@@ -95,7 +98,7 @@ public final class BrokerConnectionOptions {
   }
 
   public Duration timeout() {
-    return timeout;
+    return Durations.min(timeout, MAX_TIMEOUT);
   }
 
   /**
@@ -114,7 +117,7 @@ public final class BrokerConnectionOptions {
 
   private Bowline.Builder newBowlineBuilder() {
     Bowline.Builder builder =
-        Bowline.at(addressWithPassword()).connectTimeout(timeout).confirmTimeout(timeout);
+        Bowline.at(addressWithPassword()).connectTimeout(timeout()).confirmTimeout(timeout());
     readClientProperties().forEach(builder::property);
     return builder;
   }

@@ -13,6 +13,7 @@ import io.bowline.cli.console.Store;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.SqlOutboxes;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.engine.Durations;
 import io.bowline.engine.SettingTextCleaner;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcGapStore;
@@ -57,7 +58,7 @@ public final class StoreConnector implements Store {
     this.address = address;
     this.user = user;
     this.password = password;
-    this.timeout = timeout;
+    this.timeout = Durations.min(timeout, BrokerConnectionOptions.MAX_TIMEOUT);
   }
 
   @Override
@@ -155,7 +156,7 @@ public final class StoreConnector implements Store {
    */
   public synchronized MongoClient mongoClient() {
     if (mongoClient == null) {
-      long millis = Math.min(timeout.toMillis(), Integer.MAX_VALUE);
+      long millis = timeout.toMillis();
       mongoClient =
           MongoClients.create(
               MongoClientSettings.builder()

@@ -7,14 +7,18 @@ import picocli.CommandLine.TypeConversionException;
 
 /** Parses and formats durations. */
 public final class Spans {
+  /** The longest duration: 100 years, of which two still fit into a long of nanoseconds. */
+  private static final Duration LONGEST = Duration.ofDays(36_500);
+
   private Spans() {}
 
   /**
    * Parses {@code 500ms}, {@code 10s} or {@code 10}, {@code 5m}, {@code 2h} or {@code 1d}; above
-   * zero.
+   * zero. A duration of more than 100 years means "for ever", and counts as 100 years.
    */
   public static Duration parse(String text) {
     return Durations.parse(text.strip().replaceFirst("^[0-9]+$", "$0s"))
+        .map(span -> Durations.min(span, LONGEST))
         .orElseThrow(
             () ->
                 new TypeConversionException(

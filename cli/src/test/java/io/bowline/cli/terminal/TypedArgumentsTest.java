@@ -48,6 +48,11 @@ final class TypedArgumentsTest {
     orders.close();
   }
 
+  @Test
+  void theLongestTimeoutThatCanBeTypedWorks() {
+    assertSays(orders.topic, ExitStatus.OK, Shell.run("topics", broker, "--timeout=999999999d"));
+  }
+
   private Result letters(String action, String... options) {
     return Shell.run(
         Shell.patient(

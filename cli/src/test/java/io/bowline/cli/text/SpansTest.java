@@ -18,6 +18,12 @@ final class SpansTest {
   }
 
   @Test
+  void moreThanACenturyCountsAsACentury() {
+    assertEquals(Duration.ofDays(36_499), Spans.parse("36499d"));
+    assertEquals(Duration.ofDays(36_500), Spans.parse("999999999d"));
+  }
+
+  @Test
   void nothingElseIsOne() {
     for (String text : new String[] {"", "0s", "-1s", "1w", "1.5s", "99999999999s"}) {
       assertThrows(TypeConversionException.class, () -> Spans.parse(text), text);
