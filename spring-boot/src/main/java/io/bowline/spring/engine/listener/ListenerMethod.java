@@ -13,12 +13,16 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotationPredicates;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.messaging.handler.annotation.SendTo;
@@ -31,6 +35,9 @@ import reactor.core.publisher.Mono;
  * A method with {@link BowlineListener} on its bean, and how its result is awaited. Thread-safe.
  */
 public final class ListenerMethod {
+  private static final Logger log =
+      LoggerFactory.getLogger("io.bowline.warnings.ignored-annotation");
+
   private static final String MONO_CLASS = "reactor.core.publisher.Mono";
 
   /** Packages whose annotations do nothing on a listener of Bowline. */
@@ -62,6 +69,7 @@ public final class ListenerMethod {
     }
     requireSupportedReturnType();
     rejectIneffectiveAnnotations();
+    warnOfFurtherListenerAnnotations();
     ReflectionUtils.makeAccessible(invocableMethod);
   }
 
@@ -122,6 +130,21 @@ public final class ListenerMethod {
                 .formatted(type.getSimpleName()));
       }
     }
+  }
+
+  /** Composed annotations can give a method several. Those of an overridden method do not count. */
+  private void warnOfFurtherListenerAnnotations() {
+    MergedAnnotations.from(declaredMethod, SearchStrategy.TYPE_HIERARCHY).stream(
+            BowlineListener.class)
+        .filter(MergedAnnotationPredicates.firstRunOf(MergedAnnotation::getAggregateIndex))
+        .filter(one -> !one.synthesize().equals(listenerAnnotation))
+        .forEach(
+            ignored ->
+                log.warn(
+                    "{} has more than one listener annotation, so @{} is ignored and its messages"
+                        + " are not received. Give each annotation a method of its own",
+                    this,
+                    ignored.getRoot().getType().getSimpleName()));
   }
 
   private static boolean isFromSpringKafkaOrAmqp(Class<?> type) {
