@@ -53,9 +53,12 @@ public final class TestContextStoreReservation implements AutoCloseable {
               && !DATABASES_IN_USE.isEmpty()
               && readDatabaseId().filter(DATABASES_IN_USE::contains).isPresent();
       if (isReservedByOther) {
-        log.info(
-            "Another cached test context uses the retry store or the gap store of this database, so"
-                + " this one keeps stored retries and gaps in memory");
+        LoggerFactory.getLogger("io.bowline.warnings.cached-test-context")
+            .warn(
+                "Another cached test context uses the retry store or the gap store of this"
+                    + " database, so this test on a real broker keeps stored retries and gaps in"
+                    + " memory, and does not test their tables. Give it a database of its own, or"
+                    + " put @DirtiesContext on the test classes with the in-memory broker");
       }
     }
     return isReservedByOther;

@@ -15,6 +15,7 @@ import io.bowline.spring.BowlineAutoConfiguration;
 import io.bowline.spring.BowlineJdbcAutoConfiguration;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.BowlineListenerAutoConfiguration;
+import io.bowline.spring.ConnectionLog;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -42,6 +44,7 @@ final class CachedTestContextsIT {
   private static final String RUN = "cached-" + UUID.randomUUID();
 
   private final List<TestContext> started = new ArrayList<>();
+  @AutoClose private final ConnectionLog log = new ConnectionLog();
 
   @ImportAutoConfiguration({
     BowlineAutoConfiguration.class,
@@ -109,7 +112,12 @@ final class CachedTestContextsIT {
     return context.getBean(JdbcOutbox.class).name();
   }
 
-  private static void assertHasConfiguredStores(ApplicationContext context) {
+  private long countWarningsOfStoresInMemory() {
+    return log.warnings().stream().filter(line -> line.contains("gaps in memory")).count();
+  }
+
+  private void assertHasConfiguredStores(ApplicationContext context) {
+    assertEquals(0, countWarningsOfStoresInMemory());
     assertEquals("shop", outboxOf(context));
     assertInstanceOf(JdbcRetryStore.class, context.getBean(RetryStore.class));
   }
@@ -126,6 +134,7 @@ final class CachedTestContextsIT {
     assertHasConfiguredStores(inMemory);
     String ofKafka = outboxOf(billOrderIn(OnKafka.class));
 
+    assertEquals(1, countWarningsOfStoresInMemory());
     assertNotEquals("shop", ofKafka);
     assertEquals(
         List.of(ofKafka),
