@@ -85,7 +85,7 @@ public final class LaneAssignmentListener implements LaneListener {
     ownedLanes.removeAll(lanes);
     List<AssignedLaneState> leaving = heldMessages.removeLanes(lanes);
     drainer.get().settleUntilIdle(leaving, rest);
-    gapTracker.forgetLanes(lanes);
+    gapTracker.onLanesRevoked(lanes);
     meters.countRevokedLanes(lanes.size());
     log.info("Group {} of {}: lanes {} revoked", settings.group(), settings.topic(), lanes);
   }

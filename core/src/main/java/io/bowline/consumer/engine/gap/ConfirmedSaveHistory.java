@@ -90,6 +90,11 @@ public final class ConfirmedSaveHistory {
     lanes.computeIfPresent(lane, (same, before) -> new LaneHistory(before.claim));
   }
 
+  /** Forgets lanes that have passed to other members, whose claims this one does not see. */
+  void forgetLanes(Set<Integer> revoked) {
+    lanes.keySet().removeAll(revoked);
+  }
+
   /** Forgets everything, since it no longer says what the store should have. */
   void clear() {
     lanes.clear();

@@ -349,6 +349,7 @@ public final class GapTracker {
   private void failIfLaneClaimedByOthers() {
     Integer refused = progressSaver == null ? null : progressSaver.anyLaneClaimedByOthers();
     if (refused != null && rotatingLanes == null) {
+      consumerGaps.confirmedSaves.clear(); // a test may have emptied the store
       throw new IllegalStateException(
           "Lane "
               + refused
@@ -547,6 +548,12 @@ public final class GapTracker {
     unsavedDismissals.forEach(one -> one.request.complete(Dismissal.NOT_HELD));
     unsavedDismissals.clear();
     reporter.clearView();
+  }
+
+  /** Drops the state of lanes that are handed over to other members. */
+  public void onLanesRevoked(Set<Integer> lanes) {
+    forgetLanes(lanes);
+    consumerGaps.confirmedSaves.forgetLanes(lanes);
   }
 
   /** Drops the state of lanes that were revoked or lost. */

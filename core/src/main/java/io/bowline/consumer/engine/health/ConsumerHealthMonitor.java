@@ -203,12 +203,13 @@ public final class ConsumerHealthMonitor {
 
   /**
    * Whether messages wait because the last call could not use its inbox, version guard, dedupe
-   * store or attempt store.
+   * store or attempt store. A paused consumer cannot learn that the store works again.
    */
   public boolean isBlockedByStore() {
     LastFailure latest = lastFailure;
     return consecutiveFailures.get() > 0
         && latest.failedStoreName != null
+        && !gate.isPaused()
         && (heldMessageCount > 0
             || (hasRetryStoreMessages.getAsBoolean()
                 && nanoClock.getAsLong() - latest.atNanos < STORED_FAILURE_MEMORY_NANOS));

@@ -104,6 +104,16 @@ class ConfirmedSaveHistoryTest {
   }
 
   @Test
+  void aLaneThatWasHandedOverMayComeBackWithAnyClaim() {
+    save(0, chain("shop", 3));
+
+    history.forgetLanes(Set.of(0));
+    history.recordClaim(claim(0, 2));
+
+    assertNull(history.findLastSave(BOTH_LANES));
+  }
+
+  @Test
   void progressBehindAnUnfinishedMessageCounts() {
     ConfirmedSave inWindow = save(0, chain("shop", 3, List.of(0b110L), List.of()));
     assertFalse(inWindow.isContainedIn(chain("shop", 3, List.of(0b010L), List.of())));

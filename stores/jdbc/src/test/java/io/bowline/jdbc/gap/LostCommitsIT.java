@@ -42,6 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The tables of a gap store go back in time under a running consumer. */
+@SuppressWarnings("NullAway.Init") // each test chooses its database first
 final class LostCommitsIT {
   private static final List<String> TABLES = List.of("bowline_gap_lane", "bowline_gap_chain");
 

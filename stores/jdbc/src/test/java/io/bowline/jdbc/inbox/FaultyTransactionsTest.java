@@ -19,7 +19,9 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,7 +33,7 @@ final class FaultyTransactionsTest {
   private final IOException planned = new IOException("planned");
 
   /** The connection of the running transaction, as a framework's other parts can reach it. */
-  private Connection unguarded;
+  private @Nullable Connection unguarded;
 
   FaultyTransactionsTest() throws SQLException {}
 
@@ -106,7 +108,7 @@ final class FaultyTransactionsTest {
     InboxHandler failing =
         (message, connection) -> {
           if (commits) {
-            unguarded.commit();
+            Objects.requireNonNull(unguarded).commit();
           }
           throw planned;
         };

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A consumer's database answers, but refuses to write. The gauge of the page must show that. */
+@SuppressWarnings("NullAway.Init") // each test chooses its database first
 final class UnwritableDatabaseIT {
   private final InMemoryBroker broker = InMemoryBroker.named("unwritable-" + UUID.randomUUID());
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
@@ -146,6 +147,21 @@ final class UnwritableDatabaseIT {
         consumer::health);
     String reason = consumer.health().reason();
     assertFalse(reason.matches(".*(handler|secret|takes no messages).*"), reason);
+    assertRecovers(1);
+  }
+
+  /** A paused consumer makes no call, and so cannot learn that its database works again. */
+  @Test
+  void aPauseEndsThePage() throws SQLException {
+    consumer = prepare().start(inbox(counting));
+    refuseInserts("bowline_inbox", "53100", 0);
+    send();
+    Patience.until("it pages", this::pages, consumer::health);
+
+    consumer.pause();
+    assertFalse(pages());
+
+    consumer.resume();
     assertRecovers(1);
   }
 
