@@ -27,6 +27,11 @@ public final class ResendByTime {
       // The database's clock decides when a message was sent, and may be ahead of this one.
       Instant end = Instant.now().plusSeconds(3_600);
       List<String> ids = sent.ids(arguments[2], since, end, Integer.MAX_VALUE);
+      if (ids.isEmpty()) {
+        System.err.println(
+            "Nothing is kept since that time. Check the outbox's and topic's names.");
+        System.exit(1);
+      }
       int resent = 0;
       for (int first = 0; first < ids.size(); first += OutboxLedger.MOST_AT_ONCE) {
         int last = Math.min(ids.size(), first + OutboxLedger.MOST_AT_ONCE);
