@@ -15,11 +15,13 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.kafka.support.serializer.ParseStringDeserializer;
+import org.springframework.messaging.handler.annotation.Payload;
 import org.springframework.util.ClassUtils;
 
 /** With a Kafka deserializer, a message without a type goes to the method for its class. */
@@ -230,6 +232,52 @@ public final class DecodedClassRoutingTest {
           assertThat(billing.deadLetters())
               .hasSize(deadLetters)
               .allMatch(reason -> reason.contains("there are handlers only for"));
+        });
+  }
+
+  /** Has a fixed class, as {@code Placed.parseFrom} does, and so reads an empty body too. */
+  public static final class OfOneClass implements Deserializer<Object> {
+    @Override
+    public Object deserialize(String topic, byte[] body) {
+      return new Placed();
+    }
+  }
+
+  /** RabbitMQ and RocketMQ deliver a delete marker as an empty body. */
+  @Test
+  void anEmptyBodyIsNoEventUnlessAHeaderNamesItsClass() {
+    Billing billing =
+        new Billing(Each.class).with("bowline.values.deserializer=" + OfOneClass.class.getName());
+    billing.run(
+        context -> {
+          assertEquals(
+              List.of(new Placed()), billing.handle(Billing.order(""), Billing.order("7")));
+          assertThat(billing.deadLetters()).hasSize(1);
+        });
+  }
+
+  static class WithDeletes extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(@Payload(required = false) @Nullable Placed event) {
+      seen().add(event == null ? "deleted" : event);
+    }
+
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(Cancelled event) {
+      seen().add(event);
+    }
+  }
+
+  @Test
+  void anEmptyEventIsNotPassedAsADeleteMarker() {
+    Billing billing =
+        new Billing(WithDeletes.class)
+            .with("bowline.values.deserializer=" + ByHeader.class.getName());
+    billing.run(
+        context -> {
+          assertEquals(
+              List.of(new Cancelled()), billing.handle(empty("placed"), empty("cancelled")));
+          assertThat(billing.deadLetters()).hasSize(1);
         });
   }
 

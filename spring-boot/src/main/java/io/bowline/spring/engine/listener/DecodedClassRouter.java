@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Chooses the method for a message without a type by the class that a Kafka deserializer makes of
  * it, since senders with a schema registry write no type header. Thread-safe.
  *
+ * @param takingDeleteMarkers the methods that get null for an empty body
  * @param methodsByType the routes of all other messages
  * @param skipLog present if the group skips unknown types
  * @param hasDeadLetters whether the group has a topic for messages that cannot be read
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 record DecodedClassRouter(
     Codec<?> deserializer,
     Map<Class<?>, MethodInvoker> methodsByClass,
+    Set<MethodInvoker> takingDeleteMarkers,
     TypeRoutes<MethodInvoker> methodsByType,
     Optional<SkippedTypeLog> skipLog,
     boolean hasDeadLetters)
@@ -43,7 +46,7 @@ record DecodedClassRouter(
   private MethodInvoker chooseMethod(Received message) {
     // Protobuf writes no byte for a value whose fields all have their defaults.
     boolean isEmpty = message.body().length == 0;
-    if (message.type().isPresent() || (isEmpty && !message.raw().hasBody())) {
+    if (message.type().isPresent() || (isEmpty && mayBeDeleteMarker(message))) {
       return methodsByType.of(message);
     }
     Class<?> decoded;
@@ -52,7 +55,6 @@ record DecodedClassRouter(
     } catch (Postponed outage) {
       throw outage;
     } catch (RuntimeException unreadable) {
-      // On a broker without tombstones, an empty body may be a delete marker.
       if (isEmpty || countsAsUnknownType(unreadable)) {
         return methodsByType.of(message);
       }
@@ -62,7 +64,31 @@ record DecodedClassRouter(
         .filter(one -> one.getKey().isAssignableFrom(decoded))
         .reduce((one, other) -> one.getKey().isAssignableFrom(other.getKey()) ? other : one)
         .map(Map.Entry::getValue)
+        .map(
+            method ->
+                isEmpty && takingDeleteMarkers.contains(method)
+                    ? methodsByType.of(message)
+                    : method)
         .orElseGet(() -> skipOrReject(message, decoded));
+  }
+
+  /**
+   * Whether an empty body may be no event. RabbitMQ and RocketMQ deliver a delete marker as an
+   * empty body, of which a deserializer with a fixed class would make an event. So an empty body is
+   * an event only if the deserializer needs the message's headers to read it.
+   */
+  private boolean mayBeDeleteMarker(Received message) {
+    if (!message.raw().hasBody()) {
+      return true;
+    }
+    try {
+      var unused = Received.of(message.origin(), null, Map.of(), new byte[0]).body(deserializer);
+      return true;
+    } catch (Postponed outage) {
+      throw outage;
+    } catch (RuntimeException needsHeaders) {
+      return false;
+    }
   }
 
   /** A bad body is skipped only where it would block its key, and never if a retry may read it. */

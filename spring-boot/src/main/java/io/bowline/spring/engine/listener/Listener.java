@@ -288,6 +288,9 @@ public final class Listener {
             new DecodedClassRouter(
                 deserializer.get(),
                 byClass,
+                members.stream()
+                    .filter(one -> one.arguments.takesDeleteMarkers())
+                    .collect(Collectors.toSet()),
                 routes,
                 first.settings.skipsUnknownTypes() ? Optional.of(skipLog) : Optional.empty(),
                 first.settings.deadLetters().isPresent()));

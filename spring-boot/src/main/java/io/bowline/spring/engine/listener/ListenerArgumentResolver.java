@@ -54,6 +54,7 @@ public final class ListenerArgumentResolver {
   private final boolean takesBatches;
   private final List<ParameterResolver> argumentResolvers = new ArrayList<>();
   private @Nullable Type valueType;
+  private boolean takesDeleteMarkers;
   private Optional<DeclaredEvent> declaredEvent = Optional.empty();
 
   /**
@@ -117,6 +118,11 @@ public final class ListenerArgumentResolver {
   /** The type into which bodies are read; null if no parameter takes it. */
   @Nullable Type valueType() {
     return valueType;
+  }
+
+  /** Whether the value is null for an empty body. */
+  boolean takesDeleteMarkers() {
+    return takesDeleteMarkers;
   }
 
   /** The declaration of the class into which bodies are read, if that has one. */
@@ -285,6 +291,7 @@ public final class ListenerArgumentResolver {
     Function<Received, Object> reader =
         argumentSources.values.createValidatingDecoder(method, parameter, type);
     boolean optional = payload != null && !payload.required();
+    takesDeleteMarkers = optional;
     return message -> optional && message.body().length == 0 ? null : reader.apply(message);
   }
 }
