@@ -23,6 +23,8 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.NameMatchTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionAttributeSource;
 
 /** Listeners whose calls can hold all connections of a pool are reported, and no others. */
 final class ConnectionPoolWarningTest {
@@ -72,6 +74,25 @@ final class ConnectionPoolWarningTest {
         group = "beans")
     @Transactional
     public void book(String order) {}
+  }
+
+  static class ByPattern {
+    @BowlineListener(topicPattern = "eu[.].*", group = "beans")
+    @Transactional
+    public void book(String order) {}
+  }
+
+  static class WithPlaceholder {
+    @BowlineListener(topic = Shop.TOPIC, group = "beans")
+    @Transactional(timeoutString = "${billing.timeout:5}")
+    public void bill(String order) {}
+  }
+
+  static class SecondAttributeSource {
+    @Bean
+    TransactionAttributeSource byName() {
+      return new NameMatchTransactionAttributeSource();
+    }
   }
 
   static class Reporting {
@@ -151,15 +172,32 @@ final class ConnectionPoolWarningTest {
   }
 
   @Test
-  void aListenerThatStartsLaterIsReportedAtTheStartAndNotAgain() {
+  void aListenerThatStartsLaterIsReportedOnlyThen() {
     shop(false, Billing.class)
         .property("bowline.listener.auto-startup", "false")
         .run(
             context -> {
-              assertThat(warnings()).hasSize(1);
+              assertThat(warnings()).isEmpty();
               context.getBean(ListenerRegistry.class).start("beans");
               assertThat(warnings()).hasSize(1);
             });
+  }
+
+  @Test
+  void eachTopicOfAPatternCounts() {
+    assertWarnsOnce(
+        shop(false, ByPattern.class)
+            .property("bowline.topics[1].name", "eu.orders")
+            .property("bowline.topics[2].name", "eu.refunds")
+            .property("spring.datasource.hikari.maximum-pool-size", "20"),
+        "can hold 32 connections");
+  }
+
+  @Test
+  void anAttributeThatTheCheckCannotReadDoesNotFailTheStart() {
+    shop(false, WithPlaceholder.class)
+        .with(SecondAttributeSource.class)
+        .run(context -> assertThat(context.isRunning()).isTrue());
   }
 
   @Test

@@ -28,12 +28,19 @@ public final class ConnectionPoolCheck {
 
   private final BeanFactory beans;
   private final List<PoolUser> users = new ArrayList<>();
+
+  /** They count only from their start, which may never come in this instance. */
+  private final List<Listener> unstartedListeners = new ArrayList<>();
+
   private final Set<ConnectionPool> reportedPools = new HashSet<>();
 
   /** A listener whose calls hold connections of a pool. */
   private static final class PoolUser {
     final ListenerSettings listener;
     final ConnectionPool pool;
+
+    /** The topics of a pattern are known only when their consumers start. */
+    final Set<String> startedTopics = new HashSet<>();
 
     /** 0 while it is not known. */
     int concurrency;
@@ -47,8 +54,8 @@ public final class ConnectionPoolCheck {
     /** The topics of a listener share only a concurrency that is set, or that its inbox gives. */
     long connections() {
       boolean isShared = listener.hasInbox() || listener.concurrency().isPresent();
-      int topics = Math.max(1, listener.annotationValues().topics().names().size());
-      return (long) concurrency * (isShared ? 1 : topics);
+      int named = Math.max(1, listener.annotationValues().topics().names().size());
+      return (long) concurrency * (isShared ? 1 : Math.max(named, startedTopics.size()));
     }
 
     String describeSetting() {
@@ -65,12 +72,20 @@ public final class ConnectionPoolCheck {
   /** Counts new listeners. Those with an inbox must have their shares of the pool. */
   synchronized void registerListeners(List<Listener> listeners) {
     for (Listener listener : listeners) {
-      ListenerSettings settings = listener.settings();
-      for (ConnectionPool pool : findPools(listener)) {
-        users.add(new PoolUser(settings, pool, findInitialConcurrency(settings)));
+      if (listener.settings().isAutoStartup()) {
+        addPoolUsers(listener);
+      } else {
+        unstartedListeners.add(listener);
       }
     }
     warnOfUnreportedPools();
+  }
+
+  private void addPoolUsers(Listener listener) {
+    ListenerSettings settings = listener.settings();
+    for (ConnectionPool pool : findPools(listener)) {
+      users.add(new PoolUser(settings, pool, findInitialConcurrency(settings)));
+    }
   }
 
   private List<ConnectionPool> findPools(Listener listener) {
@@ -109,14 +124,19 @@ public final class ConnectionPoolCheck {
         : listener.concurrency().orElse(ConsumerBuilder.DEFAULT_CONCURRENCY);
   }
 
-  /** Takes the concurrency of a listener's consumer, unless it is known. */
-  synchronized void onConsumerStarted(ListenerSettings listener, int calls) {
+  /** Counts a listener's consumer, and takes its concurrency unless that is known. */
+  synchronized void onConsumerStarted(ListenerSettings listener, String topic, int calls) {
+    List<Listener> started =
+        unstartedListeners.stream().filter(one -> one.settings().equals(listener)).toList();
+    unstartedListeners.removeAll(started);
+    started.forEach(this::addPoolUsers);
     for (PoolUser user : users) {
-      if (user.listener.equals(listener) && user.concurrency == 0) {
-        user.concurrency = calls;
-        warnOfUnreportedPools();
+      if (user.listener.equals(listener)) {
+        user.startedTopics.add(topic);
+        user.concurrency = user.concurrency == 0 ? calls : user.concurrency;
       }
     }
+    warnOfUnreportedPools();
   }
 
   /** Repeats the warning for a concurrency that has changed while the application runs. */

@@ -373,7 +373,7 @@ public record ListenerConsumerStarter(
                                 ? startWithoutInbox(builder, listener)
                                 : inbox.startConsumer(builder));
             limits.addConsumer(consumer);
-            poolCheck.onConsumerStarted(settings, consumer.concurrency());
+            poolCheck.onConsumerStarted(settings, consumer.topic(), consumer.concurrency());
             auditTopic(broker, topic, settings);
             return consumer;
           }

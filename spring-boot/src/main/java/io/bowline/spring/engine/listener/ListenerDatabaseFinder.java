@@ -8,7 +8,6 @@ import java.util.Set;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
@@ -28,11 +27,11 @@ record ListenerDatabaseFinder(BeanFactory beans) {
   /** Empty if the method begins no transaction, or its manager has no data source. */
   Optional<DataSource> findDatabase(ListenerMethod method) {
     ListenerTransactionAttributeReader reader = new ListenerTransactionAttributeReader(beans);
-    TransactionAttribute declared = reader.findAttribute(method);
-    if (declared == null || !BEGINNING_PROPAGATIONS.contains(declared.getPropagationBehavior())) {
-      return Optional.empty();
-    }
     try {
+      TransactionAttribute declared = reader.findAttribute(method);
+      if (declared == null || !BEGINNING_PROPAGATIONS.contains(declared.getPropagationBehavior())) {
+        return Optional.empty();
+      }
       TransactionManager named = reader.resolveTransactionManager(method.beanClass(), declared);
       TransactionManager manager = named == null ? beans.getBean(TransactionManager.class) : named;
       return Optional.ofNullable(
@@ -40,7 +39,7 @@ record ListenerDatabaseFinder(BeanFactory beans) {
                   ? beans.getBean(DataSource.class)
                   : LocalTransaction.findDatabaseOf(manager))
           .map(CallerTransactionGuard::unwrapSpringProxy);
-    } catch (BeansException unknown) { // the interceptor may find the manager in a way of its own
+    } catch (RuntimeException unknown) { // the interceptor may read these in a way of its own
       log.debug("The database of the transactions of {} is not known", method, unknown);
       return Optional.empty();
     }

@@ -50,7 +50,7 @@ public final class UnknownListenerIdCheck {
               .min(Comparator.comparingInt(known -> countEdits(id, known)));
       if (nearest.isEmpty()) {
         log.warn(
-            "The settings {} are ignored, since no listener has the id {}. That is right if a"
+            "The settings {} are ignored while no listener has the id {}. That is right if a"
                 + " profile or a condition turns its bean off. Otherwise correct the id. The ids"
                 + " are {}",
             listSettings(id, environment),
