@@ -172,8 +172,21 @@ final class ConnectionPoolWarningTest {
   }
 
   @Test
-  void aListenerThatStartsLaterIsReportedOnlyThen() {
+  void aListenerThatStartsLaterIsReportedAtTheStartAndNotAgain() {
     shop(false, Billing.class)
+        .property("bowline.listener.auto-startup", "false")
+        .run(
+            context -> {
+              assertThat(warnings()).hasSize(1);
+              context.getBean(ListenerRegistry.class).start("beans");
+              assertThat(warnings()).hasSize(1);
+            });
+  }
+
+  @Test
+  void withSeveralManagersAListenerCountsOnlyOnceItIsStarted() {
+    shop(false, Billing.class)
+        .with(TwoPools.class)
         .property("bowline.listener.auto-startup", "false")
         .run(
             context -> {

@@ -29,7 +29,9 @@ public final class ConnectionPoolCheck {
   private final BeanFactory beans;
   private final List<PoolUser> users = new ArrayList<>();
 
-  /** They count only from their start, which may never come in this instance. */
+  /**
+   * Looking for their pools could create a lazy transaction manager, so they count once started.
+   */
   private final List<Listener> unstartedListeners = new ArrayList<>();
 
   private final Set<ConnectionPool> reportedPools = new HashSet<>();
@@ -72,13 +74,17 @@ public final class ConnectionPoolCheck {
   /** Counts new listeners. Those with an inbox must have their shares of the pool. */
   synchronized void registerListeners(List<Listener> listeners) {
     for (Listener listener : listeners) {
-      if (listener.settings().isAutoStartup()) {
+      if (listener.settings().isAutoStartup() || !hasSeveralTransactionManagers()) {
         addPoolUsers(listener);
       } else {
         unstartedListeners.add(listener);
       }
     }
     warnOfUnreportedPools();
+  }
+
+  private boolean hasSeveralTransactionManagers() {
+    return HAS_SPRING_JDBC && new ListenerDatabaseFinder(beans).hasSeveralManagers();
   }
 
   private void addPoolUsers(Listener listener) {
