@@ -193,6 +193,9 @@ other_servers() {
   maven dependency:build-classpath -pl testing/servers/kafka -Dkafka.version=3.9.2 "-Dmdep.outputFile=$jars"
   integration transport-kafka/checks -Dit.test=KafkaConformanceIT -Dbowline.long=false "-Dbowline.server.kafka.classpath=$jars"
   require_run KafkaConformanceIT
+  step "An upgrade from Kafka 3.9 under traffic"
+  integration examples -Dit.test=KafkaUpgradeIT "-Dbowline.server.kafka.classpath=$jars"
+  require_run KafkaUpgradeIT
 }
 
 frameworks() {

@@ -94,11 +94,15 @@ public final class LocalKafkaNode {
     String file =
         folder.write("server.properties", COMMON_BROKER_SETTINGS + formatSettings()).toString();
     List<String> arguments = List.of(file, plaintextAddress(listeners));
-    ServerClasspath classpath = ServerClasspath.of("kafka");
+    var unused = ServerClasspath.of("kafka"); // a missing server fails before any start
+    // The jars are looked up at each start, so that a restart can upgrade the node.
     process =
         folder.newProcess(
             "kafka",
-            classpath.javaCommand(folder, JVM_OPTIONS, MAIN_CLASS, arguments),
+            () ->
+                ServerClasspath.of("kafka")
+                    .javaCommand(folder, JVM_OPTIONS, MAIN_CLASS, arguments)
+                    .get(),
             Map.of("LC_ALL", "C.UTF-8"));
   }
 
