@@ -388,6 +388,98 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineHandlersFail", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
             value: 1
+  - name: BowlineCircuitOpen
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_circuit_open{instance="a",group="billing",topic="orders"}'
+        values: '0x5 1x8 0x10'
+      - series: 'bowline_consumer_store_unreachable{instance="a",group="billing",topic="orders"}'
+        values: '0x25'
+      - series: 'bowline_consumer_circuit_open{instance="b",group="billing",topic="orders"}'
+        values: '0x25'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 8m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 9m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineCircuitOpen", alertstate="firing", group="billing", instance="a", severity="page", topic="orders"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 15m
+        exp_samples: []
+  - name: a circuit that the database has opened raises only the page for the database
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_circuit_open{instance="a",group="billing",topic="orders"}'
+        values: '0x5 1x11 0x10'
+      - series: 'bowline_consumer_store_unreachable{instance="a",group="billing",topic="orders"}'
+        values: '0x5 1x10 0x11'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 14m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineDatabaseUnreachable", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 18m
+        exp_samples: []
+  - name: BowlineNothingSucceeds
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="succeeded"}'
+        values: '0+60x5 300x8 360+60x20'
+      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="failed"}'
+        values: '0x5 400+400x8 3600x20'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '0x6 30+60x7 450x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 6m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 8m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineNothingSucceeds", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 16m
+        exp_samples: []
+  - name: an outage pages also in a service with one message a minute
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="succeeded"}'
+        values: '0+1x5 5x30'
+      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="failed"}'
+        values: '0x5 8+8x30'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '0x6 1+1x29'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 22m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineNothingSucceeds", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+  - name: a few bad orders in a quiet service, and many among good ones, page nobody
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="succeeded"}'
+        values: '5x30 5+60x20'
+      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="failed"}'
+        values: '0x5 24x24 24+160x20'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '0x6 3x24 3+20x19'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 8m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 20m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 45m
+        exp_samples: []
   - name: BowlineMessagesShed
     interval: 1m
     input_series:

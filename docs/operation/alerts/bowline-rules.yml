@@ -214,6 +214,34 @@ groups:
           summary: "More than 5 % of the handler calls of {{ $labels.group }} on {{ $labels.topic }} fail"
           description: "The messages are retried, and later messages of their keys wait."
           runbook: docs/operation/runbooks.md#bowlinehandlersfail
+      # The gauge is 0 while the consumer is paused. A database that is away has a page of its own.
+      - alert: BowlineCircuitOpen
+        expr: |-
+          max by (instance, group, topic) (bowline_consumer_circuit_open) > 0
+            unless max by (instance, group, topic) (bowline_consumer_store_unreachable) > 0
+        for: 3m
+        labels:
+          severity: page
+        annotations:
+          summary: "The circuit breaker of {{ $labels.group }} on {{ $labels.topic }} is open"
+          description: "A dependency is down, and this instance's messages wait. After 30 minutes they begin to become dead letters."
+          runbook: docs/operation/runbooks.md#bowlinecircuitopen
+      # Catches the outages that no circuit breaker does. The second operand is for a service with few messages.
+      - alert: BowlineNothingSucceeds
+        expr: |-
+          (
+            sum by (group, topic) (increase(bowline_consumer_deadlettered_total[2m])) >= 10
+            unless sum by (group, topic) (increase(bowline_consumer_calls_seconds_count{outcome="succeeded"}[2m])) > 0
+          ) or (
+            sum by (group, topic) (increase(bowline_consumer_deadlettered_total[15m])) >= 10
+            unless sum by (group, topic) (increase(bowline_consumer_calls_seconds_count{outcome="succeeded"}[15m])) > 0
+          )
+        labels:
+          severity: page
+        annotations:
+          summary: "All messages of {{ $labels.topic }} become dead letters of {{ $labels.group }}"
+          description: "No call of the handler succeeds, so a dependency is probably down. Pause the listener until it is back."
+          runbook: docs/operation/runbooks.md#bowlinenothingsucceeds
       - alert: BowlineLanesMove
         expr: |-
           sum by (group, topic) (increase(bowline_consumer_lanes_total{change!="assigned"}[15m])) > 10

@@ -27,9 +27,13 @@ bowline:
       concurrency: 10
       gap-store: true
       retry: { attempts: 8, backoff: 1s, max-backoff: 30s }
+      circuit-breaker:
+        failures: 10
+        max-backoff: 10s
+        exceptions: [java.net.SocketException, java.net.SocketTimeoutException, java.net.UnknownHostException]
 management:
   server.port: 9081 # no Service or Ingress may expose this port
-  endpoints.web.exposure.include: health,prometheus,bowline,bowlinelisteners
+  endpoints.web.exposure.include: health,prometheus,bowline,bowlinelisteners,threaddump
   endpoint:
     health:
       show-details: always

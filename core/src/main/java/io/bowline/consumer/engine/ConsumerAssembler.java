@@ -166,6 +166,7 @@ public final class ConsumerAssembler {
         "How far the purges of its stores are behind",
         compatibility::purgeLagSeconds);
     meters.registerOnHoldGauge(brokerChangeHold::isOnHold);
+    meters.registerCircuitOpenGauge(healthMonitor::isHeldBackByCircuit);
     meters.registerFencedLanesGauge(healthMonitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parkedKeys == null ? 0 : parkedKeys.size());
     LoadShedder shedder = createLoadShedder(threads);

@@ -5,12 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.CircuitBreaker;
+import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.retry.Retry;
+import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;
+import io.bowline.transport.Connected;
 import io.bowline.transport.ScriptedSubscription;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -63,6 +69,39 @@ class ConsumerCircuitTest {
       assertEquals(0, fixture.broker.sendsWaiting(), "none was dead-lettered");
       assertTrue(highest.get() <= 5, () -> "attempt " + highest);
       Await.until("it is well", () -> consumer.health().status() == Status.UP);
+    }
+  }
+
+  @Test
+  void aGaugeShowsTheOpenCircuitUnlessTheConsumerIsPaused() throws InterruptedException {
+    SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    Connected measured = fixture.broker.connected().telemetry(Telemetry.NONE.meters(registry));
+    Duration pause = Duration.ofMillis(5);
+    try (ReliableConsumer consumer =
+        new ConsumerBuilder(measured, "orders", "billing")
+            .retry(Retry.forever().backoff(pause, pause))
+            .circuitBreaker(CircuitBreaker.after(2).backoff(pause, pause))
+            .start(
+                message -> {
+                  if (down.get()) {
+                    throw new IOException("the tax service is down");
+                  }
+                })) {
+      Gauge open = registry.get("bowline.consumer.circuit.open").gauge();
+      assertEquals(0, open.value());
+      ScriptedSubscription member = fixture.broker.nextSubscription();
+      member.deliver("anna", "1");
+      member.deliver("ben", "2");
+      Await.until("it is open", () -> open.value() == 1);
+
+      consumer.pause();
+      assertEquals(0, open.value());
+      consumer.resume();
+      assertEquals(1, open.value());
+
+      down.set(false);
+      Await.until("both are accepted", () -> member.accepted().size() == 2);
+      assertEquals(0, open.value());
     }
   }
 }

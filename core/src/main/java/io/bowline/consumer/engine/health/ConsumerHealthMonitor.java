@@ -215,6 +215,16 @@ public final class ConsumerHealthMonitor {
                 && nanoClock.getAsLong() - latest.atNanos < STORED_FAILURE_MEMORY_NANOS));
   }
 
+  /**
+   * Whether messages wait for an open circuit. A circuit stays open while the consumer is paused or
+   * has no message to probe with, but is then not the reason why anything waits.
+   */
+  public boolean isHeldBackByCircuit() {
+    return gate.isCircuitOpen()
+        && !gate.isPaused()
+        && (heldMessageCount > 0 || hasRetryStoreMessages.getAsBoolean());
+  }
+
   /** A message is dead-lettered without a call, since its key is parked. */
   public void countParkedKeyMessage() {
     consecutiveParkedKeyMessages.incrementAndGet();

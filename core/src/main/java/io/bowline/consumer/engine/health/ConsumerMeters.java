@@ -174,6 +174,14 @@ public final class ConsumerMeters implements AutoCloseable {
         () -> isOnHold.getAsBoolean() ? 1 : 0);
   }
 
+  /** Registers a gauge that is 1 while an open circuit holds messages back. */
+  public void registerCircuitOpenGauge(BooleanSupplier isOpen) {
+    String what = "Whether an open circuit breaker holds messages back";
+    meters.addMaxGauge(
+        MeterSet.gaugeId("bowline.consumer.circuit.open", null, what, tags),
+        () -> isOpen.getAsBoolean() ? 1 : 0);
+  }
+
   /** Registers a gauge that is 1 while any of the conditions given to this method holds. */
   public void registerStoreUnreachableGauge(BooleanSupplier isUnreachable) {
     String what = "Whether the consumer cannot use one of its stores";

@@ -63,6 +63,15 @@ final class ManagementPortTest {
     }
   }
 
+  @Test
+  void aThreadDumpNeedsTheOperatorsLogin() {
+    String path = "/actuator/threaddump";
+
+    assertEquals(401, new Request(managementPort, path).send().statusCode());
+    assertEquals(
+        200, new Request(managementPort, path).login("operator", "on-call").send().statusCode());
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"liveness", "readiness"})
   void aProbeNeedsNoLoginAndShowsNoReason(String probe) {
