@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154 # $log is set by stages.sh
 # Sourced by ./verify: the long tier, with its matrix of other servers, clients and systems.
 
-LONG_PARTS=(newest-rabbitmq mysql servers frameworks jdk25 demos clients launchers windows install release)
+LONG_PARTS=(newest-rabbitmq mysql servers frameworks drills jdk25 demos clients launchers windows install release)
 STORE_CONTRACTS=JdbcInboxIT,JdbcOutboxIT,JdbcDedupeStoreIT,DruidWallIT
 
 long_tier() {
@@ -38,6 +38,7 @@ long_part() {
     mysql) mysql ;;
     servers) other_servers ;;
     frameworks) frameworks ;;
+    drills) drills_on_other_brokers ;;
     jdk25) with_jdk25 ;;
     demos) all_demos ;;
     clients) other_clients ;;
@@ -196,6 +197,17 @@ other_servers() {
   step "An upgrade from Kafka 3.9 under traffic"
   integration examples -Dit.test=KafkaUpgradeIT "-Dbowline.server.kafka.classpath=$jars"
   require_run KafkaUpgradeIT
+}
+
+# The drill on Kafka is among the tests of its module.
+drills_on_other_brokers() {
+  local broker
+  scripts/need install/prometheus install/curl
+  for broker in rabbitmq rocketmq; do
+    step "The drill of the alerts on $broker"
+    integration examples/spring-boot -Dit.test=AlertDrillIT "-Dbowline.drill.broker=$broker"
+    require_run AlertDrillIT
+  done
 }
 
 frameworks() {

@@ -43,7 +43,7 @@ jobs:
         part: >-
           ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["full"]'
           || '["unit", "kafka", "rabbitmq", "rocketmq", "stores", "tools", "newest-rabbitmq", "mysql", "servers",
-          "frameworks", "jdk25", "demos", "clients", "launchers", "windows", "install", "release"]') }}
+          "frameworks", "drills", "jdk25", "demos", "clients", "launchers", "windows", "install", "release"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ matrix.part == 'full' && 90 || 300 }}
     container:

@@ -12,7 +12,6 @@ import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
-import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalPostgres;
 import java.io.IOException;
 import java.net.URI;
@@ -44,16 +43,24 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  * Causes incidents in the recommended service. A real Prometheus must raise the right alerts, and
  * the steps of the runbooks must show the true cause and repair it. The logs and the shortened
  * rules stay in {@code target/alert-drill}.
+ *
+ * <p>It runs on Kafka. With {@code -Dbowline.drill.broker=rabbitmq} or {@code rocketmq}, it runs
+ * the three incidents in which the broker matters.
  */
 @Tag("long")
 final class AlertDrillIT {
   private static final Logger log = LoggerFactory.getLogger(AlertDrillIT.class);
+  private static final String BROKER = System.getProperty("bowline.drill.broker", "kafka");
+  private static final boolean ON_KAFKA = BROKER.equals("kafka");
   private static final String FIRING = "ALERTS{alertstate='firing'}";
   private static final String PAGES = "ALERTS{alertstate='firing', severity='page'}";
   private static final String LIST_OUTBOX = "bowline outbox list \"$STORE\" shop";
   private static final String SET_PAUSED =
-      "curl -s -u operator localhost:9081/actuator/bowlinelisteners/billing"
+      "curl -sS --fail-with-body -u operator localhost:9081/actuator/bowlinelisteners/billing"
           + " -H 'Content-Type: application/json' -d '{\"paused\":%s}'";
+  private static final String DUMP_THREADS =
+      "curl -sS --fail-with-body -u operator -H 'Accept: text/plain'"
+          + " localhost:9081/actuator/threaddump";
   private static final Pattern CAUSE_ID = Pattern.compile("\\b[0-9a-f]{12}\\b");
 
   private final List<Replica> replicas = new ArrayList<>();
@@ -65,19 +72,27 @@ final class AlertDrillIT {
 
   @Test
   void eachIncidentRaisesItsOwnAlertsAndItsRunbookRepairsIt(@TempDir Path data) throws Exception {
-    Path logs = Files.createDirectories(Path.of("target", "alert-drill"));
+    Path logs = Files.createDirectories(Path.of("target", "alert-drill", BROKER));
     try (BrokerServer database = LocalPostgres.startNew();
-        BrokerServer broker = LocalKafka.startNew();
+        BrokerServer broker = WatchedShop.startBroker(BROKER);
         TaxService taxes = new TaxService();
         Prometheus prometheus = new Prometheus(logs, data)) {
       Drill drill = new Drill(logs, database, broker, taxes, prometheus);
-      drill.runWithoutRelay();
-      drill.refuseMessage();
+      if (ON_KAFKA) {
+        drill.runWithoutRelay();
+        drill.refuseMessage();
+        drill.loseDatabase();
+      } else {
+        drill.startTwoReplicas();
+      }
       drill.sendPoison();
-      drill.loseDatabase();
       drill.loseBroker();
       drill.loseDependency();
-      drill.hangHandler();
+      if (ON_KAFKA) {
+        drill.loseDependencyOnOneReplica();
+        drill.failDependency();
+        drill.hangHandler();
+      }
     }
   }
 
@@ -107,6 +122,15 @@ final class AlertDrillIT {
       this.taxes = taxes;
       this.prometheus = prometheus;
       operator = new Operator(broker.address(), database.address(), replicas);
+      operator.createAccountOn(broker);
+    }
+
+    void startTwoReplicas() throws IOException {
+      startReplica();
+      Operator.createAccounts(database.address());
+      startReplica();
+      order("espresso");
+      awaitRepair();
     }
 
     /** The first replica has no relay. */
@@ -191,7 +215,9 @@ final class AlertDrillIT {
       prometheus.await("bowline_connection_lost_total > bowline_connection_restored_total");
       order("espresso");
       awaitAlerts("BowlineConnectionLost", "BowlineOutboxOld");
-      prometheus.await("ALERTS{alertname='BowlineConnectionLost', connection='publishing'}");
+      if (ON_KAFKA) {
+        prometheus.await("ALERTS{alertname='BowlineConnectionLost', connection='publishing'}");
+      }
       Runbook runbook = operator.findCause("BowlineConnectionLost");
       runbook.run("bowline audit \"$BROKER\" orders", 3);
       broker.start();
@@ -199,26 +225,70 @@ final class AlertDrillIT {
       assertPaged("BowlineConnectionLost", "BowlineOutboxOld");
     }
 
-    /** The outage outlasts the retries of one order, while another is still being retried. */
+    /** The circuit breakers wait for it, so that no order becomes a dead letter. */
     void loseDependency() throws IOException {
       beginIncident();
       taxes.stop();
-      order("espresso");
-      awaitAlerts("BowlineHandlersFail");
-      order("cleo", "espresso");
-      awaitAlerts("BowlineDeadLetters");
-      Runbook runbook = operator.findCause("BowlineHandlersFail");
+      orderForManyCustomers();
+      awaitAlerts("BowlineCircuitOpen");
+      Runbook runbook = operator.findCause("BowlineCircuitOpen");
       assertShows(runbook.searchLogs("failed and is tried again in"), "Connection refused");
+      runbook.require("the consumers continue by themselves");
+      taxes.start();
+      awaitRepair("BowlineCircuitOpen");
+      assertPaged("BowlineCircuitOpen");
+    }
+
+    void loseDependencyOnOneReplica() throws IOException {
+      try (TaxService ownTaxes = new TaxService()) {
+        Replica cutOff = startReplica(ownTaxes);
+        String instance = "instance='127.0.0.1:" + cutOff.managementPort() + "'";
+        prometheus.await("bowline_consumer_lanes_total{change='assigned', " + instance + "} > 0");
+        beginIncident();
+        ownTaxes.stop();
+        orderForManyCustomers();
+        prometheus.await(
+            "ALERTS{alertstate='firing', alertname='BowlineCircuitOpen', " + instance + "}");
+        Runbook runbook = operator.findCause("BowlineCircuitOpen");
+        Runbook triage = operator.open("Find the cause");
+        assertEquals(
+            List.of(cutOff),
+            replicas.stream()
+                .filter(one -> triage.runOn(one, READ_HEALTH).contains("DEGRADED"))
+                .toList());
+        runbook.require("Stop that replica");
+        cutOff.terminate();
+        replicas.remove(cutOff);
+      }
+      awaitRepair("BowlineCircuitOpen");
+      assertPaged("BowlineCircuitOpen");
+    }
+
+    /**
+     * The breaker does not name this exception. The outage outlasts the retries of many orders,
+     * while another is still being retried.
+     */
+    void failDependency() {
+      beginIncident();
+      taxes.answerWith(503);
+      orderForManyCustomers();
+      awaitAlerts("BowlineHandlersFail");
+      awaitAlerts("BowlineDeadLetters");
+      awaitAlerts("BowlineNothingSucceeds");
+      operator.open("BowlineNothingSucceeds").require("#bowlinehandlersfail");
+      order("cleo", "espresso");
+      Runbook runbook = operator.findCause("BowlineHandlersFail");
+      assertShows(runbook.searchLogs("failed and is tried again in"), "response code: 503");
       assertShows(runbook.runOnEachReplica(SET_PAUSED.formatted(true)), "\"paused\":true");
       order("dan", "espresso");
       prometheus.await("bowline_consumer_lag_messages >= 2");
-      taxes.start();
+      taxes.answerWith(200);
       runbook.runOnEachReplica(SET_PAUSED.formatted(false));
       runbook.require("#bowlinedeadletters");
       Runbook letters = operator.open("BowlineDeadLetters");
-      replayLetters(letters, findCauseOfLetters(letters, "Connection refused"));
+      replayLetters(letters, findCauseOfLetters(letters, "503"));
       awaitRepair("BowlineHandlersFail", "BowlineDeadLetters");
-      assertPaged();
+      assertPaged("BowlineNothingSucceeds");
     }
 
     /** The call stays without an answer after the repair, so only a restart ends it. */
@@ -235,7 +305,7 @@ final class AlertDrillIT {
               .findFirst()
               .orElseThrow();
       assertFalse(stuck.passes("liveness"));
-      assertShows(runbook.runOn(stuck, "jcmd PID Thread.print"), "bowline-handler-", "lookUpTax");
+      assertShows(runbook.runOn(stuck, DUMP_THREADS), "bowline-handler-", "lookUpTax");
       taxes.setAnswering(true);
       runbook.require("restart the instance");
       stuck.terminate();
@@ -261,9 +331,13 @@ final class AlertDrillIT {
     }
 
     private void startReplica(String... settings) throws IOException {
+      startReplica(taxes, settings);
+    }
+
+    private Replica startReplica(TaxService dependency, String... settings) throws IOException {
       List<String> all = new ArrayList<>(List.of(settings));
-      all.addAll(taxes.replicaArguments());
-      all.add("--spring.profiles.active=kafka");
+      all.addAll(dependency.replicaArguments());
+      all.add("--spring.profiles.active=" + BROKER);
       all.add("--bowline.listener.stuck-after=50s"); // as much shorter as the times of the rules
       Path file = logs.resolve(replicasStarted++ + ".log");
       Replica replica =
@@ -271,6 +345,17 @@ final class AlertDrillIT {
       replicas.add(replica);
       replica.awaitHealthy();
       prometheus.scrape(replica);
+      return replica;
+    }
+
+    /** So many customers that each replica gets some. */
+    private void orderForManyCustomers() {
+      JdbcTemplate owner = new JdbcTemplate(new DriverManagerDataSource(database.address()));
+      for (int number = 0; number < 24; number++) {
+        String customer = "guest" + number;
+        owner.update("insert into customer values (?, '', 0) on conflict do nothing", customer);
+        order(customer, "espresso");
+      }
     }
 
     private void order(String product) {

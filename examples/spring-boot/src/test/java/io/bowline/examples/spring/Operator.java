@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.LocalRabbit;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,7 +25,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Somebody on call, who has a shell and refuses every step that the runbook does not name. */
 final class Operator {
-  static final String READ_HEALTH = "curl -s localhost:9081/actuator/health/bowline";
+  static final String READ_HEALTH = "curl -sS localhost:9081/actuator/health/bowline";
 
   private static final Logger log = LoggerFactory.getLogger(Operator.class);
   private static final String TRIAGE = "Find the cause";
@@ -47,6 +49,20 @@ final class Operator {
     JdbcTemplate owner = new JdbcTemplate(new DriverManagerDataSource(database));
     owner.execute("create role viewer login; create role operator login");
     owner.execute(Manual.sql(Manual.page("operation/stores.md"), "do $$"));
+  }
+
+  /** On RabbitMQ, the operator gets only the rights that the manual grants. */
+  void createAccountOn(BrokerServer broker) {
+    if (!(broker instanceof LocalRabbit rabbit)) {
+      return;
+    }
+    rabbit.control("add_user", "billing", "secret");
+    Manual.page("operation/rabbitmq.md")
+        .lines()
+        .filter(line -> line.matches("rabbitmqctl set_(permissions -p sales|user_tags) billing .*"))
+        .map(line -> line.replace("rabbitmqctl ", "").replace("sales", "/").replace("'", ""))
+        .forEach(arguments -> rabbit.control(arguments.split(" ")));
+    set("BROKER", rabbit.address().replace("guest:guest", "billing:secret"));
   }
 
   /** The address of a database with the login of one of those accounts. */
@@ -138,8 +154,7 @@ final class Operator {
           command,
           Map.of(
               "localhost:9081", "127.0.0.1:" + replica.managementPort(),
-              "-u operator", "-u operator:" + Replica.OPERATOR_PASSWORD,
-              "PID", String.valueOf(replica.pid())),
+              "-u operator", "-u operator:" + Replica.OPERATOR_PASSWORD),
           0);
     }
 
@@ -160,7 +175,7 @@ final class Operator {
       process.getOutputStream().close();
       String output = new String(process.getInputStream().readAllBytes(), UTF_8);
       assertEquals(status, process.onExit().join().exitValue(), command + "\n" + output);
-      if (!command.matches("(curl|grep|jcmd) .*")) {
+      if (!command.matches("(curl|grep) .*")) {
         log.info("$ {}\n{}", command, output);
       }
       return output;

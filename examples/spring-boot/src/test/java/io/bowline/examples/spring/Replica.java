@@ -88,10 +88,6 @@ final class Replica implements AutoCloseable {
     return ports.get(1);
   }
 
-  long pid() {
-    return process.pid();
-  }
-
   Path log() {
     return log;
   }

@@ -13,10 +13,13 @@ import java.util.List;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 
-/** A dependency of billing, which can be down, and can leave requests without an answer. */
+/**
+ * A dependency of billing, which can be down, can fail, and can leave requests without an answer.
+ */
 final class TaxService implements AutoCloseable {
   private final int port = FreePorts.take(1).get(0);
   private volatile boolean answers = true;
+  private volatile int status = 200;
   private HttpServer server = listen();
 
   /** Lets each call of a replica's listener ask the service first, without a timeout. */
@@ -56,7 +59,7 @@ final class TaxService implements AutoCloseable {
         "/",
         exchange -> {
           if (answers) {
-            exchange.sendResponseHeaders(200, -1);
+            exchange.sendResponseHeaders(status, -1);
             exchange.close();
           }
         });
@@ -70,6 +73,10 @@ final class TaxService implements AutoCloseable {
 
   void start() throws IOException {
     server = listen();
+  }
+
+  void answerWith(int httpStatus) {
+    status = httpStatus;
   }
 
   /** A request that arrives while this is false is never answered. */

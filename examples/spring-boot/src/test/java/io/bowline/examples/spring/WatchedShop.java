@@ -66,29 +66,17 @@ final class WatchedShop {
     link = closeLater(FaultProxy.to("127.0.0.1", portOf(primary)));
     prometheus = closeLater(new Prometheus(logs, metrics));
     operator = new Operator(broker.address(), movingAddress(), running);
-    if (broker instanceof LocalRabbit rabbit) {
-      createOperatorOn(rabbit);
-    }
+    operator.createAccountOn(broker);
     String limits = Manual.sql(Manual.page("operation/database-failures.md"), "alter role shop");
     sql().execute(limits.replace("role shop", "role postgres"));
   }
 
-  private static BrokerServer startBroker(String profile) {
+  static BrokerServer startBroker(String profile) {
     return switch (profile) {
       case "kafka" -> LocalKafka.startNew();
       case "rabbitmq" -> LocalRabbit.startNewest();
       default -> LocalRocket.startNew();
     };
-  }
-
-  private void createOperatorOn(LocalRabbit rabbit) {
-    rabbit.control("add_user", "billing", "secret");
-    Manual.page("operation/rabbitmq.md")
-        .lines()
-        .filter(line -> line.matches("rabbitmqctl set_(permissions -p sales|user_tags) billing .*"))
-        .map(line -> line.replace("rabbitmqctl ", "").replace("sales", "/").replace("'", ""))
-        .forEach(arguments -> rabbit.control(arguments.split(" ")));
-    operator.set("BROKER", rabbit.address().replace("guest:guest", "billing:secret"));
   }
 
   private <T extends AutoCloseable> T closeLater(T resource) {
