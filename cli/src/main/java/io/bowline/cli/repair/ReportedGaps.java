@@ -19,8 +19,8 @@ public final class ReportedGaps {
   public static final String UNNAMED =
       "a lost key is known only if one member received an earlier and a later message of it,"
           + " without a restart. An outbox with keepSent finds the messages by their numbers,"
-          + " or by time with bowline gap resend --since. Without keepSent, the sender must append"
-          + " them again from its own data";
+          + " or by time with bowline gap resend --since. Without keepSent, compare the sender's"
+          + " data with the receiver's, and apply the missing effects by hand";
 
   private ReportedGaps() {}
 

@@ -350,7 +350,7 @@ final class ConsoleTest {
     try (ConsoleVisit console = changing(broker.address())) {
       console
           .submit(console.open("/gaps").target("/gaps/resend"), "outbox=0:trades")
-          .says("has kept no sent messages", "from its own data");
+          .says("has kept no sent messages", "apply the missing effects by hand");
     }
   }
 
