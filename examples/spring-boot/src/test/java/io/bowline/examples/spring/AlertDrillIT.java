@@ -221,6 +221,16 @@ final class AlertDrillIT {
       Runbook runbook = operator.findCause("BowlineConnectionLost");
       runbook.run("bowline audit \"$BROKER\" orders", 3);
       broker.start();
+      if (BROKER.equals("rocketmq")) {
+        // The other replica's relay may have sent the message that waited.
+        runbook.require("the alert may last until the next successful send");
+        Patience.until(
+            "each replica has sent again",
+            () -> {
+              orderForManyCustomers();
+              return !prometheus.alerts("ALERTS").contains("BowlineConnectionLost");
+            });
+      }
       awaitRepair("BowlineConnectionLost", "BowlineOutboxOld");
       assertPaged("BowlineConnectionLost", "BowlineOutboxOld");
     }
