@@ -30,7 +30,7 @@ bowline:
       circuit-breaker:
         failures: 10
         max-backoff: 10s
-        exceptions: [java.net.SocketException, java.net.SocketTimeoutException, java.net.UnknownHostException]
+        exceptions: [java.net.ConnectException, java.net.NoRouteToHostException, java.net.UnknownHostException]
 management:
   server.port: 9081 # no Service or Ingress may expose this port
   endpoints.web.exposure.include: health,prometheus,bowline,bowlinelisteners,threaddump
