@@ -296,7 +296,7 @@ final class AlertDrillIT {
       runbook.runOnEachReplica(SET_PAUSED.formatted(false));
       runbook.require("#bowlinedeadletters");
       Runbook letters = operator.open("BowlineDeadLetters");
-      replayLetters(letters, findCauseOfLetters(letters, "503"));
+      replayLetters(letters, findCauseOfLetters(letters, "IOException"));
       awaitRepair("BowlineHandlersFail", "BowlineDeadLetters");
       assertPaged("BowlineNothingSucceeds");
     }
