@@ -537,7 +537,7 @@ final class SeveralDatabasesTest {
     run(
         (context, tenants) -> {
           send(context, order("south", 1));
-          awaitHealth(context, "postponing");
+          awaitHealth(context, "its database has been failing");
           JdbcSchema.of(tenants.south).create();
           tenants.south.awaitInvoices(1);
         });

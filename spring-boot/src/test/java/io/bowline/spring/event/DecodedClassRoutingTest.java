@@ -10,6 +10,7 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.spring.Billing;
 import io.bowline.spring.BowlineListener;
+import io.bowline.spring.ConnectionLog;
 import java.nio.BufferUnderflowException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -103,14 +104,17 @@ public final class DecodedClassRoutingTest {
   @Test
   void anotherClassMayBeSkippedButNotAnUnreadableBody() {
     Billing billing = service(Each.class).with("bowline.listener.unknown-types=skip");
-    billing.run(
-        context -> {
-          assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
-          assertThat(billing.deadLetters())
-              .singleElement()
-              .asString()
-              .contains("cannot be decoded");
-        });
+    try (ConnectionLog log = new ConnectionLog()) {
+      billing.run(
+          context -> {
+            assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
+            assertThat(billing.deadLetters())
+                .singleElement()
+                .asString()
+                .contains("cannot be decoded");
+            assertThat(log.warnings()).anyMatch(line -> line.matches("(?s).* skips .*Rated.*"));
+          });
+    }
   }
 
   @Test

@@ -83,6 +83,16 @@ class ConfirmedSaveHistoryTest {
   }
 
   @Test
+  void aLossThatWasReportedIsNotFoundAgain() {
+    save(0, chain("shop", 3));
+
+    history.clear();
+    history.recordClaim(claim(0, 4));
+
+    assertNull(history.findLastSave(BOTH_LANES));
+  }
+
+  @Test
   void aChainThatMayHaveBeenTrimmedIsNotExpected() {
     save(0, chain("shop", 3));
     save(1, chain("shop", 3));
@@ -123,6 +133,7 @@ class ConfirmedSaveHistoryTest {
     assertFalse(inHole.isContainedIn(chain("shop", 9, List.of(), List.of(new Range(4, 5)))));
     assertTrue(inHole.isContainedIn(inHole.chain()));
     assertFalse(inHole.isContainedIn(null));
+    assertEquals(8, ConfirmedSave.progressOf(inHole.chain()));
   }
 
   @Test
