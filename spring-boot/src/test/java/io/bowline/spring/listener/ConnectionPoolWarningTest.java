@@ -197,6 +197,13 @@ final class ConnectionPoolWarningTest {
   }
 
   @Test
+  void oneFreeConnectionIsEnoughToPreventADeadlock() {
+    String concurrency = "bowline.listeners.beans.concurrency";
+    assertStaysQuiet(shop(false, Billing.class).property(concurrency, "9"));
+    assertWarnsOnce(shop(false, Billing.class).property(concurrency, "10"), "can hold 10");
+  }
+
+  @Test
   void eachTopicOfAPatternCounts() {
     assertWarnsOnce(
         shop(false, ByPattern.class)
