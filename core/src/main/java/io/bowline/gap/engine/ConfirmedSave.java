@@ -7,8 +7,8 @@ import io.bowline.message.LaneNumber.Range;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a chain that a gap store has confirmed. While the claim is the latest one, nobody
- * else writes the chain, so the store has this state or a later one. Pure.
+ * The state of a chain that a gap store has confirmed. While the claim is the latest one, no other
+ * member writes the chain, so the store has this state or a later one. Pure.
  */
 public record ConfirmedSave(Claim claim, ChainState chain) {
   /**
