@@ -93,17 +93,17 @@ public final class JdbcFence {
    *     is over
    */
   public void pass(Connection businessConnection, HeldLock lock) throws SQLException {
-    String shownName = LogSafeText.formatName(lock.name());
     if (businessConnection.getAutoCommit()) {
       throw new IllegalStateException(
           "Comparing the token of lock "
-              + shownName
+              + formatName(lock)
               + ": the connection is in auto-commit mode, so the effect would be in another"
               + " transaction; call setAutoCommit(false) first");
     }
     byte[] key = RowKey.of(lockNamespace, lock.name());
     Dialect known = detectDialect(businessConnection);
-    Supplier<String> what = () -> "Passing the fence " + lockNamespace + " under lock " + shownName;
+    Supplier<String> what =
+        () -> "Passing the fence " + lockNamespace + " under lock " + formatName(lock);
     if (!lockWait.runWithLockTimeout(
         businessConnection, known, what, t -> tryRaiseFence(t, key, lock))) {
       throw new FencedOff(
@@ -111,7 +111,7 @@ public final class JdbcFence {
                + " fence with token %s. Roll this transaction back, take the lock again, and read"
                + " again")
               .formatted(
-                  shownName,
+                  formatName(lock),
                   lock.token(),
                   readTokenText(new Transaction(businessConnection, known), SELECT_TOKEN, key)));
     }
@@ -119,6 +119,10 @@ public final class JdbcFence {
       UnsafeDatabase.checkSettingsWithoutSnapshot(businessConnection, known, "bowline_fence");
       databaseSettingsChecked = true;
     }
+  }
+
+  private static String formatName(HeldLock lock) {
+    return LogSafeText.formatName(lock.name());
   }
 
   private boolean tryRaiseFence(Transaction transaction, byte[] fenceKey, HeldLock lock)
