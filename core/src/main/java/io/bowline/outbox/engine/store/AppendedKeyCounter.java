@@ -23,6 +23,14 @@ public final class AppendedKeyCounter {
 
   private final Set<SequenceKey> keys = new HashSet<>();
 
+  /** Counts all keys of a transaction at once, given the key of each of its rows. */
+  public static void warnIfTooMany(String outboxName, List<SequenceKey> keyOfEachRow) {
+    if (keyOfEachRow.size() > MAX_KEYS) {
+      AppendedKeyCounter counter = new AppendedKeyCounter();
+      keyOfEachRow.forEach(key -> counter.countKey(outboxName, key));
+    }
+  }
+
   /** Counts the keys of those messages that have one. */
   public void countKeysOf(String outboxName, List<Message> messages) {
     for (Message message : messages) {

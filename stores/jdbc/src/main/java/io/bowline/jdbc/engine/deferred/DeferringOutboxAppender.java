@@ -114,8 +114,7 @@ public final class DeferringOutboxAppender {
   }
 
   void numberRows(Connection connection, UnnumberedRows rows) throws SQLException {
-    AppendedKeyCounter counter = new AppendedKeyCounter();
-    rows.keys().forEach(key -> counter.countKey(outboxName, key));
+    AppendedKeyCounter.warnIfTooMany(outboxName, rows.keys());
     statementRunner.run(
         connection,
         () ->
