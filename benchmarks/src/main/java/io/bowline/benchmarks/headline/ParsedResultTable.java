@@ -47,21 +47,6 @@ record ParsedResultTable(String title, List<String> lines) {
     return RatioRange.parse(cell(rowLabel, RATIO_COLUMN));
   }
 
-  /**
-   * Compares two lines that have the same baseline. The table lacks the single rounds, so unless
-   * the other line is that baseline, the range is the widest that their printed ranges allow.
-   */
-  RatioRange ratio(String rowLabel, String otherLabel) {
-    RatioRange own = ratio(rowLabel);
-    RatioRange other = ratio(otherLabel);
-    return other.equals(RatioRange.OF_BASELINE)
-        ? own
-        : new RatioRange(
-            number(rowLabel, RATE_COLUMN) / number(otherLabel, RATE_COLUMN),
-            own.least() / other.most(),
-            own.most() / other.least());
-  }
-
   private Optional<String> findCell(String rowLabel, int column) {
     String start = "| " + rowLabel + " | ";
     return lines.stream()

@@ -5,8 +5,6 @@ import java.util.Locale;
 
 /** A ratio of two median rates, and bounds between which the ratio of each single round lies. */
 record RatioRange(double ratio, double least, double most) {
-  static final RatioRange OF_BASELINE = new RatioRange(1, 1, 1);
-
   /** Parses a cell such as {@code 0.75 (0.55 to 0.90)}. */
   static RatioRange parse(String cell) {
     String[] numbers = cell.split(" \\(| to |\\)", -1);

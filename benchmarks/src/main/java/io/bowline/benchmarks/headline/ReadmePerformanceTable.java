@@ -12,113 +12,87 @@ import java.util.stream.Collectors;
 record ReadmePerformanceTable(String resultsMarkdown) {
   private static final String TABLE_HEADER =
       """
-      | what is measured | per second | compared with | Bowline's rate divided by the other |
-      |---|--:|---|--:|
+      | What Bowline does | Per second | Compared with | Ratio | What limits the rate |
+      |---|--:|---|--:|---|
       """;
 
   private static final String STARTER = "Bowline's starter";
-  private static final String BOWLINE_1_KIB = "1,024 | Bowline";
   private static final int MEDIAN_DELAY_COLUMN = 0;
   private static final int LONGEST_DELAY_COLUMN = 1;
 
   /**
    * A row of the README.
    *
-   * @param baseline what Bowline is compared with, for readers
+   * @param baseline the baseline of its table, for readers
+   * @param limit what limits Bowline's rate, for readers
    * @param line the first cells of Bowline's line in that table
-   * @param baselineLine those of the baseline's line
    */
   private record Row(
-      String workload,
-      String baseline,
-      String run,
-      String title,
-      String line,
-      String baselineLine) {}
+      String workload, String baseline, String limit, String run, String title, String line) {
+    static Row ofOrders(String workload, String line) {
+      return new Row(
+          workload, "hand-written code", "waiting for the database", "spring", "An order", line);
+    }
+  }
 
   private static final List<Row> ROWS =
       List.of(
+          Row.ofOrders("Orders with plain Java", "Bowline in plain Java"),
+          Row.ofOrders(
+              "Orders with the starter and [immediate"
+                  + " appends](docs/guides/backlog.md#immediate-appends)",
+              STARTER + ", immediate appends"),
+          Row.ofOrders("Orders with the starter's defaults", STARTER),
+          Row.ofOrders(
+              "Orders with the [recommended"
+                  + " settings](docs/guides/choosing.md#the-recommended-production-configuration)",
+              STARTER + ", recommended"),
           new Row(
-              "Orders through outbox and inbox",
-              "hand-written code",
-              "spring",
-              "An order",
-              STARTER,
-              "hand-written"),
-          new Row("The same", "Spring Modulith", "spring", "An order", STARTER, "Spring Modulith"),
-          new Row(
-              "The same, with JPA",
-              "hand-written code with JPA",
-              "spring",
-              "An order",
-              STARTER + ", JPA",
-              "hand-written, JPA"),
-          new Row(
-              "Messages of 100 bytes sent to Kafka",
-              "Spring Kafka",
+              "Sending 100 bytes to Kafka",
+              "Kafka's bare client, tuned alike",
+              "processor time",
               "send-kafka",
               "pipelined",
-              "100 | Bowline",
-              "100 | Spring"),
+              "100 | Bowline"),
           new Row(
-              "The same",
-              "the bare client, tuned alike",
-              "send-kafka",
-              "pipelined",
-              "100 | Bowline",
-              "100 | bare, tuned"),
-          new Row(
-              "Messages of 1 KiB from Kafka, empty handler",
-              "Spring Kafka",
+              "Receiving 1 KiB from Kafka, empty handler",
+              "Kafka's bare client",
+              "the one thread that polls",
               "consume-kafka",
               "nothing to do",
-              BOWLINE_1_KIB,
-              "1,024 | Spring"),
-          new Row(
-              "The same",
-              "hand-written code with 16 ordered workers",
-              "consume-kafka",
-              "nothing to do",
-              BOWLINE_1_KIB,
-              "1,024 | hand-written, 16 ordered workers"),
-          new Row(
-              "The same",
-              "the bare client, automatic commits",
-              "consume-kafka",
-              "nothing to do",
-              BOWLINE_1_KIB,
-              "1,024 | bare, automatic commits"),
-          new Row(
-              "Messages of 1 KiB sent to RabbitMQ",
-              "the bare client",
-              "send-rabbitmq",
-              "pipelined",
-              BOWLINE_1_KIB,
-              "1,024 | bare"));
+              "1,024 | Bowline"));
 
   String toMarkdown() {
     String rows = ROWS.stream().map(this::formatRow).collect(Collectors.joining());
-    return describeOrders() + "\n" + TABLE_HEADER + rows + "\n" + describeDelays();
+    return TABLE_HEADER + rows + "\n" + describeOrders() + "\n" + describeDelays();
   }
 
+  /** Returns no text for a contestant that was added after the last run. */
   private String formatRow(Row row) {
     ParsedResultTable table = findResultTable(row.run, row.title);
-    return "| "
-        + String.join(
-            " | ",
-            row.workload,
-            table.cell(row.line, RATE_COLUMN),
-            row.baseline,
-            table.ratio(row.line, row.baselineLine).format())
-        + " |\n";
+    if (!table.hasLine(row.line)) {
+      return "";
+    }
+    return String.format(
+        Locale.ROOT,
+        "| %s | %s | %s | %.2f | %s |\n",
+        row.workload,
+        table.cell(row.line, RATE_COLUMN),
+        row.baseline,
+        table.ratio(row.line).ratio(),
+        row.limit);
   }
 
   private String describeOrders() {
     ParsedResultTable orders = findResultTable("spring", "An order");
     return String.format(
         Locale.ROOT,
-        "In a Spring service with an outbox and an inbox, an order costs %.2f ms of processor time,"
-            + " against %.2f ms with hand-written JDBC code.\n",
+        "Two other outbox libraries ran the same orders: gruelbox reached %.2f of the hand-written"
+            + " rate, and Spring Modulith %.2f. Of these services, only Bowline's keep the messages"
+            + " of a key in order. With the starter's defaults, an order costs %.2f ms of processor"
+            + " time, against %.2f ms with hand-written code.\n",
+        orders.ratio("gruelbox").ratio(),
+        orders.ratio("Spring Modulith").ratio(),
         orders.number(STARTER, CPU_COLUMN) / 1_000,
         orders.number("hand-written", CPU_COLUMN) / 1_000);
   }
@@ -131,7 +105,7 @@ record ReadmePerformanceTable(String resultsMarkdown) {
         "At one message a second, the median delay from commit to consumer is %.0f ms with one"
             + " instance, and %.0f ms with three. On Kafka, the crash of an instance delayed orders"
             + " by up to %s with the defaults, and by up to %s with the"
-            + " [recommended settings](docs/guides/choosing.md).\n",
+            + " recommended settings.\n",
         trickle.number("Bowline, 1 instance", MEDIAN_DELAY_COLUMN),
         trickle.number("Bowline, 3 instances", MEDIAN_DELAY_COLUMN),
         pauses.cell("kafka | defaults | kill", LONGEST_DELAY_COLUMN),

@@ -54,9 +54,7 @@ final class BenchmarkResultsUpdaterTest {
     new BenchmarkResultsUpdater(copy, "9.8.7", runner)
         .measureAndUpdateResults(List.of("send-rabbitmq", "--rounds", "9"));
     assertEquals(
-        Files.readString(REPOSITORY.resolve("README.md"))
-            .replaceFirst(
-                "to RabbitMQ \\|.*", "to RabbitMQ | 930 | the bare client | 9.31 (9.30 to 9.32) |"),
+        Files.readString(REPOSITORY.resolve("README.md")),
         Files.readString(copy.resolve("README.md")));
     assertTrue(Files.readString(copy.resolve(FILES.get(1))).contains("--rounds 9`\n\n" + PRINTED));
     assertTrue(Files.readString(copy.resolve(FILES.get(2))).contains(">9.31<"));
@@ -82,22 +80,42 @@ final class BenchmarkResultsUpdaterTest {
   }
 
   @Test
-  void theReadmeComparesWithSpringKafkaAndWithTheBareClient() throws Exception {
+  void theReadmeHasSixRowsAndNamesTheOtherOutboxes() throws Exception {
     String printed =
         """
-        ### nothing to do
-        | 1,024 | bare, automatic commits | 1,000 | 1.00 (1.00 to 1.00) | 1 |
-        | 1,024 | hand-written, 16 ordered workers | 200 | 0.20 (0.15 to 0.25) | 1 |
-        | 1,024 | Spring | 400 | 0.40 (0.30 to 0.50) | 1 |
-        | 1,024 | Bowline | 100 | 0.10 (0.05 to 0.15) | 1 |
+        ### An order through a Spring Boot service, PostgreSQL 2 ms away
+
+        | who | orders/s | ratio (least to most) | CPU us | garbage B | compiler us |
+        |---|--:|--:|--:|--:|--:|
+        | hand-written | 1,000 | 1.00 (1.00 to 1.00) | 110 | 1,000 | 1 |
+        | Bowline's starter | 200 | 0.20 (0.19 to 0.21) | 1,220 | 1,000 | 1 |
+        | Bowline's starter, recommended | 300 | 0.30 (0.29 to 0.31) | 130 | 1,000 | 1 |
+        | Bowline's starter, immediate appends | 400 | 0.40 (0.39 to 0.41) | 140 | 1,000 | 1 |
+        | gruelbox | 500 | 0.50 (0.49 to 0.51) | 150 | 1,000 | 1 |
+        | Spring Modulith | 600 | 0.60 (0.59 to 0.61) | 160 | 1,000 | 1 |
+        | Bowline in plain Java | 700 | 0.70 (0.69 to 0.71) | 170 | 1,000 | 1 |
+
+        | who | round trips to the database | SQL statements | requests to Kafka |
+        |---|--:|--:|--:|
+        | Bowline's starter, recommended | 7.1 | 12.3 | 0.22 |
         """;
+
     new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> printed)
-        .measureAndUpdateResults(List.of("consume-kafka"));
+        .measureAndUpdateResults(List.of("spring"));
 
     String readme = Files.readString(copy.resolve("README.md"));
-    assertTrue(readme.contains("| 100 | Spring Kafka | 0.25 (0.10 to 0.50) |"));
-    assertTrue(readme.contains("ordered workers | 0.50 (0.20 to 1.00) |"));
-    assertTrue(readme.contains("automatic commits | 0.10 (0.05 to 0.15) |"));
+    String speed = readme.substring(readme.indexOf("## Speed"), readme.indexOf("<!-- end -->"));
+    assertEquals(6, speed.lines().filter(line -> line.matches(".*[|] \\d[.]\\d\\d [|].*")).count());
+    for (String expected :
+        List.of(
+            "defaults | 200 | hand-written code | 0.20 |",
+            "configuration) | 300 | hand-written code | 0.30 |",
+            "appends) | 400 | hand-written code | 0.40 |",
+            "plain Java | 700 | hand-written code | 0.70 |",
+            "gruelbox reached 0.50 of the hand-written rate, and Spring Modulith 0.60",
+            "1.22 ms of processor time, against 0.11 ms")) {
+      assertTrue(speed.contains(expected), speed);
+    }
   }
 
   @Test
