@@ -10,6 +10,7 @@ import io.bowline.benchmarks.outbox.DurableFileScenario;
 import io.bowline.benchmarks.outbox.OutboxBenchmarkRunner;
 import io.bowline.benchmarks.pauses.PausesScenario;
 import io.bowline.benchmarks.quiet.IdleConsumerScenario;
+import io.bowline.benchmarks.quiet.ServiceStartScenario;
 import io.bowline.benchmarks.send.HighLatencyBurstScenario;
 import io.bowline.benchmarks.send.ProducerBenchmarkRunner;
 import io.bowline.benchmarks.spring.ShopScenario;
@@ -66,6 +67,7 @@ public final class Benchmarks {
         new HighLatencyBurstScenario(options, out).run(broker);
         if (broker.equals("kafka")) {
           new IdleConsumerScenario(options, out).run();
+          ServiceStartScenario.run(options, out);
         }
       }
     }

@@ -65,6 +65,16 @@ final class BenchmarksIT {
   void quietServicesAreMeasured() throws Exception {
     String printed = BenchmarksTest.printed("quiet", "all");
     assertEquals(3, Collections.frequency(ways(printed), "Bowline"), printed);
+    assertEquals(
+        List.of(
+            "Spring Kafka, on loopback",
+            "Spring Kafka, 20 ms away",
+            "Bowline's starter, on loopback",
+            "Bowline's starter, 20 ms away",
+            "Spring Kafka",
+            "Bowline's starter"),
+        ways(printed.substring(printed.indexOf("### The start"))),
+        printed);
   }
 
   @Test
@@ -105,6 +115,7 @@ final class BenchmarksIT {
         List.of(
             "hand-written",
             "Bowline's starter",
+            "Bowline's starter, recommended",
             "Bowline's starter, immediate appends",
             "gruelbox",
             "Spring Modulith",

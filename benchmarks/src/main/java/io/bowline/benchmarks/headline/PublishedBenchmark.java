@@ -126,7 +126,15 @@ record PublishedBenchmark(
               "",
               List.of()),
           new PublishedBenchmark(
-              "quiet", "quiet all --seconds 3 --rounds 3 --warm-ups 2", "", List.of()));
+              "quiet",
+              "quiet all --seconds 3 --rounds 3 --warm-ups 2",
+              "^(A burst|20 quiet)",
+              List.of()),
+          new PublishedBenchmark(
+              "start",
+              "quiet kafka --seconds 15 --rounds 3 --warm-ups 0",
+              "^The start",
+              List.of()));
 
   List<String> arguments() {
     Stream<String> selection =

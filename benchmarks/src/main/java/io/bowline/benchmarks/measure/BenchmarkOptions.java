@@ -46,7 +46,9 @@ public record BenchmarkOptions(
     SEND,
     /** Measures consumers. */
     CONSUME,
-    /** Measures idle consumers, and bursts of sends after an idle period. */
+    /**
+     * Measures idle consumers, bursts of sends after an idle period, and the start of a service.
+     */
     QUIET,
     /** Measures the inbox between Kafka and PostgreSQL. */
     EFFECTS,

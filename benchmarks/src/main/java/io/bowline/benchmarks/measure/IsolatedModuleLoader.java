@@ -21,12 +21,15 @@ import java.util.concurrent.Callable;
 public final class IsolatedModuleLoader implements AutoCloseable {
   private final URLClassLoader classLoader;
 
-  /** Loads the benchmark module with this name, such as {@code spring}. */
-  public IsolatedModuleLoader(String name) throws IOException {
+  /** Loads the module with this name, such as {@code spring}, and further folders of classes. */
+  public IsolatedModuleLoader(String name, Path... furtherClasses) throws IOException {
     Path target = Path.of(System.getProperty("bowline.root", "."), "benchmarks", name, "target");
+    List<URL> classpath = readClasspath(target);
+    for (Path folder : furtherClasses) {
+      classpath.add(folder.toUri().toURL());
+    }
     this.classLoader =
-        new URLClassLoader(
-            readClasspath(target).toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+        new URLClassLoader(classpath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
   }
 
   private static List<URL> readClasspath(Path target) throws IOException {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Services with little traffic: their delays, and the cost of doing nothing. */
+/** Services with little traffic: their start, their delays, and the cost of doing nothing. */
 @NullMarked
 package io.bowline.benchmarks.quiet;
 

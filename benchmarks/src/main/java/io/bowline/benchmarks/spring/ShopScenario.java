@@ -33,6 +33,7 @@ public final class ShopScenario {
       List.of(
           HAND_WRITTEN,
           STARTER,
+          Variant.RECOMMENDED,
           new Variant(
               "Bowline's starter, immediate appends",
               "starter",

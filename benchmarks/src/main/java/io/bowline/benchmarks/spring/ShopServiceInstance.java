@@ -3,6 +3,7 @@ package io.bowline.benchmarks.spring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.benchmarks.harness.RecommendedSettings;
 import io.bowline.benchmarks.measure.BenchmarkJvm;
 import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.servers.BenchmarkDatabase;
@@ -48,6 +49,9 @@ final class ShopServiceInstance implements AutoCloseable {
    * @param properties further properties, each as {@code name=value}
    */
   record Variant(String name, String kind, List<String> properties) {
+    /** Has the manual's configuration, with its own numbers of lanes, handlers and connections. */
+    static final Variant RECOMMENDED = new Variant("Bowline's starter, recommended", "starter");
+
     Variant(String name, String kind, String... properties) {
       this(name, kind, List.of(properties));
     }
@@ -74,14 +78,16 @@ final class ShopServiceInstance implements AutoCloseable {
       throws Exception {
     this.database = database;
     database.execute(CREATE_TABLES_SQL.formatted(schemaAndTopicName));
-    kafka
-        .bowline
-        .admin()
-        .ensure(
-            TopicSpec.of(schemaAndTopicName)
-                .lanes(LANES)
-                .groups(schemaAndTopicName)
-                .deadLetters(schemaAndTopicName + ".dead"));
+    if (!variant.equals(Variant.RECOMMENDED)) { // whose configuration creates the topic
+      kafka
+          .bowline
+          .admin()
+          .ensure(
+              TopicSpec.of(schemaAndTopicName)
+                  .lanes(LANES)
+                  .groups(schemaAndTopicName)
+                  .deadLetters(schemaAndTopicName + ".dead"));
+    }
     databaseProxy = new LatencyProxy(database.address(), Duration.ofMillis(2));
     List<String> arguments =
         new ArrayList<>(
@@ -98,8 +104,12 @@ final class ShopServiceInstance implements AutoCloseable {
         () -> !process.isAlive() || countAssignedMembers(kafka) == members);
   }
 
-  private List<String> propertiesOf(Variant variant, KafkaBenchmarkBroker kafka) {
+  private List<String> propertiesOf(Variant variant, KafkaBenchmarkBroker kafka)
+      throws IOException {
     List<String> properties = new ArrayList<>(variant.properties);
+    if (variant.equals(Variant.RECOMMENDED)) {
+      properties.add(RecommendedSettings.installForKafka(schemaAndTopicName));
+    }
     properties.add("spring.application.name=shop");
     properties.add(
         "spring.datasource.url="

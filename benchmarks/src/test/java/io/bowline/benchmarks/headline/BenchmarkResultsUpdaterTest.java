@@ -119,6 +119,43 @@ final class BenchmarkResultsUpdaterTest {
   }
 
   @Test
+  void theStartIsRenewedWithoutTheBursts() throws Exception {
+    String title = "The start of a Spring Boot service with 30 listeners on Kafka";
+    String tables =
+        """
+        ### %s
+
+        | who | started after s | all listeners work after s |
+        |---|--:|--:|
+        | Bowline's starter, on loopback | 1.0 | 2.0 |
+
+        #### The same service without messages
+
+        | who | CPU ms in a second | divided by the listeners |
+        |---|--:|--:|
+        | Bowline's starter | 30 | 1.0 |
+        """
+            .formatted(title);
+
+    new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> "[bowline] Kafka\n\n" + tables)
+        .measureAndUpdateResults(List.of("start"));
+
+    assertTrue(
+        Files.readString(copy.resolve(FILES.get(1))).contains("`\n\n" + tables + "<!-- end"));
+    assertTrue(optionsOf("start").isSelected(title, "Spring Kafka"));
+    assertFalse(optionsOf("quiet").isSelected(title, "Spring Kafka"));
+    for (String other : List.of("A burst of 100 messages", "20 quiet consumers of Kafka")) {
+      assertFalse(optionsOf("start").isSelected(other, "Bowline"));
+      assertTrue(optionsOf("quiet").isSelected(other, "Bowline"));
+    }
+  }
+
+  private static BenchmarkOptions optionsOf(String run) {
+    return BenchmarkOptions.parse(
+        BenchmarkResultsUpdater.findBenchmark(run).arguments().toArray(String[]::new));
+  }
+
+  @Test
   void theChartHasAtMostEightRowsAndBeginsWithTheSpringService() {
     List<ChartBarSpec> rows =
         PublishedBenchmark.ALL.stream().flatMap(run -> run.chartRows().stream()).toList();

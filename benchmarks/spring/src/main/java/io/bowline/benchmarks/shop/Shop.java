@@ -77,6 +77,15 @@ public final class Shop implements AutoCloseable {
       }
       default -> throw new IllegalArgumentException("There is no service of kind " + kind);
     }
+    context = startApplication(application, kind, properties);
+    orders = context.getBean(ShopOrderService.class);
+    invoices = context.getBean(CountingInvoiceWriter.class);
+  }
+
+  /** Starts Spring with only the auto-configurations that a service of this kind would have. */
+  static ConfigurableApplicationContext startApplication(
+      SpringApplicationBuilder application, String kind, List<String> givenProperties) {
+    List<String> properties = new ArrayList<>(givenProperties);
     properties.add("spring.autoconfigure.exclude=" + excludedAutoConfigurations(kind));
     properties.add("spring.datasource.driver-class-name=org.postgresql.Driver");
     properties.add("spring.main.banner-mode=off");
@@ -89,14 +98,11 @@ public final class Shop implements AutoCloseable {
     environment
         .getPropertySources()
         .remove(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME);
-    context =
-        application
-            .environment(environment)
-            .web(WebApplicationType.NONE)
-            .registerShutdownHook(false)
-            .run(properties.stream().map(one -> "--" + one).toArray(String[]::new));
-    orders = context.getBean(ShopOrderService.class);
-    invoices = context.getBean(CountingInvoiceWriter.class);
+    return application
+        .environment(environment)
+        .web(WebApplicationType.NONE)
+        .registerShutdownHook(false)
+        .run(properties.stream().map(one -> "--" + one).toArray(String[]::new));
   }
 
   private static boolean usesSpringKafka(String kind) {
