@@ -3,6 +3,7 @@ package io.bowline.spring;
 
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
+import io.bowline.spring.engine.lifecycle.LifecyclePhases;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -194,6 +195,6 @@ final class AdditionalRelay implements SmartLifecycle {
 
   @Override
   public int getPhase() {
-    return RelayLifecycle.LIFECYCLE_PHASE;
+    return LifecyclePhases.RELAYS;
   }
 }

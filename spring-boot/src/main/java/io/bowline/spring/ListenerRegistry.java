@@ -6,6 +6,7 @@ import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.spring.engine.codec.EventClassRegistry;
+import io.bowline.spring.engine.lifecycle.LifecyclePhases;
 import io.bowline.spring.engine.listener.Listener;
 import io.bowline.spring.engine.listener.ListenerConsumerStarter;
 import io.bowline.spring.engine.listener.ListenerLifecycle;
@@ -255,5 +256,10 @@ public class ListenerRegistry implements SmartLifecycle {
   @Override
   public boolean isRunning() {
     return started;
+  }
+
+  @Override
+  public int getPhase() {
+    return LifecyclePhases.LISTENERS;
   }
 }

@@ -8,7 +8,7 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.outbox.OutboxRelay;
-import io.bowline.spring.engine.lifecycle.RelayLifecycle;
+import io.bowline.spring.engine.lifecycle.LifecyclePhases;
 import io.bowline.spring.engine.lifecycle.ShutdownTimeBudget;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import java.sql.Connection;
@@ -352,7 +352,7 @@ public final class RoutedDatabaseRegistry
 
   @Override
   public int getPhase() {
-    return RelayLifecycle.LIFECYCLE_PHASE;
+    return LifecyclePhases.RELAYS;
   }
 
   /**

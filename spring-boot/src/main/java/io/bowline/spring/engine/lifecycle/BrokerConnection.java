@@ -18,9 +18,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class BrokerConnection extends PhasedLifecycle
     implements Supplier<Bowline>, AutoCloseable {
-  /** The connection starts in a phase before the relay and the consumers. */
-  static final int LIFECYCLE_PHASE = RelayLifecycle.LIFECYCLE_PHASE - 1;
-
   public static final String SET_ADDRESS_ADVICE =
       "Set bowline.address, spring.kafka.bootstrap-servers or spring.rabbitmq.host";
 
@@ -47,7 +44,7 @@ public final class BrokerConnection extends PhasedLifecycle
       Runnable connectAction,
       Runnable disconnectAction,
       ShutdownTimeBudget shutdownTime) {
-    super(LIFECYCLE_PHASE);
+    super(LifecyclePhases.BROKER_CONNECTION);
     this.shutdownTime = shutdownTime;
     this.broker = broker;
     this.brokerKind = brokerKind;

@@ -10,7 +10,7 @@ public final class EarlyListenerScan extends PhasedLifecycle {
   private final Runnable scan;
 
   public EarlyListenerScan(ServiceTopicCreator topics, Runnable scan) {
-    super(SharedProducer.LIFECYCLE_PHASE - 1);
+    super(LifecyclePhases.EARLY_LISTENER_SCAN);
     this.topics = topics;
     this.scan = scan;
   }

@@ -11,8 +11,6 @@ import org.slf4j.LoggerFactory;
  * Spring may wait for a job after all phases, or not at all. Thread-safe.
  */
 public final class LateAppendCheck extends PhasedLifecycle {
-  static final int LIFECYCLE_PHASE = RelayLifecycle.LIFECYCLE_PHASE + 1;
-
   private static final Logger log = LoggerFactory.getLogger("io.bowline.warnings.late-append");
 
   private final BooleanSupplier runsRelay;
@@ -26,7 +24,7 @@ public final class LateAppendCheck extends PhasedLifecycle {
    * @param runsRelay whether this instance is meant to send its messages itself
    */
   public LateAppendCheck(BooleanSupplier runsRelay, RunningRelays relays) {
-    super(LIFECYCLE_PHASE);
+    super(LifecyclePhases.LATE_APPEND_CHECK);
     this.runsRelay = runsRelay;
     this.relays = relays;
   }

@@ -3,7 +3,7 @@ package io.bowline.spring.engine.lifecycle;
 
 import org.springframework.context.SmartLifecycle;
 
-/** A bean that Spring starts and stops in a given phase. Thread-safe. */
+/** A bean that Spring starts and stops in one of the {@link LifecyclePhases}. Thread-safe. */
 abstract class PhasedLifecycle implements SmartLifecycle {
   private final int phase;
   private volatile boolean running;

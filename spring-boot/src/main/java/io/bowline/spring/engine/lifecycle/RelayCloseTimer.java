@@ -18,11 +18,6 @@ import org.springframework.context.SmartLifecycle;
  */
 public final class RelayCloseTimer extends PhasedLifecycle {
   /**
-   * The timer begins after Boot's web server has stopped, whose phase is 2,048 below the default.
-   */
-  private static final int LIFECYCLE_PHASE = DEFAULT_PHASE - 4096;
-
-  /**
    * How long relays wait for a job if other instances can send its messages. That is less than the
    * 10 s that Docker grants, and leaves time to notice relays that have just closed.
    */
@@ -40,7 +35,7 @@ public final class RelayCloseTimer extends PhasedLifecycle {
 
     /** Takes a supplier, since Spring would stop a dependent bean in the phase of the timer. */
     public Cancellation(Supplier<RelayCloseTimer> timer) {
-      super(LateAppendCheck.LIFECYCLE_PHASE + 1);
+      super(LifecyclePhases.RELAY_CLOSE_TIMER_CANCELLATION);
       this.timer = timer;
     }
 
@@ -57,7 +52,7 @@ public final class RelayCloseTimer extends PhasedLifecycle {
       ConfigurableApplicationContext context,
       ShutdownTimeBudget shutdownTime,
       RunningRelays runningRelays) {
-    super(LIFECYCLE_PHASE);
+    super(LifecyclePhases.RELAY_CLOSE_TIMER);
     this.context = context;
     this.shutdownTime = shutdownTime;
     this.runningRelays = runningRelays;
@@ -89,9 +84,7 @@ public final class RelayCloseTimer extends PhasedLifecycle {
   private List<SmartLifecycle> findRelaysAndTheirCheck() {
     return context.getBeansOfType(SmartLifecycle.class, false, false).values().stream()
         .filter(
-            bean ->
-                bean instanceof LateAppendCheck
-                    || bean.getPhase() == RelayLifecycle.LIFECYCLE_PHASE)
+            bean -> bean instanceof LateAppendCheck || bean.getPhase() == LifecyclePhases.RELAYS)
         .sorted(Comparator.comparingInt(SmartLifecycle::getPhase).reversed())
         .toList();
   }

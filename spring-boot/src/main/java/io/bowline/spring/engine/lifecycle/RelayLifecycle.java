@@ -18,10 +18,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class RelayLifecycle extends PhasedLifecycle {
   /**
-   * The relay stops after Boot's web server, and after Spring's executors and schedulers, whose
-   * phase is half the default.
+   * The phase of the relays.
+   *
+   * @deprecated use {@link LifecyclePhases#RELAYS}
    */
-  public static final int LIFECYCLE_PHASE = DEFAULT_PHASE / 2 - 1024;
+  @Deprecated(since = "1.9.0")
+  public static final int LIFECYCLE_PHASE = LifecyclePhases.RELAYS;
 
   public static final String NO_BROKER_MESSAGE =
       "this service sends none of its messages, since it has no broker. "
@@ -45,7 +47,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
       Function<Bowline, OutboxRelayBuilder> builderFactory,
       Runnable requireTables,
       OutboxBacklogMonitor backlogCheck) {
-    super(LIFECYCLE_PHASE);
+    super(LifecyclePhases.RELAYS);
     this.outboxLabel = outboxLabel;
     this.brokers = brokers;
     this.runningRelays = runningRelays;

@@ -26,12 +26,6 @@ import org.springframework.beans.factory.ObjectProvider;
  * method or in a restarted context, opens another one. Thread-safe.
  */
 public final class SharedProducer extends PhasedLifecycle implements AutoCloseable {
-  /**
-   * The producer's phase is below 0, which is the phase of beans that only implement {@code
-   * Lifecycle}.
-   */
-  static final int LIFECYCLE_PHASE = -1024;
-
   private final ApplicationBrokerRegistry brokers;
   private final Consumer<ProducerBuilder> applySettings;
   private final ObjectProvider<MessageInterceptor> interceptors;
@@ -58,7 +52,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
       ObjectProvider<MessageInterceptor> interceptors,
       Supplier<String> source,
       BooleanSupplier senderIsInjected) {
-    super(LIFECYCLE_PHASE);
+    super(LifecyclePhases.PRODUCER);
     this.brokers = brokers;
     this.applySettings = applySettings;
     this.interceptors = interceptors;
