@@ -18,6 +18,15 @@ import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.consumer.engine.scheduling.VirtualThreads;
 import io.bowline.consumer.engine.settings.ConsumerSettingChecks;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.AdmissionSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.ArrivalSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.BacklogSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.DispositionSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.DiversionSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.InvocationSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.Ordering;
+import io.bowline.consumer.engine.settings.ConsumerSettings.SchedulingSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.SettlementSettings;
 import io.bowline.consumer.engine.settings.GroupStartPosition;
 import io.bowline.consumer.engine.settings.RedeliveryWindow;
 import io.bowline.consumer.engine.startup.BlockingRetryWarning;
@@ -97,8 +106,7 @@ public final class ConsumerBuilder {
   private final String topic;
   private final String group;
   private final List<HandlerInterceptor> interceptors = new ArrayList<>();
-  private boolean orderPerLane;
-  private boolean needsExclusiveLanes;
+  private Ordering ordering = Ordering.PER_KEY;
   private TagFilter tags = TagFilter.ALL;
   private MessageFilter messageFilter = new MessageFilter(null);
   private @Nullable GroupStartPosition groupStart;
@@ -233,8 +241,8 @@ public final class ConsumerBuilder {
    * <p>The start fails with a {@link #retryStore}, and where members share a lane, as on RocketMQ.
    */
   public ConsumerBuilder orderPerLane() {
-    this.needsExclusiveLanes = true;
-    return orderAsReceived();
+    this.ordering = Ordering.PER_LANE;
+    return this;
   }
 
   /**
@@ -245,7 +253,9 @@ public final class ConsumerBuilder {
    */
   @Internal
   public ConsumerBuilder orderAsReceived() {
-    this.orderPerLane = true;
+    if (ordering == Ordering.PER_KEY) {
+      this.ordering = Ordering.PER_LANE_AS_RECEIVED;
+    }
     return this;
   }
 
@@ -863,7 +873,7 @@ public final class ConsumerBuilder {
           "Consumer %s of %s is not started: maxStored limits a retry store, but it has none"
               .formatted(group, topic));
     }
-    if (retryStore != null && orderPerLane) {
+    if (retryStore != null && ordering.isByLane()) {
       throw new IllegalStateException(
           "Consumer %s of %s is not started: a retry store lets other keys pass a failing one, which order per lane forbids. Leave out one of the two"
               .formatted(group, topic));
@@ -892,36 +902,28 @@ public final class ConsumerBuilder {
             maxMessagesPastOldestUnacknowledged,
             Objects.requireNonNullElse(commitInterval, SubscriptionSpec.DEFAULT_COMMIT_INTERVAL),
             filter),
-        handlerStores,
         service,
-        commitInterval == null && handlerStores.isInbox(),
-        messageFilter.predicate() != null,
-        groupStart,
-        concurrency,
-        sharedConcurrency,
-        virtualThreads,
-        maxBytesInMemory,
-        leaveWithin,
-        retry,
-        failureClasses,
-        deadLetterTopic,
-        maxParkedKeys,
-        attemptStore,
-        buildRetryStoreSettings(handlerStores),
-        dedupeStore,
-        dedupeIdentity,
-        new RedeliveryWindow(redeliveredFor, replayedFor),
-        new GapSettings(topic, group, gapListener, gapStore),
-        sentLog,
-        maxCallsPerSecond,
-        breaker,
-        breakerGiveUpAfter,
-        stuckAfter,
-        lagCheckInterval,
-        backlogAlarm,
-        shedding,
-        List.copyOf(interceptors),
-        orderPerLane,
-        needsExclusiveLanes);
+        new ArrivalSettings(
+            groupStart,
+            maxBytesInMemory,
+            leaveWithin,
+            new GapSettings(topic, group, gapListener, gapStore),
+            sentLog),
+        new SchedulingSettings(ordering, virtualThreads),
+        new DiversionSettings(buildRetryStoreSettings(handlerStores), maxParkedKeys, shedding),
+        new AdmissionSettings(
+            concurrency, sharedConcurrency, maxCallsPerSecond, breaker, breakerGiveUpAfter),
+        new InvocationSettings(
+            handlerStores,
+            messageFilter.predicate() != null,
+            List.copyOf(interceptors),
+            attemptStore,
+            dedupeStore,
+            dedupeIdentity,
+            new RedeliveryWindow(redeliveredFor, replayedFor),
+            stuckAfter),
+        new DispositionSettings(retry, failureClasses, deadLetterTopic),
+        new SettlementSettings(commitInterval == null && handlerStores.isInbox()),
+        new BacklogSettings(lagCheckInterval, backlogAlarm));
   }
 }

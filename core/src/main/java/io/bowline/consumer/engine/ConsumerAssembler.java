@@ -48,6 +48,10 @@ import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
 import io.bowline.consumer.engine.scheduling.VirtualThreads;
 import io.bowline.consumer.engine.settings.ConsumerSettingChecks;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.AdmissionSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.DispositionSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.DiversionSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.InvocationSettings;
 import io.bowline.consumer.engine.startup.EarlierReleaseCheck;
 import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.dedupe.DedupeStore;
@@ -69,6 +73,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.DoubleSupplier;
@@ -107,12 +112,12 @@ public final class ConsumerAssembler {
     this.settings = settings;
     this.compatibility = compatibility;
     this.earlierRelease = earlierRelease;
-    HandlerStores.Routing routing = settings.handlerStores().routing();
+    HandlerStores.Routing routing = settings.invocation().handlerStores().routing();
     this.limits =
         new CallLimits(
-            settings.concurrency(),
+            settings.admission().concurrency(),
             routing == null ? 1 : routing.maxDatabases(),
-            settings.maxCallsPerSecond());
+            settings.admission().maxCallsPerSecond());
     this.observations =
         new HandlerObservations(
             broker.telemetry(), new HandleContext.Receiver(broker.system(), settings.group()));
@@ -134,7 +139,8 @@ public final class ConsumerAssembler {
         observations
             .observeCalls(
                 adapterFactory.apply(
-                    new InterceptorChain(settings.group(), settings.interceptors(), observations)))
+                    new InterceptorChain(
+                        settings.group(), settings.invocation().interceptors(), observations)))
             .withChecks(compatibility::checksForCall);
     requireNoBatchesWithDedupe(handler);
     SteadyClock clock = broker.machine().clock();
@@ -142,9 +148,12 @@ public final class ConsumerAssembler {
     HandlerThreadPool threads = createHandlerThreads(handler);
     cleanupActions.push(threads::stop);
     DeadLetterSender deadLetterSender = createDeadLetterSender(threads);
+    DispositionSettings disposition = settings.disposition();
     FailurePolicy failurePolicy =
         new FailurePolicy(
-            settings.retry(), settings.failureClasses(), settings.deadLetterTopic() != null);
+            disposition.retry(),
+            disposition.failureClasses(),
+            disposition.deadLetterTopic() != null);
     CallAdmissionGate gate = createAdmissionGate(clock, threads);
     cleanupActions.push(gate::close);
     ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold(threads);
@@ -249,36 +258,39 @@ public final class ConsumerAssembler {
   }
 
   private ConsumerBrokerChangeHold createBrokerChangeHold(HandlerThreadPool threads) {
-    RetryStoreSettings retrySettings = settings.retryStore();
-    ConsumerSettings.SheddingSettings shedding = settings.shedding();
+    RetryStoreSettings retrySettings = settings.diversion().retryStore();
+    ConsumerSettings.SheddingSettings shedding = settings.diversion().shedding();
     Optional<PlacementStore> lanePlacements =
         PlacementStore.of(retrySettings == null ? null : retrySettings.store())
-            .or(() -> PlacementStore.of(settings.gapSettings().store()));
+            .or(() -> PlacementStore.of(settings.arrival().gaps().store()));
     Set<String> deadLetterAndParkingTopics =
-        Stream.of(settings.deadLetterTopic(), shedding == null ? null : shedding.parkingTopic())
+        Stream.of(
+                settings.disposition().deadLetterTopic(),
+                shedding == null ? null : shedding.parkingTopic())
             .flatMap(Stream::ofNullable)
             .collect(Collectors.toSet());
     return new ConsumerBrokerChangeHold(
         broker,
         settings.subscription(),
         lanePlacements,
-        settings.handlerStores().placements(),
+        settings.invocation().handlerStores().placements(),
         deadLetterAndParkingTopics,
         () ->
             earlierRelease.checkNewGroup(
-                lanePlacements.or(settings.handlerStores()::placements).orElseThrow(), threads));
+                lanePlacements.or(settings.invocation().handlerStores()::placements).orElseThrow(),
+                threads));
   }
 
   private @Nullable RetryStoreAssembler createRetryStoreAssembler(SteadyClock clock) {
-    RetryStoreSettings retrySettings = settings.retryStore();
+    RetryStoreSettings retrySettings = settings.diversion().retryStore();
     return retrySettings == null
         ? null
         : new RetryStoreAssembler(
             broker,
             settings.subscription(),
             retrySettings,
-            settings.retry(),
-            settings.deadLetterTopic() != null,
+            settings.disposition().retry(),
+            settings.disposition().deadLetterTopic() != null,
             clock);
   }
 
@@ -339,7 +351,7 @@ public final class ConsumerAssembler {
 
   private @Nullable Bulkheads createBulkheads(
       HandlerThreadPool threads, @Nullable RetryStoreCoordinator retryCoordinator) {
-    HandlerStores.Routing routing = settings.handlerStores().routing();
+    HandlerStores.Routing routing = settings.invocation().handlerStores().routing();
     if (routing == null) {
       return null;
     }
@@ -356,7 +368,7 @@ public final class ConsumerAssembler {
 
   private void watchStoreDependencies(
       StoreOutageDetector outageDetector, @Nullable RetryStoreCoordinator retryCoordinator) {
-    GapStoreDependency.of(settings.gapSettings()).ifPresent(outageDetector::add);
+    GapStoreDependency.of(settings.arrival().gaps()).ifPresent(outageDetector::add);
     if (retryCoordinator != null) {
       outageDetector.add(retryCoordinator.asStoreDependency());
     }
@@ -364,21 +376,23 @@ public final class ConsumerAssembler {
   }
 
   private CallAdmissionGate createAdmissionGate(SteadyClock clock, HandlerThreadPool threads) {
-    CircuitBreaker breaker = settings.breaker();
+    AdmissionSettings admission = settings.admission();
+    DispositionSettings disposition = settings.disposition();
+    CircuitBreaker breaker = admission.breaker();
     CircuitStateMachine circuit =
         breaker == null
             ? null
             : new CircuitStateMachine(
                 breaker,
-                settings.breakerGiveUpAfter(),
-                settings.retry(),
-                settings.failureClasses(),
+                admission.breakerGiveUpAfter(),
+                disposition.retry(),
+                disposition.failureClasses(),
                 broker.machine().random());
     return new CallAdmissionGate(
         describeConsumer(),
         limits,
         circuit,
-        settings.sharedConcurrency(),
+        admission.sharedConcurrency(),
         clock::nanos,
         threads::runAfter);
   }
@@ -388,7 +402,7 @@ public final class ConsumerAssembler {
       CallAdmissionGate gate,
       @Nullable RetryStoreAssembler retryStoreAssembler,
       GroupMembershipGuard membership) {
-    long stuckAfterNanos = SteadyClock.nanos(settings.stuckAfter());
+    long stuckAfterNanos = SteadyClock.nanos(settings.invocation().stuckAfter());
     Supplier<List<String>> externalReasons =
         () -> {
           List<String> reasons = new ArrayList<>(describeLostConnections());
@@ -416,8 +430,9 @@ public final class ConsumerAssembler {
   }
 
   private MemoryBudget.MemoryQuota createMemoryShare() {
-    return settings.maxBytesInMemory().isPresent()
-        ? broker.state().memory().fixedQuota(settings.maxBytesInMemory().getAsLong())
+    OptionalLong maxBytes = settings.arrival().maxBytesInMemory();
+    return maxBytes.isPresent()
+        ? broker.state().memory().fixedQuota(maxBytes.getAsLong())
         : broker
             .state()
             .memory()
@@ -437,12 +452,12 @@ public final class ConsumerAssembler {
   }
 
   private void registerReplayGauges(ConsumerMeters meters, BacklogMonitor backlogMonitor) {
-    ConsumerSettings.SheddingSettings shedding = settings.shedding();
+    ConsumerSettings.SheddingSettings shedding = settings.diversion().shedding();
     meters.registerGroupWideGauge(
         "bowline.consumer.deadlettered.waiting",
         "messages",
         "Dead letters that wait for a replay",
-        watchReplayBacklog(meters, backlogMonitor, settings.deadLetterTopic()));
+        watchReplayBacklog(meters, backlogMonitor, settings.disposition().deadLetterTopic()));
     meters.registerGroupWideGauge(
         "bowline.consumer.shed.waiting",
         "messages",
@@ -465,8 +480,11 @@ public final class ConsumerAssembler {
         () -> broker.transport().admin().backlog(settings.topic(), settings.group());
     BacklogMonitor.BacklogQuery query =
         new BacklogMonitor.BacklogQuery(
-            describeConsumer(), settings.group(), backlogReader, settings.lagCheckInterval());
-    ConsumerSettings.BacklogAlarmSettings alarmSettings = settings.backlogAlarm();
+            describeConsumer(),
+            settings.group(),
+            backlogReader,
+            settings.backlog().checkInterval());
+    ConsumerSettings.BacklogAlarmSettings alarmSettings = settings.backlog().alarm();
     if (alarmSettings == null) {
       return new BacklogMonitor(query, broker.machine(), null, shedder);
     }
@@ -509,7 +527,7 @@ public final class ConsumerAssembler {
   }
 
   private @Nullable LoadShedder createLoadShedder(HandlerThreadPool threads) {
-    ConsumerSettings.SheddingSettings shedding = settings.shedding();
+    ConsumerSettings.SheddingSettings shedding = settings.diversion().shedding();
     return shedding == null
         ? null
         : new LoadShedder(
@@ -525,31 +543,37 @@ public final class ConsumerAssembler {
   }
 
   private @Nullable ParkedKeys createParkedKeys() {
-    if (settings.maxParkedKeys() == 0) {
+    DiversionSettings diversion = settings.diversion();
+    if (diversion.maxParkedKeys() == 0) {
       return null;
     }
-    RetryStoreSettings retrySettings = settings.retryStore();
+    RetryStoreSettings retrySettings = diversion.retryStore();
     if (retrySettings != null && retrySettings.acceptsNewKeys()) {
       requireDeadLetterTopic("A parked message that is skipped goes to the dead letters");
       return null;
     }
     requireDeadLetterTopic("parkKey sends the messages of a key after its dead letter");
-    return new ParkedKeys(settings.maxParkedKeys());
+    return new ParkedKeys(diversion.maxParkedKeys());
   }
 
   private @Nullable AttemptCounter createAttemptCounter() {
-    AttemptStore store = settings.attemptStore();
+    InvocationSettings invocation = settings.invocation();
+    AttemptStore store = invocation.attemptStore();
     if (store == null) {
       return null;
     }
     requireDeadLetterTopic("A message whose counted attempts are used up goes to the dead letters");
     return new AttemptCounter(
-        store, settings.retry(), settings.group(), settings.handlerStores()::databaseOf);
+        store,
+        settings.disposition().retry(),
+        settings.group(),
+        invocation.handlerStores()::databaseOf);
   }
 
   private @Nullable DedupeClaimTracker createDedupeClaims(
       HandlerThreadPool threads, ConsumerMeters meters) {
-    DedupeStore store = settings.dedupeStore();
+    InvocationSettings invocation = settings.invocation();
+    DedupeStore store = invocation.dedupeStore();
     if (store == null) {
       return null;
     }
@@ -557,7 +581,7 @@ public final class ConsumerAssembler {
         new DedupeClaimTracker(
             store,
             settings.group(),
-            settings.identity(),
+            invocation.identity(),
             meters.dedupeMeters(),
             threads::isStopped);
     threads.runPeriodicallyOnOwnThread(LeaseMargin.renewAfter(store.lease()), claims::extendClaims);
@@ -569,7 +593,7 @@ public final class ConsumerAssembler {
    * may have claimed some of its messages.
    */
   private void requireNoBatchesWithDedupe(HandlerAdapter handler) {
-    DedupeStore store = settings.dedupeStore();
+    DedupeStore store = settings.invocation().dedupeStore();
     if (store != null) {
       ConsumerSettingChecks.requirePositive("lease of " + store.memory(), store.lease());
       if (handler.maxBatchSize() > 1) {
@@ -584,7 +608,7 @@ public final class ConsumerAssembler {
   }
 
   private void requireDeadLetterTopic(String why) {
-    if (settings.deadLetterTopic() == null) {
+    if (settings.disposition().deadLetterTopic() == null) {
       throw new IllegalStateException(
           why
               + ", but consumer "
@@ -596,7 +620,7 @@ public final class ConsumerAssembler {
   }
 
   private HandlerThreadPool createHandlerThreads(HandlerAdapter handler) {
-    Boolean configured = settings.virtualThreads();
+    Boolean configured = settings.scheduling().virtualThreads();
     boolean isVirtual =
         configured == null ? VirtualThreads.areAvailableWithoutPinning() : configured;
     ThreadFactory threadFactory =
@@ -613,7 +637,7 @@ public final class ConsumerAssembler {
    * has a source of its own, named after the group.
    */
   private @Nullable DeadLetterSender createDeadLetterSender(HandlerThreadPool threads) {
-    String topic = settings.deadLetterTopic();
+    String topic = settings.disposition().deadLetterTopic();
     if (topic == null) {
       return null;
     }

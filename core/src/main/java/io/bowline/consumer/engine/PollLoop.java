@@ -15,6 +15,7 @@ import io.bowline.consumer.engine.gap.GapTracker;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.Ordering;
 import io.bowline.consumer.engine.settlement.MessageAcknowledger;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.store.RequiredStore;
@@ -75,12 +76,12 @@ final class PollLoop {
     this.clock = components.machine().clock();
     // A limit that the user has set counts only the content of messages.
     int overheadBytes =
-        settings.maxBytesInMemory().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
+        settings.arrival().maxBytesInMemory().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
     this.heldMessages =
         new ConsumerMessageBuffer(
             components.earlierDeliveries(),
             settings.group(),
-            settings.orderPerLane(),
+            settings.scheduling().ordering().isByLane(),
             overheadBytes);
     this.laneFlowControl =
         new LaneFlowController(
@@ -89,7 +90,7 @@ final class PollLoop {
             components.memoryShare().currentLimitBytes(),
             components.limits()::maxRunningCalls,
             components.queueRunner().maxBatchSize());
-    Optional<RequiredStore> gapStore = GapStoreDependency.of(settings.gapSettings());
+    Optional<RequiredStore> gapStore = GapStoreDependency.of(settings.arrival().gaps());
     this.gapTracker =
         new GapTracker(
             consumerGaps,
@@ -102,7 +103,8 @@ final class PollLoop {
     WrongLaneDetector wrongLaneDetector = new WrongLaneDetector(components.meters());
     LaneAssignmentListener assignmentListener =
         new LaneAssignmentListener(
-            settings,
+            settings.subscription(),
+            settings.arrival(),
             components.meters(),
             components.storeOutageDetector(),
             components.healthMonitor(),
@@ -120,7 +122,8 @@ final class PollLoop {
     gapTracker.startTracking(subscription);
     this.acknowledger =
         new MessageAcknowledger(
-            settings,
+            settings.subscription(),
+            settings.settlement(),
             components.machine(),
             components.memoryShare(),
             components.meters(),
@@ -128,7 +131,8 @@ final class PollLoop {
             subscriptionState);
     this.dispatcher =
         new DeliveryDispatcher(
-            settings,
+            settings.subscription(),
+            settings.arrival(),
             components.earlierDeliveries(),
             components.meters(),
             components.queueRunner()::addArrivedMessages,
@@ -140,7 +144,8 @@ final class PollLoop {
             acknowledger::onMessageFinished);
     this.drainer =
         new SubscriptionDrainer(
-            settings,
+            settings.subscription(),
+            settings.arrival(),
             components.gate(),
             components.healthMonitor(),
             components.meters(),
@@ -157,7 +162,7 @@ final class PollLoop {
   }
 
   private void checkSettingsSuitSharedLanes() {
-    if (settings.needsExclusiveLanes()) {
+    if (settings.scheduling().ordering() == Ordering.PER_LANE) {
       drainer.close();
       throw new IllegalStateException(
           "Consumer %s of %s is not started: order per lane needs one member for each lane, but this broker shares these lanes among members. Leave it out, and give messages that must stay in order the same key"

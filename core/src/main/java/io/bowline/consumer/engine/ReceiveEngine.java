@@ -118,7 +118,7 @@ public final class ReceiveEngine
     this.storedRetries = storedRetries;
     this.gaps =
         new GapReportingComponents(
-            settings.gapSettings(),
+            settings.arrival().gaps(),
             parts.machine().clock(),
             parts.threads(),
             parts.meters().gapMeters());
@@ -192,12 +192,12 @@ public final class ReceiveEngine
   private PollLoop joinGroup() {
     if (!hasJoined) {
       deadLetterAndParkingSenders.forEach(this::prepareDeadLetterOrParkingTopic);
-      GroupStartPosition start = settings.groupStart();
+      GroupStartPosition start = settings.arrival().groupStart();
       if (start != null) {
         start.storeInitialPositions(
             transport,
             settings.subscription(),
-            settings.gapSettings().store(),
+            settings.arrival().gaps().store(),
             parts.machine().clock().instant());
       }
     }
@@ -271,7 +271,7 @@ public final class ReceiveEngine
         return loop;
       }
       settledByEarlierSubscriptions.addAndGet(
-          loop.drainer().drainAndLeaveGroup(settings.leaveWithin(), 0).settled());
+          loop.drainer().drainAndLeaveGroup(settings.arrival().leaveWithin(), 0).settled());
       rejoinAttempts = 0;
       return rejoinWithBackoff();
     } catch (RuntimeException | Error broken) {
@@ -375,7 +375,7 @@ public final class ReceiveEngine
       }
       gaps.close();
       parts.threads().stop();
-      if (settings.dedupeStore() != null && report.stillRunning() > 0) {
+      if (settings.invocation().dedupeStore() != null && report.stillRunning() > 0) {
         parts.threads().awaitStopped(CLAIM_RELEASE_TIMEOUT);
       }
       parts.gate().close();
@@ -446,7 +446,7 @@ public final class ReceiveEngine
   @Override
   public void setConcurrency(int handlers) {
     CallLimits.requireValidConcurrency(handlers);
-    SharedConcurrency shared = settings.sharedConcurrency();
+    SharedConcurrency shared = settings.admission().sharedConcurrency();
     if (shared != null && handlers > shared.limit()) {
       throw new IllegalStateException(
           "Consumer %s of %s cannot run %d calls: the topics of its listener share a concurrency of %d. Use ListenerRegistry.setConcurrency"
@@ -463,7 +463,9 @@ public final class ReceiveEngine
             topic(),
             before,
             handlers,
-            settings.orderPerLane() ? ". With order per lane, each lane runs only one call" : "");
+            settings.scheduling().ordering().isByLane()
+                ? ". With order per lane, each lane runs only one call"
+                : "");
       }
     }
   }

@@ -16,12 +16,13 @@ import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.UnfinishedMessageSummary;
-import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.ArrivalSettings;
 import io.bowline.consumer.engine.settlement.MessageAcknowledger;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Prefetching;
+import io.bowline.transport.SubscriptionSpec;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,7 +54,8 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
    */
   private static final int MAX_TOLERATED_REDELIVERIES = 1_000;
 
-  private final ConsumerSettings settings;
+  private final SubscriptionSpec spec;
+  private final ArrivalSettings settings;
   private final CallAdmissionGate gate;
   private final ConsumerHealthMonitor monitor;
   private final ConsumerMeters meters;
@@ -71,7 +73,8 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
   private Instant leaveDeadline = Instant.MAX;
 
   SubscriptionDrainer(
-      ConsumerSettings settings,
+      SubscriptionSpec spec,
+      ArrivalSettings settings,
       CallAdmissionGate gate,
       ConsumerHealthMonitor monitor,
       ConsumerMeters meters,
@@ -81,6 +84,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
       SubscriptionState subscriptionState,
       DeliveryDispatcher dispatcher,
       MessageAcknowledger acknowledger) {
+    this.spec = spec;
     this.settings = settings;
     this.gate = gate;
     this.monitor = monitor;
@@ -270,8 +274,8 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
       log.warn(
           "The subscription of group {} to {} failed while it was closing; unacknowledged messages"
               + " will be redelivered",
-          settings.group(),
-          settings.topic(),
+          spec.group(),
+          spec.topic(),
           broken);
     }
   }
@@ -284,7 +288,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
   void abandonSubscription(Throwable failure, BooleanSupplier pauseUnlessClosing) {
     boolean mayReturn = mayReturnMessages();
     Optional<RequiredStore> failed =
-        GapStoreDependency.of(settings.gapSettings())
+        GapStoreDependency.of(settings.gaps())
             .filter(store -> subscriptionState.gapTracker().hasFailedClaim());
     failed.ifPresent(storeOutageDetector::startWaitingFor);
     dropAllLanes();
@@ -340,7 +344,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     try {
       subscriptionState.subscription().close();
     } catch (RuntimeException | Error failure) {
-      log.warn("Leaving group {} of {} failed", settings.group(), settings.topic(), failure);
+      log.warn("Leaving group {} of {} failed", spec.group(), spec.topic(), failure);
     }
   }
 }

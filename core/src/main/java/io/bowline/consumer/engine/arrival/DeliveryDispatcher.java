@@ -11,7 +11,7 @@ import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
 import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
-import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.ArrivalSettings;
 import io.bowline.consumer.engine.settings.ReplayRestriction;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
@@ -20,6 +20,7 @@ import io.bowline.report.SentLog;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Fence;
 import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.engine.TopicGrowthMarkerWriter;
 import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class DeliveryDispatcher {
   private static final Logger log = LoggerFactory.getLogger(DeliveryDispatcher.class);
 
-  private final ConsumerSettings settings;
+  private final SubscriptionSpec spec;
   private final Subscription subscription;
   private final PollTimeoutPolicy pollTimeout;
   private final ConsumerMessageBuffer heldMessages;
@@ -61,7 +62,8 @@ public final class DeliveryDispatcher {
   }
 
   public DeliveryDispatcher(
-      ConsumerSettings settings,
+      SubscriptionSpec spec,
+      ArrivalSettings settings,
       RedeliveryTracker earlierDeliveries,
       ConsumerMeters meters,
       MessageScheduler scheduler,
@@ -71,7 +73,7 @@ public final class DeliveryDispatcher {
       WrongLaneDetector wrongLaneDetector,
       PollTimeoutPolicy pollTimeout,
       InFlightMessage.DeliverySource deliverySource) {
-    this.settings = settings;
+    this.spec = spec;
     this.subscription = subscriptionState.subscription();
     this.heldMessages = subscriptionState.heldMessages();
     this.gapTracker = subscriptionState.gapTracker();
@@ -85,8 +87,8 @@ public final class DeliveryDispatcher {
     this.watermarkLog =
         sentLog == null ? null : new ReceivedWatermarkRecorder(sentLog, threads::execute);
     this.deliverySource = deliverySource;
-    this.hasTagFilter = !settings.subscription().tags().passesAll();
-    this.tagWarnings = new TypeAsTagWarnings(settings);
+    this.hasTagFilter = !spec.tags().passesAll();
+    this.tagWarnings = new TypeAsTagWarnings(spec);
     if (hasTagFilter && TransportCapabilityLookup.lossFacts(subscription).isFiltered()) {
       tagWarnings.checkFilterOfBroker();
     }
@@ -122,10 +124,10 @@ public final class DeliveryDispatcher {
       // This must run before the message is held.
       gapTracker.onMessageArrived(delivery, message, deliveries);
       InFlightMessage inFlight = addToHeldMessages(delivery, message);
-      if (ReplayRestriction.excludesGroup(settings.group(), message)) {
-        log.debug("{} was replayed for another group than {}", message, settings.group());
+      if (ReplayRestriction.excludesGroup(spec.group(), message)) {
+        log.debug("{} was replayed for another group than {}", message, spec.group());
         inFlight.finish(ProcessingOutcome.HANDLED);
-      } else if (hasTagFilter && !settings.passesTagFilter(message)) {
+      } else if (hasTagFilter && !passesTagFilter(message)) {
         tagWarnings.checkDroppedMessage(message);
         inFlight.finish(ProcessingOutcome.FILTERED);
       } else {
@@ -151,7 +153,7 @@ public final class DeliveryDispatcher {
     if (mark != null) {
       gapTracker.onWatermarkArrived(delivery, mark, batch);
       if (watermarkLog != null) {
-        watermarkLog.onWatermarkArrived(settings.topic(), mark);
+        watermarkLog.onWatermarkArrived(spec.topic(), mark);
       }
     } else if (TopicGrowthMarkerWriter.isSealOrFence(value)) {
       TopicGrowthMarkerWriter.parseFinalLaneCount(value)
@@ -177,6 +179,11 @@ public final class DeliveryDispatcher {
 
     heldMessages.addArrived(inFlight);
     inFlight.finish(ProcessingOutcome.CONTROL_RECORD);
+  }
+
+  private boolean passesTagFilter(Received message) {
+    return PossibleTagMatcher.anyPasses(spec.tags(), message)
+        || ReplayRestriction.isReplayOf(spec.group(), message);
   }
 
   private InFlightMessage addToHeldMessages(Delivery delivery, Received message) {

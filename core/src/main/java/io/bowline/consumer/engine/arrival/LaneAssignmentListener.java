@@ -7,9 +7,10 @@ import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.health.StoreOutageDetector;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
-import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.ArrivalSettings;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
+import io.bowline.transport.SubscriptionSpec;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
 public final class LaneAssignmentListener implements LaneListener {
   private static final Logger log = LoggerFactory.getLogger(LaneAssignmentListener.class);
 
-  private final ConsumerSettings settings;
+  private final SubscriptionSpec spec;
+  private final ArrivalSettings settings;
   private final ConsumerMessageBuffer heldMessages;
   private final GapTracker gapTracker;
   private final WrongLaneDetector misplacedMessages;
@@ -48,7 +50,8 @@ public final class LaneAssignmentListener implements LaneListener {
    * @param drainer exists before the first poll
    */
   public LaneAssignmentListener(
-      ConsumerSettings settings,
+      SubscriptionSpec spec,
+      ArrivalSettings settings,
       ConsumerMeters meters,
       StoreOutageDetector storeOutageDetector,
       ConsumerHealthMonitor healthMonitor,
@@ -57,6 +60,7 @@ public final class LaneAssignmentListener implements LaneListener {
       WrongLaneDetector misplacedMessages,
       Supplier<LaneDrainer> drainer) {
     this.misplacedMessages = misplacedMessages;
+    this.spec = spec;
     this.settings = settings;
     this.heldMessages = heldMessages;
     this.gapTracker = gapTracker;
@@ -76,7 +80,7 @@ public final class LaneAssignmentListener implements LaneListener {
     gapTracker.onLanesAssigned(lanes);
     misplacedMessages.forgetSeals(lanes);
     meters.countAssignedLanes(lanes.size());
-    log.info("Group {} of {}: lanes {} assigned", settings.group(), settings.topic(), lanes);
+    log.info("Group {} of {}: lanes {} assigned", spec.group(), spec.topic(), lanes);
   }
 
   @Override
@@ -87,7 +91,7 @@ public final class LaneAssignmentListener implements LaneListener {
     drainer.get().settleUntilIdle(leaving, rest);
     gapTracker.onLanesRevoked(lanes);
     meters.countRevokedLanes(lanes.size());
-    log.info("Group {} of {}: lanes {} revoked", settings.group(), settings.topic(), lanes);
+    log.info("Group {} of {}: lanes {} revoked", spec.group(), spec.topic(), lanes);
   }
 
   @Override
@@ -104,8 +108,8 @@ public final class LaneAssignmentListener implements LaneListener {
     }
     log.warn(
         "Group {} of {}: lanes {} lost; their unfinished messages will be redelivered",
-        settings.group(),
-        settings.topic(),
+        spec.group(),
+        spec.topic(),
         lanes);
   }
 

@@ -26,72 +26,142 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a consumer, as its builder collected them.
+ * The settings of a consumer, as its builder collected them, in one group for each stage of a
+ * message's path. A stage gets only its own group. The whole is for the classes that connect the
+ * stages, and for the checks at the start, which compare groups.
+ *
+ * <p>No record here has two components of one type, so swapped arguments do not compile.
  *
  * @param service null without a framework
- * @param postponesCommits whether handled messages may be committed late, since an inbox skips them
- * @param hasMessageFilter whether a predicate keeps messages from the handler
- * @param groupStart null if a new group starts with the oldest message
- * @param concurrency the most running calls at the start; with several databases, for each
- * @param sharedConcurrency null if no other consumer shares a limit on running calls
- * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
- * @param maxBytesInMemory the most bytes of messages in memory; empty for a share of the heap
- * @param leaveWithin how long a revoked lane waits for its running handlers
- * @param failureClasses which failures are retried
- * @param deadLetterTopic null for none
- * @param maxParkedKeys 0 if no key is ever parked
- * @param attemptStore null if no store counts attempts
- * @param retryStore null if messages wait in memory only
- * @param dedupeStore null if no store remembers processed messages
- * @param redeliveryWindow how long after its effect a message may come again
- * @param sentLog null if watermarks are not recorded
- * @param maxCallsPerSecond the most calls of the handler in a second, at the start; infinite for no
- *     limit
- * @param breaker null for no circuit breaker
- * @param breakerGiveUpAfter when the breaker lets all messages use up their attempts; null for
- *     never
- * @param lagCheckInterval the interval between two checks of the backlog
- * @param backlogAlarm null for no alarm on a high backlog
- * @param shedding null if no message is ever diverted
  */
 public record ConsumerSettings(
     SubscriptionSpec subscription,
-    HandlerStores handlerStores,
     @Nullable ServiceDescription service,
-    boolean postponesCommits,
-    boolean hasMessageFilter,
-    @Nullable GroupStartPosition groupStart,
-    int concurrency,
-    @Nullable SharedConcurrency sharedConcurrency,
-    @Nullable Boolean virtualThreads,
-    OptionalLong maxBytesInMemory,
-    Duration leaveWithin,
-    Retry retry,
-    HandlerFailureClassifier failureClasses,
-    @Nullable String deadLetterTopic,
-    int maxParkedKeys,
-    @Nullable AttemptStore attemptStore,
-    @Nullable RetryStoreSettings retryStore,
-    @Nullable DedupeStore dedupeStore,
-    DedupeIdResolver identity,
-    RedeliveryWindow redeliveryWindow,
-    GapSettings gapSettings,
-    @Nullable SentLog sentLog,
-    double maxCallsPerSecond,
-    @Nullable CircuitBreaker breaker,
-    @Nullable Duration breakerGiveUpAfter,
-    Duration stuckAfter,
-    Duration lagCheckInterval,
-    @Nullable BacklogAlarmSettings backlogAlarm,
-    @Nullable SheddingSettings shedding,
-    List<HandlerInterceptor> interceptors,
-    boolean orderPerLane,
-    boolean needsExclusiveLanes) {
+    ArrivalSettings arrival,
+    SchedulingSettings scheduling,
+    DiversionSettings diversion,
+    AdmissionSettings admission,
+    InvocationSettings invocation,
+    DispositionSettings disposition,
+    SettlementSettings settlement,
+    BacklogSettings backlog) {
 
   /**
    * The most bytes of messages that a consumer holds by default, however large the heap is: 64 MiB.
    */
   public static final long DEFAULT_MAX_BYTES = 64L << 20;
+
+  /**
+   * How lanes and their messages are taken from the broker, and checked for gaps.
+   *
+   * @param groupStart null if a new group starts with the oldest message
+   * @param maxBytesInMemory the most bytes of messages in memory; empty for a share of the heap
+   * @param leaveWithin how long a revoked lane waits for its running handlers
+   * @param sentLog null if watermarks are not recorded
+   */
+  public record ArrivalSettings(
+      @Nullable GroupStartPosition groupStart,
+      OptionalLong maxBytesInMemory,
+      Duration leaveWithin,
+      GapSettings gaps,
+      @Nullable SentLog sentLog) {}
+
+  /**
+   * In which order messages are handled, and on which threads.
+   *
+   * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
+   */
+  public record SchedulingSettings(Ordering ordering, @Nullable Boolean virtualThreads) {}
+
+  /**
+   * What may take a message away before the handler gets it.
+   *
+   * @param retryStore null if messages wait in memory only
+   * @param maxParkedKeys 0 if no key is ever parked
+   * @param shedding null if no message is ever shed
+   */
+  public record DiversionSettings(
+      @Nullable RetryStoreSettings retryStore,
+      int maxParkedKeys,
+      @Nullable SheddingSettings shedding) {}
+
+  /**
+   * When a call of the handler may begin.
+   *
+   * @param concurrency the most running calls at the start; with several databases, for each
+   * @param sharedConcurrency null if no other consumer shares a limit on running calls
+   * @param maxCallsPerSecond the most calls of the handler in a second, at the start; infinite for
+   *     no limit
+   * @param breaker null for no circuit breaker
+   * @param breakerGiveUpAfter when the breaker lets all messages use up their attempts; null for
+   *     never
+   */
+  public record AdmissionSettings(
+      int concurrency,
+      @Nullable SharedConcurrency sharedConcurrency,
+      double maxCallsPerSecond,
+      @Nullable CircuitBreaker breaker,
+      @Nullable Duration breakerGiveUpAfter) {}
+
+  /**
+   * What runs around a call of the handler.
+   *
+   * @param hasMessageFilter whether a predicate keeps messages from the handler
+   * @param attemptStore null if no store counts attempts
+   * @param dedupeStore null if no store remembers processed messages
+   * @param redeliveryWindow how long after its effect a message may come again
+   * @param stuckAfter how long a call may run until health reports it
+   */
+  public record InvocationSettings(
+      HandlerStores handlerStores,
+      boolean hasMessageFilter,
+      List<HandlerInterceptor> interceptors,
+      @Nullable AttemptStore attemptStore,
+      @Nullable DedupeStore dedupeStore,
+      DedupeIdResolver identity,
+      RedeliveryWindow redeliveryWindow,
+      Duration stuckAfter) {}
+
+  /**
+   * What becomes of a message whose call has failed.
+   *
+   * @param failureClasses which failures are retried
+   * @param deadLetterTopic null for none
+   */
+  public record DispositionSettings(
+      Retry retry, HandlerFailureClassifier failureClasses, @Nullable String deadLetterTopic) {}
+
+  /**
+   * How finished messages are acknowledged.
+   *
+   * @param postponesCommits whether handled messages may be committed late, since an inbox skips
+   *     them
+   */
+  public record SettlementSettings(boolean postponesCommits) {}
+
+  /**
+   * How the group's backlog is watched, beside the path of a message.
+   *
+   * @param checkInterval the interval between two checks of the backlog
+   * @param alarm null for no alarm on a high backlog
+   */
+  public record BacklogSettings(Duration checkInterval, @Nullable BacklogAlarmSettings alarm) {}
+
+  /** Which messages keep their order. */
+  public enum Ordering {
+    PER_KEY,
+
+    /** Those of a lane that this member receives, even if it shares the lane with others. */
+    PER_LANE_AS_RECEIVED,
+
+    /** All of a lane, which needs one member for each lane. */
+    PER_LANE;
+
+    /** Whether the messages of a lane are handled one at a time. */
+    public boolean isByLane() {
+      return this != PER_KEY;
+    }
+  }
 
   /** When a backlog counts as high, and the listener that is notified of it. */
   public record BacklogAlarmSettings(BacklogPolicy policy, BacklogListener listener) {
@@ -112,12 +182,6 @@ public record ConsumerSettings(
 
   public String topic() {
     return subscription.topic();
-  }
-
-  /** Whether a message passes the filter of tags. */
-  public boolean passesTagFilter(Received message) {
-    return PossibleTagMatcher.anyPasses(subscription.tags(), message)
-        || ReplayRestriction.isReplayOf(group(), message);
   }
 
   public String group() {

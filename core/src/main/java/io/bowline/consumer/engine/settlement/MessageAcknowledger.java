@@ -9,7 +9,7 @@ import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
 import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
-import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings.SettlementSettings;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.machine.Machine;
 import io.bowline.transport.SubscriptionSpec;
@@ -83,13 +83,14 @@ public final class MessageAcknowledger {
   }
 
   public MessageAcknowledger(
-      ConsumerSettings settings,
+      SubscriptionSpec spec,
+      SettlementSettings settings,
       Machine machine,
       MemoryBudget.MemoryQuota memoryShare,
       ConsumerMeters meters,
       RedeliveryTracker earlierDeliveries,
       SubscriptionState subscriptionState) {
-    this.spec = settings.subscription();
+    this.spec = spec;
     this.machine = machine;
     this.memoryShare = memoryShare;
     this.meters = meters;

@@ -34,16 +34,16 @@ public final class BlockingRetryWarning {
   private BlockingRetryWarning() {}
 
   public static void logIfRetriesWaitLong(ConsumerSettings settings) {
-    RetryStoreSettings store = settings.retryStore();
+    RetryStoreSettings store = settings.diversion().retryStore();
     ServiceDescription service = settings.service();
-    if (settings.orderPerLane()
-        || !settings.handlerStores().allowsRetryStore()
+    if (settings.scheduling().ordering().isByLane()
+        || !settings.invocation().handlerStores().allowsRetryStore()
         || (store == null && service != null && !service.allowsRetryStore())
         || (store != null && !store.acceptsNewKeys())) {
       return;
     }
-    int attempts = attemptsInMemory(settings.retry(), store);
-    Duration wait = settings.retry().longestWait(attempts);
+    int attempts = attemptsInMemory(settings.disposition().retry(), store);
+    Duration wait = settings.disposition().retry().longestWait(attempts);
     if (wait.compareTo(MAX_TOLERATED_WAIT) > 0) {
       log.warn(
           "Consumer {} of {} keeps a failing message in memory {}. In an orderly group, this broker"

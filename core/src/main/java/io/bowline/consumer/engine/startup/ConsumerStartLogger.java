@@ -20,11 +20,11 @@ public final class ConsumerStartLogger {
         settings.group(),
         settings.topic(),
         tags.passesAll() ? "" : ", for the tags " + tags,
-        settings.handlerStores().hasEffectsOnce() ? " with effects once" : "",
+        settings.invocation().handlerStores().hasEffectsOnce() ? " with effects once" : "",
         describeOrdering(settings),
         describeConcurrency(settings),
         describeDeadLetters(settings),
-        locksQueues && settings.gapSettings().store() == null
+        locksQueues && settings.arrival().gaps().store() == null
             ? ", no detection of lost numbers (this broker needs a gap store for that)"
             : "");
   }
@@ -38,24 +38,25 @@ public final class ConsumerStartLogger {
   }
 
   private static String describeConcurrency(ConsumerSettings settings) {
-    return settings.handlerStores().routing() == null
-        ? String.valueOf(settings.concurrency())
-        : settings.concurrency() + " for each database";
+    return settings.invocation().handlerStores().routing() == null
+        ? String.valueOf(settings.admission().concurrency())
+        : settings.admission().concurrency() + " for each database";
   }
 
   private static String describeDeadLetters(ConsumerSettings settings) {
-    if (settings.deadLetterTopic() != null) {
-      return "dead letters to " + settings.deadLetterTopic();
+    if (settings.disposition().deadLetterTopic() != null) {
+      return "dead letters to " + settings.disposition().deadLetterTopic();
     }
-    return settings.failureClasses().hasDeadLetterRoutePredicate()
+    return settings.disposition().failureClasses().hasDeadLetterRoutePredicate()
         ? "dead letters to the dead-letter exchange of its queue, if that has one"
         : "no dead-letter topic";
   }
 
   private static String describeOrdering(ConsumerSettings settings) {
-    if (!settings.orderPerLane()) {
-      return "per key";
-    }
-    return settings.needsExclusiveLanes() ? "per lane" : "per lane as received";
+    return switch (settings.scheduling().ordering()) {
+      case PER_KEY -> "per key";
+      case PER_LANE_AS_RECEIVED -> "per lane as received";
+      case PER_LANE -> "per lane";
+    };
   }
 }

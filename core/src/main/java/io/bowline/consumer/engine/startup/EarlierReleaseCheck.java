@@ -56,8 +56,8 @@ public final class EarlierReleaseCheck {
     this.databases =
         Stream.of(
                 PlacementStore.of(service == null ? null : service.retryStore()),
-                settings.handlerStores().placements(),
-                PlacementStore.of(settings.gapSettings().store()))
+                settings.invocation().handlerStores().placements(),
+                PlacementStore.of(settings.arrival().gaps().store()))
             .flatMap(Optional::stream)
             .distinct()
             .toList();
@@ -66,7 +66,7 @@ public final class EarlierReleaseCheck {
 
   /** Looks for the former name of a group that this store has just recorded for the first time. */
   public void checkNewGroup(PlacementStore store, HandlerThreadPool threads) {
-    if (!settings.handlerStores().hasEffectsOnce()) {
+    if (!settings.invocation().handlerStores().hasEffectsOnce()) {
       return;
     }
     Runnable check = () -> readInBackground(newGroupLog, () -> warnOfFormerGroups(store));
@@ -113,7 +113,7 @@ public final class EarlierReleaseCheck {
    * checked only later, so that its start takes no connection.
    */
   public void checkUnreadRetries(HandlerThreadPool threads) {
-    if (settings.retryStore() == null && !databases.isEmpty()) {
+    if (settings.diversion().retryStore() == null && !databases.isEmpty()) {
       Runnable check = () -> readInBackground(retryLog, this::warnOfUnreadRetries);
       if (service == null || service.usesStores()) {
         check.run();

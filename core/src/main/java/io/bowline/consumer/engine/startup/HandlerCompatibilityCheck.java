@@ -18,6 +18,7 @@ import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
+import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.transport.Connected;
 import java.util.List;
 import java.util.Map;
@@ -77,10 +78,10 @@ public final class HandlerCompatibilityCheck {
   public HandlerCompatibilityCheck(Connected broker, ConsumerSettings settings) {
     this.broker = broker;
     this.settings = settings;
-    HandlerStores handler = settings.handlerStores();
+    HandlerStores handler = settings.invocation().handlerStores();
     Optional<String> refusal =
         findRefusalReason(handler)
-            .or(() -> describeRefusedRetention(settings.dedupeStore()))
+            .or(() -> describeRefusedRetention(settings.invocation().dedupeStore()))
             .or(this::describeUnusedIdHeader);
     if (refusal.isPresent()) {
       throw new IllegalStateException(describeConsumer() + " is not started: " + refusal.get());
@@ -90,13 +91,13 @@ public final class HandlerCompatibilityCheck {
       registerWith(handler, handler.database());
     }
     warnOfAuditedRetention(handler.retention());
-    warnOfAuditedRetention(settings.dedupeStore());
-    RetryStoreSettings retrySettings = settings.retryStore();
+    warnOfAuditedRetention(settings.invocation().dedupeStore());
+    RetryStoreSettings retrySettings = settings.diversion().retryStore();
     Stream.of(
-            settings.dedupeStore(),
-            settings.attemptStore(),
-            settings.sentLog(),
-            settings.gapSettings().store(),
+            settings.invocation().dedupeStore(),
+            settings.invocation().attemptStore(),
+            settings.arrival().sentLog(),
+            settings.arrival().gaps().store(),
             retrySettings == null ? null : retrySettings.store())
         .filter(Objects::nonNull)
         .forEach(stores::add);
@@ -116,7 +117,7 @@ public final class HandlerCompatibilityCheck {
   /** Reports the database of each inbox or version guard, as soon as it is known. */
   public synchronized void registerDatabaseListener(Consumer<RequiredStore> listener) {
     databaseListener = listener;
-    Optional.ofNullable(settings.handlerStores().database())
+    Optional.ofNullable(settings.invocation().handlerStores().database())
         .map(HandlerStores.Database::store)
         .ifPresent(listener);
   }
@@ -126,7 +127,7 @@ public final class HandlerCompatibilityCheck {
   }
 
   private Optional<String> findRefusalReason(HandlerStores handler) {
-    if (handler.routing() != null && settings.breaker() != null) {
+    if (handler.routing() != null && settings.admission().breaker() != null) {
       return Optional.of(
           "its circuit breaker would stop the messages of all databases when one fails. Remove it,"
               + " and throw Postponed while a dependency is down");
@@ -143,8 +144,10 @@ public final class HandlerCompatibilityCheck {
   }
 
   private Optional<String> describeUnusedIdHeader() {
-    boolean isUsed = settings.handlerStores().retention() != null || settings.dedupeStore() != null;
-    return isUsed || settings.identity().idHeader() == null
+    boolean isUsed =
+        settings.invocation().handlerStores().retention() != null
+            || settings.invocation().dedupeStore() != null;
+    return isUsed || settings.invocation().identity().idHeader() == null
         ? Optional.empty()
         : Optional.of(
             "idHeader is set, but it has no inbox or dedupe store. Pass the inbox's handler to"
@@ -153,7 +156,7 @@ public final class HandlerCompatibilityCheck {
 
   /** Why a version guard would wait in vain for messages that the consumer keeps from it. */
   private Optional<String> describeVersionGuardConflict() {
-    if (settings.hasMessageFilter()) {
+    if (settings.invocation().hasMessageFilter()) {
       return Optional.of(
           "a version guard waits for every version of a key, also for those that a filter drops."
               + " Return early from the guard's handler instead");
@@ -163,7 +166,7 @@ public final class HandlerCompatibilityCheck {
           "a version guard waits for every version of a key, also for those whose tags are filtered"
               + " out. Check Received.tag() in the guard's handler instead, or use an inbox");
     }
-    if (settings.retryStore() != null) {
+    if (settings.diversion().retryStore() != null) {
       return Optional.of(
           "a version guard defers a message until an earlier version has arrived, which the retry"
               + " store would queue behind it. Use an inbox with the retry store, or the guard"
@@ -174,14 +177,14 @@ public final class HandlerCompatibilityCheck {
 
   private void recordVersionGuard() {
     hasVersionGuard = true;
-    if (settings.shedding() != null) {
+    if (settings.diversion().shedding() != null) {
       log.warn(
           "{} sheds only messages without a number of their key: its version guard waits for every"
               + " version, so a shed one would stop its key",
           describeConsumer());
     }
     versionGuardWarning = describeVersionGuardConflict().orElse(null);
-    if (versionGuardWarning == null && settings.dedupeStore() != null) {
+    if (versionGuardWarning == null && settings.invocation().dedupeStore() != null) {
       versionGuardWarning =
           "a version guard waits for every version of a key, also for one that the dedupe store"
               + " skips because its id was used before. Remove the dedupe store, since the guard"
@@ -235,16 +238,20 @@ public final class HandlerCompatibilityCheck {
 
   private Optional<String> describeTooShortRetention(Remembers retention, boolean countsAudit) {
     boolean hasReplayableCopies =
-        settings.deadLetterTopic() != null
-            || settings.shedding() != null
-            || settings.retryStore() != null;
+        settings.disposition().deadLetterTopic() != null
+            || settings.diversion().shedding() != null
+            || settings.diversion().retryStore() != null;
     RedeliveryWindow window =
         settings
+            .invocation()
             .redeliveryWindow()
             .extendedToRetention(
                 broker.retentions().of(settings.topic()).filter(any -> countsAudit));
     return new RedeliveryWindowCheck(
-            settings.retry(), settings.stuckAfter(), window, hasReplayableCopies)
+            settings.disposition().retry(),
+            settings.invocation().stuckAfter(),
+            window,
+            hasReplayableCopies)
         .findRefusalReason(retention);
   }
 
@@ -269,7 +276,7 @@ public final class HandlerCompatibilityCheck {
           refusal);
     }
     // A member must not leave its group because one of several databases is away.
-    if (settings.handlerStores().routing() == null) {
+    if (settings.invocation().handlerStores().routing() == null) {
       databaseListener.accept(database.store());
     }
     warnOfAuditedRetention(nested.retention());
@@ -285,7 +292,7 @@ public final class HandlerCompatibilityCheck {
 
   public HandlerCallContext.CallingConsumer checksForCall(HandlerInvocation call) {
     return new HandlerCallContext.CallingConsumer() {
-      private boolean isDeduplicated = settings.dedupeStore() != null;
+      private boolean isDeduplicated = settings.invocation().dedupeStore() != null;
       private @Nullable RequiredStore handlerDatabase;
 
       @Override
@@ -328,6 +335,7 @@ public final class HandlerCompatibilityCheck {
       @Override
       public @Nullable Class<?> fatalClassOf(Throwable failure) {
         return settings
+            .disposition()
             .failureClasses()
             .fatalClassOf(failure instanceof FailedInBatch named ? named.failure() : failure);
       }
@@ -339,18 +347,19 @@ public final class HandlerCompatibilityCheck {
 
       @Override
       public @Nullable String dedupeIdHeader() {
-        return settings.identity().idHeader();
+        return settings.invocation().identity().idHeader();
       }
 
       @Override
       public boolean wouldSkipAsDuplicate(
           String topic, String id, Map<String, String> headers, @Nullable String tag) {
+        DedupeIdResolver identity = settings.invocation().identity();
         return isDeduplicated
             && topic.equals(settings.topic())
             && settings.subscription().tags().passes(tag)
             && call.messages().stream()
-                .map(one -> settings.identity().dedupeIdOf(one.message.id(), one.message.headers()))
-                .anyMatch(settings.identity().dedupeIdOf(id, headers)::equals);
+                .map(one -> identity.dedupeIdOf(one.message.id(), one.message.headers()))
+                .anyMatch(identity.dedupeIdOf(id, headers)::equals);
       }
     };
   }

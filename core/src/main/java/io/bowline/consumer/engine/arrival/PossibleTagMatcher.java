@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.consumer.engine.settings;
+package io.bowline.consumer.engine.arrival;
 
 import io.bowline.message.Message;
 import io.bowline.message.Received;
