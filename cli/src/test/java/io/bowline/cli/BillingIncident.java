@@ -18,16 +18,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
 /** Billing fails for three causes, while the mailer processes the same orders. */
-final class BillingIncident {
+public final class BillingIncident {
   /** More than a broker delivers in its first batch. */
-  static final int OUTAGES = 40;
+  public static final int OUTAGES = 40;
 
-  static final int ORDERS = OUTAGES + 2;
+  public static final int ORDERS = OUTAGES + 2;
 
-  final String topic = "orders-" + UUID.randomUUID();
-  final String dead = topic + "-dead";
-  final String billing = topic + "-billing";
-  final String mailer = topic + "-mailer";
+  public final String topic = "orders-" + UUID.randomUUID();
+  public final String dead = topic + "-dead";
+  public final String billing = topic + "-billing";
+  public final String mailer = topic + "-mailer";
   private final List<String> billed = new CopyOnWriteArrayList<>();
   private final List<String> mailed = new CopyOnWriteArrayList<>();
   private volatile boolean outage = true;
@@ -38,7 +38,7 @@ final class BillingIncident {
    * seen nothing of that.
    */
   @SuppressWarnings("try") // the consumers only have to run
-  void drill(String address, Runnable operator) {
+  public void drill(String address, Runnable operator) {
     TopicSpec spec = TopicSpec.of(topic).lanes(1).groups(billing, mailer).deadLetters(dead);
     try (Bowline bowline = Patience.connect(address)) {
       bowline.admin().ensure(spec);

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.StoreConnector;
-import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.console.ConsoleVisit;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.jdbc.JdbcSchema;

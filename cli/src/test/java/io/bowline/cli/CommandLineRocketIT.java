@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.console.ConsoleVisit;
 import io.bowline.cli.find.TopicFingerprint;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.Patience;

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /** The log of changes of one operator, since tests run in parallel. */
 public final class LoggedChanges implements AutoCloseable {
-  final String who = "operator-" + UUID.randomUUID();
+  public final String who = "operator-" + UUID.randomUUID();
   private final Logger changes = (Logger) LoggerFactory.getLogger("io.bowline.changes");
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
 

@@ -44,6 +44,11 @@ public final class Shell {
     return new Shell().execute(args);
   }
 
+  /** Runs a command on the caller's terminal, and returns its exit status. */
+  public static int runOn(Terminal terminal, String... args) {
+    return Main.run(terminal, args);
+  }
+
   /** The command with timeouts that suffice for a real broker on a busy machine. */
   public static String[] patient(String... args) {
     List<String> words = new ArrayList<>(List.of(args));

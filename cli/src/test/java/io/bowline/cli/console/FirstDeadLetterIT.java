@@ -3,7 +3,7 @@ package io.bowline.cli.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.TravellingOrders;
 import io.bowline.cli.find.Place.State;
 import io.bowline.cli.find.TimeRange;
 import io.bowline.gap.GapStore;

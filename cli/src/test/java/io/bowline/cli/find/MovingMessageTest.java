@@ -3,8 +3,8 @@ package io.bowline.cli.find;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.cli.TravellingOrders;
 import io.bowline.cli.access.StoreConnector;
-import io.bowline.cli.access.TravellingOrders;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcRetryStore;

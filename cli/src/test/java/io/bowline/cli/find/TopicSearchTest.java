@@ -3,8 +3,8 @@ package io.bowline.cli.find;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.cli.TravellingOrders;
 import io.bowline.cli.access.StoreConnector;
-import io.bowline.cli.access.TravellingOrders;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;

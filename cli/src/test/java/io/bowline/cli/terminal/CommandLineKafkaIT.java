@@ -13,7 +13,7 @@ import io.bowline.cli.Jar;
 import io.bowline.cli.KafkaTools;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.TravellingOrders;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Lanes;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.terminal;
 
-import static io.bowline.cli.access.TravellingOrders.h2;
-import static io.bowline.cli.access.TravellingOrders.places;
+import static io.bowline.cli.TravellingOrders.h2;
+import static io.bowline.cli.TravellingOrders.places;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.TravellingOrders;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;

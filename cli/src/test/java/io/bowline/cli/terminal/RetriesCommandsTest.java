@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.cli.LoggedChanges;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.access.StoringGroup;
+import io.bowline.cli.StoringGroup;
 import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.TravellingOrders;
 import io.bowline.cli.access.StoreConnector;
-import io.bowline.cli.access.TravellingOrders;
 import io.bowline.message.Message;
 import io.bowline.testkit.memory.InMemoryBroker;
 import java.io.IOException;

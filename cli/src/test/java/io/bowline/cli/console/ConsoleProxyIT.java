@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli;
+package io.bowline.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
+import io.bowline.cli.LoggedChanges;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.cli.Jar;
-import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.UrlDatabase;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.Bowline;
-import io.bowline.cli.ConsoleVisit;
-import io.bowline.cli.ConsoleVisit.Answer;
 import io.bowline.cli.KafkaTools;
 import io.bowline.cli.Shell;
+import io.bowline.cli.Stores;
+import io.bowline.cli.TravellingOrders;
+import io.bowline.cli.access.UrlDatabase;
+import io.bowline.cli.console.ConsoleVisit.Answer;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;

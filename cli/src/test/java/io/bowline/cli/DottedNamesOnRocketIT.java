@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
-import io.bowline.cli.ConsoleVisit;
-import io.bowline.cli.ConsoleVisit.Answer;
-import io.bowline.cli.Shell;
+import io.bowline.cli.access.UrlDatabase;
+import io.bowline.cli.console.ConsoleVisit;
+import io.bowline.cli.console.ConsoleVisit.Answer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcSchema;

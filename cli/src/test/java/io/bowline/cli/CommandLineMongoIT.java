@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,9 +9,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import io.bowline.Bowline;
-import io.bowline.cli.ConsoleVisit;
-import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.console.ConsoleVisit;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoGapStore;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli;
+package io.bowline.cli.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.cli.ConsoleVisit.Answer;
+import io.bowline.cli.Shell;
+import io.bowline.cli.console.ConsoleVisit.Answer;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.FreePorts;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.cli.ConsoleVisit;
-import io.bowline.cli.ConsoleVisit.Answer;
 import io.bowline.cli.LoggedChanges;
 import io.bowline.cli.Shell;
+import io.bowline.cli.Stores;
+import io.bowline.cli.StoringGroup;
+import io.bowline.cli.access.UrlDatabase;
+import io.bowline.cli.console.ConsoleVisit.Answer;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.gap.GapStore;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli;
+package io.bowline.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.cli.ConsoleVisit.Answer;
+import io.bowline.cli.Shell;
+import io.bowline.cli.console.ConsoleVisit.Answer;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.Patience;
 import java.io.IOException;
@@ -38,7 +39,7 @@ final class RunningConsole implements AutoCloseable {
     String[] words =
         Stream.concat(Stream.of("console", "--every=100ms"), Stream.of(arguments))
             .toArray(String[]::new);
-    command = new Thread(() -> Main.run(terminal, words), "console");
+    command = new Thread(() -> Shell.runOn(terminal, words), "console");
     command.start();
     Patience.until(
         "the link is printed", () -> out.toString().endsWith("\n") || !command.isAlive());

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli;
+package io.bowline.cli.console;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import io.bowline.cli.access.TravellingOrders;
+import io.bowline.cli.BillingIncident;
+import io.bowline.cli.Main;
+import io.bowline.cli.Shell;
+import io.bowline.cli.TravellingOrders;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerProcess;

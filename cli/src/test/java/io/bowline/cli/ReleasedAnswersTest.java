@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
-import io.bowline.cli.Released;
-import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.UrlDatabase;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcOutbox;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.cli.ConsoleVisit;
-import io.bowline.cli.ConsoleVisit.Answer;
 import io.bowline.cli.Shell;
+import io.bowline.cli.TravellingOrders;
+import io.bowline.cli.console.ConsoleVisit.Answer;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcInbox;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli;
 
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Absent;
@@ -17,18 +17,18 @@ import java.util.List;
 
 /** Puts into stores what members and relays would. */
 @SuppressWarnings("deprecation") // read is the shortest way to list a lane
-final class Stores {
+public final class Stores {
   private static final Duration LEASE = Duration.ofMinutes(1);
 
   private Stores() {}
 
   /** A chain of lane 2 that misses 17 to 19, reported or not. */
-  static void miss(GapStore store, String topic, String group, boolean reported) {
+  public static void miss(GapStore store, String topic, String group, boolean reported) {
     miss(store, topic, group, reported, 5);
   }
 
   /** The gap names the numbers of user-7 from 4 up to this one. */
-  static void miss(GapStore store, String topic, String group, boolean reported, long last) {
+  public static void miss(GapStore store, String topic, String group, boolean reported, long last) {
     save(
         store,
         topic,
@@ -37,7 +37,7 @@ final class Stores {
   }
 
   /** A gap that a member has reported just now, after its restart. */
-  static void missWithoutKeys(GapStore store, String topic, String group) {
+  public static void missWithoutKeys(GapStore store, String topic, String group) {
     save(
         store, topic, group, new Absent(17, 19, System.currentTimeMillis(), true, true, List.of()));
   }
@@ -60,7 +60,7 @@ final class Stores {
   }
 
   /** A message that waits, and one whose key is parked. */
-  static void parkOne(JdbcOutbox outbox) throws Exception {
+  public static void parkOne(JdbcOutbox outbox) throws Exception {
     outbox.inTransaction(
         connection -> outbox.append(connection, Message.to("beans").key("user-7").text("100")));
     parkAll(outbox, "too large");
@@ -68,7 +68,7 @@ final class Stores {
         connection -> outbox.append(connection, Message.to("beans").key("user-8").text("100")));
   }
 
-  static void parkAll(OutboxStore outbox, String reason) {
+  public static void parkAll(OutboxStore outbox, String reason) {
     for (LaneLease lease : outbox.take("relay-1", outbox.lanes(), LEASE)) {
       for (OutboxRow row : outbox.read(lease, 10, 1_000)) {
         if (!outbox.park(lease, row, reason)) {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
-import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.UrlDatabase;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;

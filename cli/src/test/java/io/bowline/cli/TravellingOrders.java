@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
-import io.bowline.cli.ConsoleVisit;
-import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
+import io.bowline.cli.access.UrlDatabase;
+import io.bowline.cli.console.ConsoleVisit;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.access;
+package io.bowline.cli.console;
 
-import static io.bowline.cli.access.ConsoleSearchTest.way;
+import static io.bowline.cli.console.ConsoleSearchTest.way;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.cli.ConsoleVisit;
 import io.bowline.cli.Shell;
+import io.bowline.cli.TravellingOrders;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.testkit.memory.InMemoryBroker;
