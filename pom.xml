@@ -110,6 +110,9 @@
     </bowline.oldest>
 
     <kafka.version>4.4.0</kafka.version>
+    <!-- For the command line and the examples. They are not managed here, since a user's build chooses its own. -->
+    <snappy.version>1.1.10.12</snappy.version>
+    <lz4.version>1.12.1</lz4.version>
     <amqp-client.version>5.39.0</amqp-client.version>
     <rocketmq-client.version>5.2.2</rocketmq-client.version>
     <rocketmq-server.version>5.5.1</rocketmq-server.version>

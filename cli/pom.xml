@@ -23,6 +23,17 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- Kafka's client brings versions with known vulnerabilities: CVE-2026-90559, CVE-2026-106451 and others. -->
+      <dependency>
+        <groupId>org.xerial.snappy</groupId>
+        <artifactId>snappy-java</artifactId>
+        <version>${snappy.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -186,6 +197,15 @@
                     <exclude>NOTICE</exclude>
                     <exclude>META-INF/NOTICE*</exclude>
                     <exclude>META-INF/DEPENDENCIES</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- It contains old copies of lz4-java and zstd-jni, under the original package names. -->
+                  <artifact>org.apache.rocketmq:rocketmq-client-java</artifact>
+                  <excludes>
+                    <exclude>net/jpountz/**</exclude>
+                    <exclude>com/github/luben/**</exclude>
+                    <exclude>**/libzstd-jni-*</exclude>
                   </excludes>
                 </filter>
               </filters>

@@ -23,6 +23,22 @@
     <bowline.skip-in-main>false</bowline.skip-in-main>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <!-- Kafka's client brings versions with known vulnerabilities: CVE-2026-90559, CVE-2026-106451 and others. -->
+      <dependency>
+        <groupId>org.xerial.snappy</groupId>
+        <artifactId>snappy-java</artifactId>
+        <version>${snappy.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>io.bowline</groupId>

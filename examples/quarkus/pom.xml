@@ -30,6 +30,17 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- Quarkus sets versions with known vulnerabilities: CVE-2026-90559, CVE-2026-106451 and others. -->
+      <dependency>
+        <groupId>org.xerial.snappy</groupId>
+        <artifactId>snappy-java</artifactId>
+        <version>1.1.10.12</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>1.12.1</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

@@ -21,13 +21,24 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
-  <!-- As Boot's parent or BOM would. -->
   <dependencyManagement>
     <dependencies>
+      <!-- As Boot's parent or BOM would. -->
       <dependency>
         <groupId>org.springframework</groupId>
         <artifactId>spring-messaging</artifactId>
         <version>${spring.version}</version>
+      </dependency>
+      <!-- Kafka's client brings versions with known vulnerabilities: CVE-2026-90559, CVE-2026-106451 and others. -->
+      <dependency>
+        <groupId>org.xerial.snappy</groupId>
+        <artifactId>snappy-java</artifactId>
+        <version>${snappy.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

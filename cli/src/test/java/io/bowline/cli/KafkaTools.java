@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.testkit.Patience;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +39,17 @@ public final class KafkaTools {
     try (var plain =
         new KafkaProducer<>(hosts(address), new ByteArraySerializer(), new ByteArraySerializer())) {
       plain.send(new ProducerRecord<>(topic, partition, key, new byte[1])).get();
+    }
+  }
+
+  /** Sends a text in a batch that is compressed with this codec. */
+  public static void sendCompressed(String address, String topic, String codec, String text)
+      throws Exception {
+    Map<String, Object> settings = new HashMap<>(hosts(address));
+    settings.put("compression.type", codec);
+    try (var plain =
+        new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+      plain.send(new ProducerRecord<>(topic, text.getBytes(UTF_8))).get();
     }
   }
 

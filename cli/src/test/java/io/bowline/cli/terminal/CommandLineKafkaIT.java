@@ -34,6 +34,8 @@ import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The very jar that is handed out, in a process of its own, on a Kafka of one broker. */
 final class CommandLineKafkaIT {
@@ -96,6 +98,17 @@ final class CommandLineKafkaIT {
     Result backlog = Jar.run(patient("backlog", address, topic, "--most", "0"));
     assertEquals(ExitStatus.PROBLEMS_FOUND, backlog.status(), backlog.err());
     assertTrue(backlog.out().contains("bowline-tail-look  1 "), backlog.out());
+  }
+
+  /** The jar has newer libraries than Kafka's client asks for, and drops RocketMQ's copies. */
+  @ParameterizedTest
+  @ValueSource(strings = {"snappy", "lz4", "zstd"})
+  void aCompressedMessageIsRead(String codec) throws Exception {
+    String text = "espresso,".repeat(20);
+    KafkaTools.sendCompressed(address, topic, codec, text);
+    Result tail =
+        Jar.run(patient("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "look"));
+    assertTrue(tail.out().contains(text), tail::toString);
   }
 
   @Test
