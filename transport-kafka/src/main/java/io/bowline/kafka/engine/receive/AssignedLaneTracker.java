@@ -86,6 +86,10 @@ final class AssignedLaneTracker {
     return new HashSet<>(progressByLane.keySet());
   }
 
+  boolean hasLanes() {
+    return !progressByLane.isEmpty();
+  }
+
   boolean isAssigned(int lane) {
     return progressByLane.containsKey(lane);
   }

@@ -66,12 +66,6 @@ public final class KafkaSubscription
   private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * The longest timeout of one poll of Kafka's client. It is short, because a poll does not return
-   * early when lanes are assigned.
-   */
-  private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
-  /**
    * The poll timeout while a lane's start offset is being looked up, or while fetching waits for
    * buffer memory.
    */
@@ -111,6 +105,7 @@ public final class KafkaSubscription
   private final ClockSetBackDetector clockSetBackDetector;
   private final PollFailureTracker pollFailures;
   private final ReadFailureReporter readFailures;
+  private final ClientPollTimeout pollTimeout = new ClientPollTimeout(System.nanoTime());
   private final ThrottledLog throttledLog = new ThrottledLog(LOG);
   private @Nullable TransportException fatalFailure;
   private boolean closed;
@@ -367,7 +362,9 @@ public final class KafkaSubscription
       long now = System.nanoTime();
       startPositions.resolveStarts(now, fetchedRecords::hasRecords).forEach(this::seekToStart);
       long longest =
-          startPositions.hasLanesAwaitingPosition() ? SHORT_POLL_TIMEOUT_NANOS : MAX_POLL_NANOS;
+          startPositions.hasLanesAwaitingPosition()
+              ? SHORT_POLL_TIMEOUT_NANOS
+              : pollTimeout.longestNanos(lanes.hasLanes(), now);
       lanePauser.pauseAndResumeLanes(
           startPositions::isAwaitingPosition,
           lane ->
@@ -397,6 +394,9 @@ public final class KafkaSubscription
   private void storeRecords(ConsumerRecords<byte[], byte[]> records) {
     long now = System.nanoTime();
     lanePauser.onPolled(records);
+    if (!records.isEmpty()) {
+      pollTimeout.recordActivity(now);
+    }
     Set<Integer> cut = new HashSet<>();
     for (TopicPartition partition : records.partitions()) {
       int lane = partition.partition();
@@ -595,6 +595,7 @@ public final class KafkaSubscription
     readFailures.onJoined();
     lanes.assign(newLanes);
     long now = System.nanoTime();
+    pollTimeout.recordActivity(now);
     newLanes.forEach(lane -> startPositions.onAssigned(lane, now));
     lanePauser.pauseUntilPositioned(newLanes);
   }
@@ -634,6 +635,7 @@ public final class KafkaSubscription
 
   /** These lanes were revoked: drops everything that was fetched or is held of them. */
   void dropLanes(Set<Integer> revokedLanes) {
+    pollTimeout.recordActivity(System.nanoTime());
     lanes.unassignKeepingAttempts(revokedLanes);
     fetchedRecords.dropLanes(revokedLanes);
     pollFailures.dropLanes(revokedLanes);
