@@ -28,6 +28,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
+import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.BrokerMeters;
 import io.bowline.transport.engine.LazyTransport;
 import io.bowline.transport.engine.RefusedConnectRetrier;
@@ -249,7 +250,11 @@ public final class Bowline implements AutoCloseable {
 
   private AuditReport auditEach(
       List<Audited> topicUses, BiFunction<BrokerAdmin, Audited, TopicAudit> auditor) {
-    List<TopicAudit> topics = topicUses.stream().map(use -> auditor.apply(admin(), use)).toList();
+    if (topicUses.isEmpty()) {
+      return new AuditReport(displayAddress(), List.of()); // a lazy connection stays unopened
+    }
+    BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(admin(), topicUses);
+    List<TopicAudit> topics = topicUses.stream().map(use -> auditor.apply(batch, use)).toList();
     topics.forEach(broker.retentions()::read);
     return new AuditReport(displayAddress(), topics);
   }

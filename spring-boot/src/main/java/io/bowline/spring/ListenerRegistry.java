@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import org.springframework.context.SmartLifecycle;
 
 /**
@@ -179,7 +180,13 @@ public class ListenerRegistry implements SmartLifecycle {
     started = true;
     try {
       consumers.brokers().createTopics();
-      startEnabledListeners(listenerLifecycles);
+      consumers
+          .brokers()
+          .startListeners(
+              enabledListeners.stream()
+                  .flatMap(one -> one.topicsOnPrimaryBroker().stream())
+                  .collect(Collectors.toSet()),
+              () -> startEnabledListeners(listenerLifecycles));
       consumers.brokers().finishAuditOfStart(events.topics(), !listenerLifecycles.isEmpty());
     } catch (RuntimeException | Error failure) {
       stop();

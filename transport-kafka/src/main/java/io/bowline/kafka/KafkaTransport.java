@@ -321,7 +321,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
       return known;
     }
     requireOpen("Looking up topic " + topic);
-    int found = admin.fetchPartitionCount(topic);
+    int found =
+        admin.startAnswers().takeLaneCount(topic).orElseGet(() -> admin.fetchPartitionCount(topic));
     senders.reloadPartitions(topic, found);
     laneCountsByTopic.put(topic, found);
     return found;
@@ -415,7 +416,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
         new SubscriptionAdminRequests(getOrOpenSubscriptionLookups(), spec);
     // These requests are sent together, since each answer may take a long round trip.
     Future<String> cluster = admin.clusterId();
-    Future<?> access = requests.startInitialLookups();
+    Future<?> access =
+        requests.startInitialLookups(admin.startAnswers().takeSettings(spec.topic()));
     TopicDescription topic = admin.describeTopic(spec.topic());
     requests.awaitGroupAccessCheck(access);
     String clusterId =

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
+import io.bowline.audit.Audited;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.ThrottledLog;
@@ -44,6 +45,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.QueueLocking;
 import io.bowline.transport.engine.ReadAheadMemoryBudget;
@@ -320,14 +322,26 @@ final class RocketTransport
 
   @Override
   public BrokerAdmin admin() {
-    return new CachingBrokerAdmin();
+    return new CachingBrokerAdmin(admin);
   }
 
   /** An admin that remembers the topics and groups that it has ensured. */
-  private final class CachingBrokerAdmin implements BrokerAdmin {
+  private final class CachingBrokerAdmin implements BrokerAdmin, BatchingAdmin {
+    /** The transport's admin, or a batch of it. */
+    private final BrokerAdmin adminOrBatch;
+
+    CachingBrokerAdmin(BrokerAdmin adminOrBatch) {
+      this.adminOrBatch = adminOrBatch;
+    }
+
+    @Override
+    public BrokerAdmin openBatch(List<Audited> topicUses) {
+      return new CachingBrokerAdmin(BatchingAdmin.openBatchIfOffered(admin, topicUses));
+    }
+
     @Override
     public Provisioning provide(TopicSpec spec, Mode mode) {
-      Provisioning found = admin.provide(spec, mode);
+      Provisioning found = adminOrBatch.provide(spec, mode);
       if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
         // The lookup records the topic's masters.
         awaitRoute(RocketNames.toBrokerTopic(spec.topic()));
@@ -361,7 +375,7 @@ final class RocketTransport
 
     @Override
     public Backlog backlog(String topic, String group) {
-      return admin.backlog(topic, group);
+      return adminOrBatch.backlog(topic, group);
     }
 
     @Override
@@ -396,7 +410,7 @@ final class RocketTransport
 
     @Override
     public TopicAudit audit(String topic) {
-      return admin.audit(topic);
+      return adminOrBatch.audit(topic);
     }
   }
 

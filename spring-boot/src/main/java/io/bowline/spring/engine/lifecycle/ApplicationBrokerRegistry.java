@@ -7,6 +7,7 @@ import io.bowline.engine.LateStart;
 import io.bowline.engine.Threads;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -127,6 +128,20 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
                   return () -> {};
                 }));
       }
+    }
+  }
+
+  /**
+   * Runs the starts of listeners, after the broker of the properties was asked about all their
+   * topics together.
+   */
+  public void startListeners(Set<String> topicsOnPrimaryBroker, Runnable starts) {
+    if (!connection.brokerKind().isEmpty()
+        && connection.hasEverConnected()
+        && connection.get().admin() instanceof BatchingAdmin batching) {
+      batching.startConsumers(topicsOnPrimaryBroker, starts);
+    } else {
+      starts.run();
     }
   }
 

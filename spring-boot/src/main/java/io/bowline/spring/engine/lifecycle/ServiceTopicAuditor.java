@@ -9,8 +9,13 @@ import io.bowline.audit.Audited;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.Threads;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.TopicAuditor;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +51,8 @@ public final class ServiceTopicAuditor {
     }
   }
 
+  private record WaitingAudit(Use use, Supplier<Bowline> broker, boolean canBeListed) {}
+
   private record LoggedFinding(String address, Finding finding) {}
 
   private final AuditMode mode;
@@ -53,6 +61,10 @@ public final class ServiceTopicAuditor {
   private final Set<Use> auditedUses = ConcurrentHashMap.newKeySet();
   private final Set<LoggedFinding> logged = ConcurrentHashMap.newKeySet();
   private final Map<Audited, TopicAudit> configuredAudits = new ConcurrentHashMap<>();
+
+  /** The audits that the background thread has not begun. Guarded by this. */
+  private final List<WaitingAudit> waiting = new ArrayList<>();
+
   private volatile boolean loggedInMemory;
 
   ServiceTopicAuditor(AuditMode mode) {
@@ -110,25 +122,46 @@ public final class ServiceTopicAuditor {
       return;
     }
     auditedUses.add(use);
-    background.execute(
-        () -> {
-          try {
-            auditAndWarn(broker.get(), topic, brokerBeanName.isEmpty() && !readsNamedQueue);
-          } catch (RuntimeException failure) {
-            if (isActive()) {
-              log.warn("Topic {} could not be audited (bowline.audit)", topic.topic(), failure);
-            }
-          }
-        });
+    waiting.add(new WaitingAudit(use, broker, brokerBeanName.isEmpty() && !readsNamedQueue));
+    background.execute(() -> takeWaitingAuditsByBroker().forEach(this::auditTogether));
   }
 
-  private void auditAndWarn(Bowline broker, Audited topic, boolean canBeListed) {
-    if (skipIfInMemory(broker)) {
-      return;
+  private synchronized Collection<List<WaitingAudit>> takeWaitingAuditsByBroker() {
+    Map<String, List<WaitingAudit>> byBroker =
+        waiting.stream()
+            .collect(
+                Collectors.groupingBy(
+                    one -> one.use.brokerBeanName, LinkedHashMap::new, Collectors.toList()));
+    waiting.clear();
+    return byBroker.values();
+  }
+
+  private void auditTogether(List<WaitingAudit> ofOneBroker) {
+    List<Audited> topics = ofOneBroker.stream().map(one -> one.use.audited).toList();
+    int done = 0;
+    try {
+      Bowline broker = ofOneBroker.get(0).broker.get();
+      if (skipIfInMemory(broker)) {
+        return;
+      }
+      BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(broker.admin(), topics);
+      for (; done < topics.size() && isActive(); done++) {
+        // Bowline.audit would log findings again that an earlier audit has logged.
+        warnOfNewFindings(
+            broker.displayAddress(),
+            TopicAuditor.auditDespiteFailures(batch, topics.get(done)),
+            ofOneBroker.get(done).canBeListed);
+      }
+    } catch (RuntimeException failure) {
+      if (isActive()) {
+        for (Audited topic : topics.subList(done, topics.size())) {
+          log.warn("Topic {} could not be audited (bowline.audit)", topic.topic(), failure);
+        }
+      }
     }
-    // Bowline.audit would log findings again that an earlier audit has logged.
-    TopicAudit audit = TopicAuditor.auditDespiteFailures(broker.admin(), topic);
-    String address = broker.displayAddress();
+  }
+
+  private void warnOfNewFindings(String address, TopicAudit audit, boolean canBeListed) {
     List<Finding> fresh =
         audit.findings().stream()
             .filter(one -> !one.isFine() && logged.add(new LoggedFinding(address, one)))

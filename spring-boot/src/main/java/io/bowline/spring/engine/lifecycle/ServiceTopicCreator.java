@@ -12,7 +12,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.util.ArrayList;
+import io.bowline.transport.engine.BatchingAdmin;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -170,26 +170,32 @@ public final class ServiceTopicCreator {
 
   /** Creates and audits the topics of {@code bowline.topics}. */
   public void createAndAuditConfiguredTopics(Bowline broker) {
-    List<Audited> audited = new ArrayList<>();
-    for (Topic topic : settings.topics()) {
-      TopicSpec spec = withListenerGroups(topic);
-      if (properties.acceptsAnyLaneCount(topic.name())) {
-        spec = spec.lanes(broker.admin().plan(spec).lanes());
-      }
-      boolean withDeadLetters = spec.deadLetters().isPresent() || !createsTopicsNamedInCode();
-      Provisioning found =
-          ensureWithExistingLanes(
-              broker.admin(), spec, properties.storage(topic.name(), withDeadLetters));
-      if (!found.isAsAsked()) {
-        log.warn(
-            "Topic {} is not as bowline.topics says, and was not changed:\n{}",
-            topic.name(),
-            found);
-      }
-      Audited one = Audited.topic(topic.name()).groups(spec.groups().toArray(String[]::new));
-      audited.add(spec.deadLetters().map(one::deadLetters).orElse(one));
+    List<TopicSpec> specs = settings.topics().stream().map(this::withListenerGroups).toList();
+    List<Audited> uses = specs.stream().map(ServiceTopicCreator::toUse).toList();
+    if (!specs.isEmpty()) {
+      BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(broker.admin(), uses);
+      specs.forEach(spec -> createConfiguredTopic(batch, spec));
     }
-    auditor.auditConfigured(broker, audited);
+    auditor.auditConfigured(broker, uses);
+  }
+
+  private static Audited toUse(TopicSpec spec) {
+    Audited use = Audited.topic(spec.topic()).groups(spec.groups().toArray(String[]::new));
+    return spec.deadLetters().map(use::deadLetters).orElse(use);
+  }
+
+  private void createConfiguredTopic(BrokerAdmin admin, TopicSpec configured) {
+    String topic = configured.topic();
+    TopicSpec spec =
+        properties.acceptsAnyLaneCount(topic)
+            ? configured.lanes(admin.plan(configured).lanes())
+            : configured;
+    boolean withDeadLetters = spec.deadLetters().isPresent() || !createsTopicsNamedInCode();
+    Provisioning found =
+        ensureWithExistingLanes(admin, spec, properties.storage(topic, withDeadLetters));
+    if (!found.isAsAsked()) {
+      log.warn("Topic {} is not as bowline.topics says, and was not changed:\n{}", topic, found);
+    }
   }
 
   /** Accepts the lanes of a topic that another service has created first, with a warning. */
@@ -258,14 +264,21 @@ public final class ServiceTopicCreator {
    */
   void createPendingTopics(String brokerBeanName, Bowline broker) {
     synchronized (locksByBroker.computeIfAbsent(brokerBeanName, any -> new Object())) {
+      List<TopicRequirement> pending =
+          uncreatedTopicUses().filter(one -> one.brokerBeanName().equals(brokerBeanName)).toList();
+      if (pending.isEmpty()) {
+        return;
+      }
+      BrokerAdmin batch =
+          BatchingAdmin.openBatchIfOffered(
+              broker.admin(), pending.stream().map(one -> toUse(one.spec())).toList());
       Map<String, List<TopicRequirement>> byTopic =
-          uncreatedTopicUses()
-              .filter(one -> one.brokerBeanName().equals(brokerBeanName))
+          pending.stream()
               .collect(
                   Collectors.groupingBy(
                       one -> one.spec().topic(), LinkedHashMap::new, Collectors.toList()));
       for (List<TopicRequirement> ofTopic : byTopic.values()) {
-        createTopic(broker.admin(), ofTopic);
+        createTopic(batch, ofTopic);
         createdTopicUses.addAll(ofTopic);
       }
     }

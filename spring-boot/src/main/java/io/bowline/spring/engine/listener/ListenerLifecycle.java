@@ -6,6 +6,7 @@ import io.bowline.engine.LateStart;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Starts, pauses, resumes and stops one listener. Thread-safe. */
@@ -26,6 +27,18 @@ public final class ListenerLifecycle {
 
   public String id() {
     return listener.settings().annotationValues().id();
+  }
+
+  /** The topics that the listener names, and its dead-letter topic; none on another broker. */
+  public List<String> topicsOnPrimaryBroker() {
+    ListenerSettings settings = listener.settings();
+    ListenerSettings.AnnotationValues declared = settings.annotationValues();
+    return declared.brokerBeanName().isEmpty()
+        ? Stream.concat(
+                declared.topics().names().stream(),
+                settings.deadLetters().filter(dead -> !dead.isBlank()).stream())
+            .toList()
+        : List.of();
   }
 
   /**

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.admin;
 
+import io.bowline.audit.Audited;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
 import io.bowline.kafka.engine.audit.KafkaAudit;
 import io.bowline.kafka.engine.connect.BatchedAdminLookups;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.kafka.engine.connect.LookupBatcher.RequestPace;
+import io.bowline.kafka.engine.connect.PrefetchedTopics;
 import io.bowline.kafka.engine.connect.SharedAdminClient;
 import io.bowline.kafka.engine.receive.SubscribedTopicMonitor;
 import io.bowline.transport.Backlog;
@@ -20,6 +22,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.ExpiredPositionRecovery;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,7 +45,7 @@ import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
-public final class KafkaAdmin implements BrokerAdmin, ExpiredPositionRecovery {
+public final class KafkaAdmin implements BrokerAdmin, BatchingAdmin, ExpiredPositionRecovery {
   private final SharedAdminClient admin;
   private final BatchedAdminLookups foregroundLookups;
 
@@ -50,10 +53,10 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiredPositionRecovery {
 
   private final Duration requestTimeout;
   private final IntSupplier maxRequestBytes;
-  private final KafkaAudit audit;
   private final KafkaTopicProvisioner provision;
   private final Optional<Growable> growth;
   private final Supplier<Consumer<byte[], byte[]>> consumerFactory;
+  private final ConsumerStartAnswers startAnswers = new ConsumerStartAnswers();
 
   /**
    * Creates the administration on top of a shared admin client.
@@ -74,11 +77,40 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiredPositionRecovery {
     this.backlogLookups = foregroundLookups;
     this.requestTimeout = requestTimeout;
     this.maxRequestBytes = maxRequestBytes;
-    this.audit = new KafkaAudit(admin, requestTimeout, maxRequestBytes);
     this.provision =
         new KafkaTopicProvisioner(
-            admin, foregroundLookups, requestTimeout, audit::readTopicSettings, Map.of());
+            admin,
+            foregroundLookups,
+            requestTimeout,
+            topic -> newAudit().readTopicSettings(topic),
+            PrefetchedTopics.NONE,
+            topic -> false);
     this.growth = Optional.of(growth.apply(provision));
+  }
+
+  private KafkaAudit newAudit() {
+    return new KafkaAudit(admin, requestTimeout, maxRequestBytes, PrefetchedTopics.NONE);
+  }
+
+  @Override
+  public BrokerAdmin openBatch(List<Audited> topicUses) {
+    return new KafkaAdminBatch(
+        this, admin, foregroundLookups, requestTimeout, maxRequestBytes, topicUses);
+  }
+
+  @Override
+  public void startConsumers(Set<String> topics, Runnable starts) {
+    startAnswers.offerDuring(
+        starts, topics, PrefetchedTopics.fetch(admin, foregroundLookups, topics, requestTimeout));
+  }
+
+  public ConsumerStartAnswers startAnswers() {
+    return startAnswers;
+  }
+
+  @Override
+  public Provisioning ensure(TopicSpec topic, TopicStorage requested) {
+    return ensureTopic(provision, topic, requested);
   }
 
   /**
@@ -86,9 +118,9 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiredPositionRecovery {
    * size limit that fits the original topic's largest message plus further headers, and its
    * retention if that is longer than the broker's default.
    */
-  @Override
-  public Provisioning ensure(TopicSpec topic, TopicStorage requested) {
-    KafkaTopicProvisioner withDeadLetters = provision.withDeadLettersOf(topic, requested);
+  Provisioning ensureTopic(
+      KafkaTopicProvisioner provisioner, TopicSpec topic, TopicStorage requested) {
+    KafkaTopicProvisioner withDeadLetters = provisioner.withDeadLettersOf(topic, requested);
     return new BrokerAdmin() {
       @Override
       public Provisioning provide(TopicSpec spec, Mode mode) {
@@ -311,7 +343,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiredPositionRecovery {
 
   @Override
   public TopicAudit audit(String topic) {
-    return audit.auditTopic(topic);
+    return newAudit().auditTopic(topic);
   }
 
   @Override
@@ -378,6 +410,9 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiredPositionRecovery {
 
   /** The {@code max.message.bytes} of a topic; empty without the permission to ask. */
   public Optional<Long> fetchMaxMessageBytes(String topic) {
-    return audit.readTopicSettings(topic).value().flatMap(all -> all.number("max.message.bytes"));
+    return newAudit()
+        .readTopicSettings(topic)
+        .value()
+        .flatMap(all -> all.number("max.message.bytes"));
   }
 }

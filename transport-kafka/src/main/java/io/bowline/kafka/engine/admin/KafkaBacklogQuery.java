@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -49,6 +50,12 @@ final class KafkaBacklogQuery {
    */
   static final String NO_GROUP = "";
 
+  /** The commits of a group, and the offsets of a topic's partitions that were read after them. */
+  record GroupOffsets(
+      String clusterId,
+      Map<TopicPartition, OffsetAndMetadata> commits,
+      Map<OffsetKind, Map<TopicPartition, ListOffsetsResultInfo>> offsetsByKind) {}
+
   private final Supplier<Admin> admin;
   private final BatchedAdminLookups lookups;
   private final String topic;
@@ -57,6 +64,8 @@ final class KafkaBacklogQuery {
 
   /** The group's commits for all topics. Null until their first use fetches them. */
   private @Nullable Map<TopicPartition, OffsetAndMetadata> allCommits;
+
+  private @Nullable GroupOffsets prefetched;
 
   /**
    * Prepares one request about a group's backlog.
@@ -75,6 +84,13 @@ final class KafkaBacklogQuery {
     this.group = group;
     this.allCommits = group.equals(NO_GROUP) ? Map.of() : null;
     this.deadlineNanos = System.nanoTime() + timeout.toNanos();
+  }
+
+  /** Makes this query use these answers instead of asking the broker, and returns it. */
+  KafkaBacklogQuery use(GroupOffsets answers) {
+    prefetched = answers;
+    allCommits = answers.commits();
+    return this;
   }
 
   /**
@@ -131,7 +147,10 @@ final class KafkaBacklogQuery {
    * members ignore too.
    */
   private Map<TopicPartition, OffsetAndMetadata> fetchValidCommits(TopicDescription description) {
-    Future<String> asked = lookups.clusterId();
+    Future<String> asked =
+        prefetched == null
+            ? lookups.clusterId()
+            : CompletableFuture.completedFuture(prefetched.clusterId());
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(fetchCommits());
     String cluster =
         KafkaAdminCalls.await(asked, remainingTime(), describeOperation("Looking up the cluster"));
@@ -231,11 +250,19 @@ final class KafkaBacklogQuery {
 
   /** Whether the group has an unread message that is older than the given time. */
   boolean hasUnreadOlderThan(TopicDescription description, Duration age) {
-    int partitions = description.partitions().size();
     long since = System.currentTimeMillis() - age.toMillis();
+    return hasUnreadBefore(
+        description, () -> fetchOffsetsAt(description.partitions().size(), since));
+  }
+
+  /** Whether the group has an unread message before the first young one of a partition. */
+  boolean hasUnreadBefore(
+      TopicDescription description,
+      Supplier<Map<TopicPartition, ListOffsetsResultInfo>> firstYoungOffsets) {
+    int partitions = description.partitions().size();
     Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(description);
     Map<TopicPartition, ListOffsetsResultInfo> first = fetchOffsets(partitions, OffsetKind.OLDEST);
-    Map<TopicPartition, ListOffsetsResultInfo> younger = fetchOffsetsAt(partitions, since);
+    Map<TopicPartition, ListOffsetsResultInfo> younger = firstYoungOffsets.get();
     Map<TopicPartition, ListOffsetsResultInfo> last = fetchOffsets(partitions, OffsetKind.END);
     dropCommitsAheadOfLog(committed, last);
     return last.entrySet().stream()
@@ -245,11 +272,13 @@ final class KafkaBacklogQuery {
               long end = each.getValue().offset();
               // Messages without a known timestamp count as old.
               long from = Objects.requireNonNull(younger.get(partition)).offset();
+              // A prefetched end offset may lie before the first young message.
+              long young = from < 0 ? 0 : Math.max(0, end - from);
               return countUnread(
                       committed.get(partition),
                       Objects.requireNonNull(first.get(partition)).offset(),
                       end)
-                  > (from < 0 ? 0 : end - from);
+                  > young;
             });
   }
 
@@ -266,6 +295,9 @@ final class KafkaBacklogQuery {
 
   private Map<TopicPartition, ListOffsetsResultInfo> fetchOffsets(
       int partitions, OffsetKind offsetKind) {
+    if (prefetched != null) {
+      return Objects.requireNonNull(prefetched.offsetsByKind().get(offsetKind));
+    }
     List<TopicPartition> all = topicPartitions(partitions);
     return awaitOffsets(all, () -> lookups.offsets(offsetKind, all)::apply);
   }

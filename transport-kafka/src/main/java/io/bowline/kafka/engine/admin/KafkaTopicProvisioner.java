@@ -11,6 +11,7 @@ import io.bowline.kafka.engine.connect.BatchedAdminLookups;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.kafka.engine.connect.KafkaClientSettings;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
+import io.bowline.kafka.engine.connect.PrefetchedTopics;
 import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
@@ -60,6 +62,11 @@ public final class KafkaTopicProvisioner {
   private final Duration requestTimeout;
   private final Function<String, Fact<TopicOrBrokerConfig>> settingsLookup;
 
+  private final PrefetchedTopics prefetched;
+
+  /** Whether all partitions of a topic are known to have leaders that answer. */
+  private final Predicate<String> hasAnsweringLeaders;
+
   /** Maps each dead-letter topic to the topic whose failed messages it stores. */
   private final Map<String, OriginalTopic> originalByDeadLetterTopic;
 
@@ -77,12 +84,26 @@ public final class KafkaTopicProvisioner {
       BatchedAdminLookups lookups,
       Duration requestTimeout,
       Function<String, Fact<TopicOrBrokerConfig>> settingsLookup,
-      Map<String, OriginalTopic> originalByDeadLetterTopic) {
-    this.originalByDeadLetterTopic = originalByDeadLetterTopic;
+      PrefetchedTopics prefetched,
+      Predicate<String> hasAnsweringLeaders) {
+    this.originalByDeadLetterTopic = Map.of();
     this.admin = admin;
     this.lookups = lookups;
     this.requestTimeout = requestTimeout;
     this.settingsLookup = settingsLookup;
+    this.prefetched = prefetched;
+    this.hasAnsweringLeaders = hasAnsweringLeaders;
+  }
+
+  private KafkaTopicProvisioner(
+      KafkaTopicProvisioner other, Map<String, OriginalTopic> originalByDeadLetterTopic) {
+    this.originalByDeadLetterTopic = originalByDeadLetterTopic;
+    this.admin = other.admin;
+    this.lookups = other.lookups;
+    this.requestTimeout = other.requestTimeout;
+    this.settingsLookup = other.settingsLookup;
+    this.prefetched = other.prefetched;
+    this.hasAnsweringLeaders = other.hasAnsweringLeaders;
   }
 
   /**
@@ -93,7 +114,7 @@ public final class KafkaTopicProvisioner {
     OriginalTopic original = new OriginalTopic(spec.topic(), storage.retention());
     Map<String, OriginalTopic> origin =
         spec.deadLetters().map(dead -> Map.of(dead, original)).orElse(Map.of());
-    return new KafkaTopicProvisioner(admin, lookups, requestTimeout, settingsLookup, origin);
+    return new KafkaTopicProvisioner(this, origin);
   }
 
   /** A topic with the replicas and the settings that this cluster accepts. */
@@ -156,7 +177,8 @@ public final class KafkaTopicProvisioner {
   /** Creates the topic, and waits until each partition has a leader that answers. */
   Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
     long end = System.nanoTime() + requestTimeout.toNanos();
-    Optional<TopicDescription> found = findTopic(spec.topic());
+    Optional<TopicDescription> found =
+        prefetched.descriptions().valueOf(spec.topic()).or(() -> findTopic(spec.topic()));
     Optional<TopicDefinition> made =
         found.isEmpty() && mode == Mode.MAKE
             ? createWithMostReplicas(spec, storage)
@@ -165,7 +187,7 @@ public final class KafkaTopicProvisioner {
       found = awaitTopic(spec.topic(), found, end);
     }
     int lanes = found.map(one -> one.partitions().size()).orElse(spec.lanes());
-    if (mode == Mode.MAKE && lanes == spec.lanes()) {
+    if (mode == Mode.MAKE && lanes == spec.lanes() && !hasAnsweringLeaders.test(spec.topic())) {
       awaitLeaders(spec, end);
     }
     List<Part> parts = new ArrayList<>();
@@ -254,7 +276,7 @@ public final class KafkaTopicProvisioner {
   private int fetchDefaultReplicaCount(TopicSpec spec) {
     Collection<Node> brokers =
         KafkaAdminCalls.await(
-            admin.get().describeCluster().nodes(),
+            prefetched.getOrAskForBrokers(admin),
             requestTimeout,
             describeOperation("Asking for the brokers", spec));
     return Math.min(KafkaTopicChecks.RECOMMENDED_REPLICAS, Math.max(1, brokers.size()));

@@ -6,6 +6,7 @@ import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
+import io.bowline.kafka.engine.connect.PrefetchedTopics;
 import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
@@ -14,13 +15,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.FeatureMetadata;
 import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -28,10 +28,13 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the settings and the state that a topic depends on. Thread-safe. Needs the permissions
- * DESCRIBE and DESCRIBE_CONFIGS; whatever cannot be read is reported as such.
+ * Reads the settings and the state that a topic depends on. Needs the permissions DESCRIBE and
+ * DESCRIBE_CONFIGS; whatever cannot be read is reported as such. An instance serves one audit on
+ * one thread, since it reads the facts of the cluster only once. {@link #readTopicSettings} is
+ * thread-safe.
  */
 public final class KafkaAudit {
   private static final String OFFSETS_TOPIC = "__consumer_offsets";
@@ -44,6 +47,12 @@ public final class KafkaAudit {
   private final Supplier<Admin> admin;
   private final Duration requestTimeout;
   private final IntSupplier maxRequestBytes;
+  private final PrefetchedTopics prefetched;
+
+  /** Null until the first topic is audited. */
+  private @Nullable ClusterFacts cluster;
+
+  private record ClusterFacts(Fact<Collection<Node>> nodes, List<Finding> findings) {}
 
   /**
    * Creates an audit that reads through this admin client.
@@ -51,8 +60,13 @@ public final class KafkaAudit {
    * @param requestTimeout the longest wait for one answer
    * @param maxRequestBytes the limit of our producer, in bytes
    */
-  public KafkaAudit(Supplier<Admin> admin, Duration requestTimeout, IntSupplier maxRequestBytes) {
+  public KafkaAudit(
+      Supplier<Admin> admin,
+      Duration requestTimeout,
+      IntSupplier maxRequestBytes,
+      PrefetchedTopics prefetched) {
     this.admin = admin;
+    this.prefetched = prefetched;
     this.requestTimeout = requestTimeout;
     this.maxRequestBytes = maxRequestBytes;
   }
@@ -66,15 +80,13 @@ public final class KafkaAudit {
     Fact<TopicDescription> described =
         KafkaAdminCalls.retryWhileTopicUnknown(TOPIC_PROPAGATION_TIME, () -> describeTopic(topic));
     Fact<TopicOrBrokerConfig> settings = readTopicSettings(topic);
-    Fact<Collection<Node>> nodes = readIfOffered("the brokers", this::listBrokers);
+    if (cluster == null) {
+      cluster = readCluster();
+    }
     KafkaTopicChecks ofTopic = new KafkaTopicChecks(topic, described, settings);
     List<Finding> findings = new ArrayList<>(ofTopic.checkAll(maxRequestBytes.getAsInt()));
-    findings.addAll(
-        new KafkaClusterChecks(
-                readIfOffered("its settings", () -> readBrokerSettings(nodes)),
-                readIfOffered("the features", this::readFeatureLevels))
-            .checkAll(readIfOffered("topic " + OFFSETS_TOPIC, this::describeOffsetsTopic)));
-    findings.add(ofTopic.checkRacks(nodes));
+    findings.addAll(cluster.findings());
+    findings.add(ofTopic.checkRacks(cluster.nodes()));
     Durability durability =
         described
             .value()
@@ -82,6 +94,16 @@ public final class KafkaAudit {
             .orElse(Durability.UNVERIFIED);
     return new TopicAudit(
         topic, durability, settings.then(KafkaTopicChecks::retentionOf), findings);
+  }
+
+  private ClusterFacts readCluster() {
+    Fact<Collection<Node>> nodes = readIfOffered("the brokers", this::listBrokers);
+    return new ClusterFacts(
+        nodes,
+        new KafkaClusterChecks(
+                readIfOffered("its settings", () -> readBrokerSettings(nodes)),
+                readIfOffered("the features", this::readFeatureLevels))
+            .checkAll(readIfOffered("topic " + OFFSETS_TOPIC, this::describeOffsetsTopic)));
   }
 
   /**
@@ -104,15 +126,22 @@ public final class KafkaAudit {
 
   private Fact<Collection<Node>> listBrokers() {
     return awaitFact(
-        "the brokers", "DESCRIBE on the cluster", admin.get().describeCluster().nodes());
+        "the brokers", "DESCRIBE on the cluster", prefetched.getOrAskForBrokers(admin));
   }
 
   private Fact<TopicDescription> describeTopic(String topic) {
     return awaitFact(
-            "topic " + topic,
-            "DESCRIBE on topic " + topic,
-            admin.get().describeTopics(List.of(topic)).allTopicNames())
-        .then(all -> Fact.of(Objects.requireNonNull(all.get(topic))));
+        "topic " + topic,
+        "DESCRIBE on topic " + topic,
+        prefetched.descriptions().getOrAsk(topic, () -> askForDescription(topic)));
+  }
+
+  private Future<TopicDescription> askForDescription(String topic) {
+    return admin
+        .get()
+        .describeTopics(List.of(topic))
+        .allTopicNames()
+        .thenApply(all -> Objects.requireNonNull(all.get(topic)));
   }
 
   private Fact<TopicDescription> describeOffsetsTopic() {
@@ -134,14 +163,22 @@ public final class KafkaAudit {
         all ->
             all.isEmpty()
                 ? Fact.unknown("the cluster named no broker", "repeat the audit")
-                : readSettings(ConfigResource.Type.BROKER, all.iterator().next().idString()));
+                : awaitSettings(
+                    "the cluster",
+                    askForSettings(ConfigResource.Type.BROKER, all.iterator().next().idString())));
   }
 
   /** The settings of a topic that exists. A broker that does not offer the request hides all. */
   public Fact<TopicOrBrokerConfig> readTopicSettings(String topic) {
     try {
       return KafkaAdminCalls.retryWhileTopicUnknown(
-          requestTimeout, () -> readSettings(ConfigResource.Type.TOPIC, topic));
+          requestTimeout,
+          () ->
+              awaitSettings(
+                  "topic " + topic,
+                  prefetched
+                      .settings()
+                      .getOrAsk(topic, () -> askForSettings(ConfigResource.Type.TOPIC, topic))));
     } catch (TransportException e) {
       if (e.getCause() instanceof InvalidRequestException
           || e.getCause() instanceof PolicyViolationException
@@ -152,15 +189,18 @@ public final class KafkaAudit {
     }
   }
 
-  private Fact<TopicOrBrokerConfig> readSettings(ConfigResource.Type type, String name) {
+  private Future<TopicOrBrokerConfig> askForSettings(ConfigResource.Type type, String name) {
     ConfigResource resource = new ConfigResource(type, name);
-    String whose = type == ConfigResource.Type.TOPIC ? "topic " + name : "the cluster";
-    Fact<Map<ConfigResource, Config>> answer =
-        awaitFact(
-            "the settings of " + whose,
-            "DESCRIBE_CONFIGS on " + whose,
-            admin.get().describeConfigs(List.of(resource)).all());
-    return answer.then(all -> Fact.of(new TopicOrBrokerConfig(all.get(resource))));
+    return admin
+        .get()
+        .describeConfigs(List.of(resource))
+        .all()
+        .thenApply(all -> new TopicOrBrokerConfig(all.get(resource)));
+  }
+
+  private Fact<TopicOrBrokerConfig> awaitSettings(
+      String owner, Future<TopicOrBrokerConfig> answer) {
+    return awaitFact("the settings of " + owner, "DESCRIBE_CONFIGS on " + owner, answer);
   }
 
   private Fact<Map<String, Short>> readFeatureLevels() {
@@ -172,7 +212,7 @@ public final class KafkaAudit {
     return answer.then(all -> Fact.of(TopicOrBrokerConfig.featureLevels(all)));
   }
 
-  private <T> Fact<T> awaitFact(String subject, String permission, KafkaFuture<T> answer) {
+  private <T> Fact<T> awaitFact(String subject, String permission, Future<T> answer) {
     try {
       return Fact.of(
           KafkaAdminCalls.await(

@@ -105,6 +105,10 @@ public final class BatchedAdminLookups {
     return topicBatcher.lookUp(name);
   }
 
+  public Function<String, CompletableFuture<TopicDescription>> topics(Collection<String> names) {
+    return topicBatcher.lookUpAll(names);
+  }
+
   private Function<String, KafkaFuture<TopicDescription>> askForTopics(Set<String> names) {
     DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(timeoutMillis);
     return toLookupFunction(admin.get().describeTopics(names, options).topicNameValues());
@@ -112,9 +116,15 @@ public final class BatchedAdminLookups {
 
   /** Looks up the settings of a topic, which needs the permission DESCRIBE_CONFIGS. */
   public CompletableFuture<TopicOrBrokerConfig> settings(String topic) {
-    return settingsBatcher
-        .lookUp(new ConfigResource(ConfigResource.Type.TOPIC, topic))
-        .thenApply(TopicOrBrokerConfig::new);
+    return settings(List.of(topic)).apply(topic);
+  }
+
+  public Function<String, CompletableFuture<TopicOrBrokerConfig>> settings(
+      Collection<String> topics) {
+    Function<String, ConfigResource> key =
+        topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    return key.andThen(settingsBatcher.lookUpAll(topics.stream().map(key).toList()))
+        .andThen(answer -> answer.thenApply(TopicOrBrokerConfig::new));
   }
 
   private Function<ConfigResource, KafkaFuture<Config>> askForSettings(
@@ -186,6 +196,11 @@ public final class BatchedAdminLookups {
   public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitsForAllTopics(
       String group) {
     return allCommitsBatcher.lookUp(group);
+  }
+
+  public Function<String, CompletableFuture<Map<TopicPartition, OffsetAndMetadata>>>
+      commitsForAllTopics(Collection<String> groups) {
+    return allCommitsBatcher.lookUpAll(groups);
   }
 
   private Function<String, KafkaFuture<Map<TopicPartition, OffsetAndMetadata>>> askForAllCommits(

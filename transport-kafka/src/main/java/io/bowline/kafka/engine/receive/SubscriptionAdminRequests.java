@@ -98,9 +98,14 @@ public final class SubscriptionAdminRequests {
   /**
    * Starts the look-ups that a new subscription needs. Returns the look-up of a committed offset,
    * which shows whether the group may be read.
+   *
+   * @param knownSettings the topic's settings, if they were read for this start
    */
-  public Future<?> startInitialLookups() {
-    prefetchedSettings.set(sharedLookups.blockingLookups.settings(topic));
+  public Future<?> startInitialLookups(Optional<TopicOrBrokerConfig> knownSettings) {
+    prefetchedSettings.set(
+        knownSettings
+            .map(CompletableFuture::completedFuture)
+            .orElseGet(() -> sharedLookups.blockingLookups.settings(topic)));
     return sharedLookups
         .blockingLookups
         .commits(group, List.of(toPartition(0)))

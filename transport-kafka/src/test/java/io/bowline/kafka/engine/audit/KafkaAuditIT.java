@@ -10,17 +10,20 @@ import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
 import io.bowline.audit.AuditRefused;
 import io.bowline.audit.AuditReport;
+import io.bowline.audit.Audited;
 import io.bowline.audit.Durability;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
 import io.bowline.kafka.PlainKafka;
 import io.bowline.kafka.SecuredKafka;
+import io.bowline.kafka.engine.connect.PrefetchedTopics;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalKafkaCluster;
 import io.bowline.testkit.servers.LocalKafkaListener;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.TopicSpec;
@@ -28,6 +31,8 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicAuditor;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -310,6 +315,71 @@ final class KafkaAuditIT {
   }
 
   @Test
+  @Tag("long")
+  void aForbiddenTopicOrGroupSpoilsNoOtherOfItsAudit() {
+    try (SecuredKafka secured = new SecuredKafka()) {
+      secured.user("reader", SecuredKafka.SECRET);
+      secured.grant("reader", "described", AclOperation.DESCRIBE);
+      secured.grantGroup("reader", "billing", AclOperation.DESCRIBE);
+      secured.grant("reader", "open", AclOperation.ALL);
+      List<String> names = List.of("forbidden", "described", "open");
+      PlainKafka.get(
+          secured
+              .plain
+              .admin
+              .createTopics(names.stream().map(name -> new NewTopic(name, 1, (short) 1)).toList())
+              .all());
+      secured.plain.commit("billing", "open", 0);
+      List<Audited> uses =
+          names.stream().map(name -> Audited.topic(name).groups("billing", "secret")).toList();
+      try (Transport transport =
+          Transports.open(
+              secured.at(
+                  LocalKafkaListener.SASL_TLS,
+                  SecuredKafka.scram("reader", SecuredKafka.SECRET)))) {
+        PlainKafka.await(() -> transport.lanes("open") == 1);
+        BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(transport.admin(), uses);
+        List<TopicAudit> together = auditEach(batch, uses);
+        assertEquals(auditEach(transport.admin(), uses), together);
+        status(Status.UNVERIFIABLE, together.get(0), "replication-factor");
+        status(Status.UNVERIFIABLE, together.get(1), "cleanup-policy");
+        status(Status.PASS, together.get(2), "cleanup-policy");
+        status(Status.PASS, together.get(2), "group");
+      }
+    }
+  }
+
+  private static List<TopicAudit> auditEach(BrokerAdmin admin, List<Audited> uses) {
+    return uses.stream().map(use -> TopicAuditor.auditDespiteFailures(admin, use)).toList();
+  }
+
+  @Test
+  @Tag("long")
+  void aTopicWithoutALeaderSpoilsNoOtherOfItsAudit() {
+    String offline = made(new NewTopic(PlainKafka.name(), Map.of(0, List.of(3))));
+    String online = made(new NewTopic(PlainKafka.name(), Map.of(0, List.of(1, 2))));
+    kafka.commit("billing", online, 0);
+    List<Audited> uses =
+        List.of(Audited.topic(offline).groups("billing"), Audited.topic(online).groups("billing"));
+    cluster.kill(3);
+    try (Bowline impatient =
+        Bowline.at(cluster.address()).connectTimeout(Duration.ofSeconds(10)).connect()) {
+      PlainKafka.await(() -> audit(offline).finding("leaders").status() == Status.FAIL);
+      List<TopicAudit> together = impatient.audit(AuditMode.WARN, uses).topics();
+      status(Status.UNVERIFIABLE, together.get(0), "group");
+      status(Status.PASS, together.get(1), "group");
+      status(Status.PASS, together.get(1), "backlog-age");
+      BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(impatient.admin(), uses);
+      assertThrows(TransportException.class, () -> batch.ensure(TopicSpec.of(offline).lanes(1)));
+      assertEquals(1, batch.ensure(TopicSpec.of(online).lanes(1)).lanes());
+    } finally {
+      cluster.start(3);
+      cluster.awaitReady(3);
+    }
+    PlainKafka.await(() -> audit(safe).finding("in-sync-replicas").status() == Status.PASS);
+  }
+
+  @Test
   void aTopicThatIsNotThereIsRefused() {
     TransportException refused =
         assertThrows(TransportException.class, () -> bowline.audit("nobody-made-" + safe));
@@ -333,7 +403,9 @@ final class KafkaAuditIT {
     Admin admin =
         (Admin)
             Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Admin.class}, late);
-    TopicAudit audit = new KafkaAudit(() -> admin, Duration.ofMinutes(1), () -> 1).auditTopic(safe);
+    TopicAudit audit =
+        new KafkaAudit(() -> admin, Duration.ofMinutes(1), () -> 1, PrefetchedTopics.NONE)
+            .auditTopic(safe);
     assertEquals(Map.of(), once, "both were asked");
     assertEquals(Durability.REPLICATED, audit.durability());
   }

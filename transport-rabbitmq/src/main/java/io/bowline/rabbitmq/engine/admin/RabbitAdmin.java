@@ -2,6 +2,7 @@
 package io.bowline.rabbitmq.engine.admin;
 
 import com.rabbitmq.client.BuiltinExchangeType;
+import io.bowline.audit.Audited;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
@@ -31,6 +32,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.GroupRoutingCheck;
 import io.bowline.transport.engine.UnroutedMessageCheck;
@@ -52,7 +54,8 @@ import org.slf4j.LoggerFactory;
  * marker exchanges of the lanes and finally the exchange for messages, so that a client which finds
  * it finds all lanes. Thread-safe.
  */
-public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, UnroutedMessageCheck {
+public final class RabbitAdmin
+    implements BrokerAdmin, BatchingAdmin, GroupRoutingCheck, UnroutedMessageCheck {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
 
   private final EnsuredGroups ensuredGroups = new EnsuredGroups();
@@ -73,19 +76,42 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
   }
 
   @Override
+  public BrokerAdmin openBatch(List<Audited> topicUses) {
+    return new RabbitAdminBatch(this, topics, audit.withSharedDocuments());
+  }
+
+  @Override
   public Provisioning provide(TopicSpec spec, Mode mode) {
     return provide(spec, TopicStorage.defaults(), mode);
   }
 
   @Override
   public Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
+    return provide(spec, storage, mode, new HashMap<>());
+  }
+
+  /**
+   * Creates or compares a topic.
+   *
+   * @param knownLayouts the existing topics that need not be read again for a comparison; gets this
+   *     topic if it is read
+   */
+  Provisioning provide(
+      TopicSpec spec, TopicStorage storage, Mode mode, Map<String, TopicLayout> knownLayouts) {
     RabbitNames.requireUnreservedTopic(spec.topic());
     RabbitNames.requireValidNames(spec.topic(), "");
     spec.groups().forEach(group -> RabbitNames.requireValidNames(spec.topic(), group));
-    topics.evictFromCache(spec.topic());
     TopicProvisionResult topic =
-        topics.withChannel(
-            "ensure topic " + spec.topic(), channels -> provideTopic(channels, spec, mode));
+        Optional.ofNullable(knownLayouts.get(spec.topic()))
+            .filter(known -> mode == Mode.LOOK && known.queue() == null)
+            .map(known -> compareLanes(spec, known))
+            .orElseGet(
+                () -> {
+                  topics.evictFromCache(spec.topic());
+                  return topics.withChannel(
+                      "ensure topic " + spec.topic(),
+                      channels -> provideTopic(channels, spec, mode, knownLayouts));
+                });
     List<Part> parts = new ArrayList<>(topic.parts());
     storage
         .retention()
@@ -232,7 +258,8 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
     }
   }
 
-  private TopicProvisionResult provideTopic(AmqpChannels channels, TopicSpec spec, Mode mode) {
+  private TopicProvisionResult provideTopic(
+      AmqpChannels channels, TopicSpec spec, Mode mode, Map<String, TopicLayout> knownLayouts) {
     Optional<UserNamedQueue> named = mapping.queueOfTopic(spec.topic()).map(UserNamedQueue::new);
     if (named.isPresent()) {
       return new TopicProvisionResult(
@@ -246,13 +273,21 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
         there || mode == Mode.MAKE
             ? topics.readTopic(channels, spec.topic())
             : new TopicLayout(spec.lanes(), true);
-    String what = "topic " + spec.topic();
-    String wanted = Plural.of(spec.lanes(), "lane");
-    Part part =
-        there
-            ? Part.compared(what, wanted, Plural.of(kind.lanes(), "lane"))
-            : Part.absent(mode, what, wanted);
-    return new TopicProvisionResult(kind, List.of(part));
+    if (there) {
+      knownLayouts.put(spec.topic(), kind);
+      return compareLanes(spec, kind);
+    }
+    Part absent = Part.absent(mode, "topic " + spec.topic(), Plural.of(spec.lanes(), "lane"));
+    return new TopicProvisionResult(kind, List.of(absent));
+  }
+
+  private static TopicProvisionResult compareLanes(TopicSpec spec, TopicLayout existing) {
+    Part lanes =
+        Part.compared(
+            "topic " + spec.topic(),
+            Plural.of(spec.lanes(), "lane"),
+            Plural.of(existing.lanes(), "lane"));
+    return new TopicProvisionResult(existing, List.of(lanes));
   }
 
   @Override
@@ -338,13 +373,18 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
    */
   @Override
   public Backlog backlog(String topic, String group) {
+    return countBacklog(topic, group, audit);
+  }
+
+  /** Counts a backlog. If the group has no queue, this audit lists others for the error message. */
+  Backlog countBacklog(String topic, String group, RabbitAudit lister) {
     List<String> queues = queueNames(topic, group);
     Map<Integer, Long> ready =
         topics.withChannel(
             "count what is left of topic " + topic + " for group " + group,
             channels -> countReadyMessages(channels, queues));
     if (ready.size() < queues.size()) {
-      throw missingQueueFailure(topic, group, queues.get(ready.size()));
+      throw missingQueueFailure(topic, group, queues.get(ready.size()), lister);
     }
     return Backlog.ofLanes(topic, group, ready, Quality.AT_LEAST);
   }
@@ -396,7 +436,7 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
 
   @Override
   public TopicAudit auditForGroups(String topic, List<String> groups) {
-    return audit.auditTopic(topic, groups);
+    return audit.auditTopic(topic, topics.reloadTopic(topic), groups);
   }
 
   @Override
@@ -422,8 +462,8 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
   /**
    * The queues on a topic's exchange that are neither Bowline's nor named for a group, if known.
    */
-  private List<String> listUnnamedQueues(String topic) {
-    return audit.queueNames(topic).value().orElse(List.of()).stream()
+  private List<String> listUnnamedQueues(String topic, RabbitAudit lister) {
+    return lister.queueNames(topic).value().orElse(List.of()).stream()
         .filter(queue -> RabbitNames.groupOf(topic, queue).equals(queue))
         .filter(queue -> !mapping.isMappedToTopic(topic, queue))
         .sorted()
@@ -431,9 +471,11 @@ public final class RabbitAdmin implements BrokerAdmin, GroupRoutingCheck, Unrout
   }
 
   /** The group may read an existing queue, which only its own service names. */
-  private TransportException missingQueueFailure(String topic, String group, String queue) {
+  private TransportException missingQueueFailure(
+      String topic, String group, String queue, RabbitAudit lister) {
     // Consumers keep counting their dead letters, which must not load the management API.
-    List<String> unnamed = ReplayGroups.isReplayGroup(group) ? List.of() : listUnnamedQueues(topic);
+    List<String> unnamed =
+        ReplayGroups.isReplayGroup(group) ? List.of() : listUnnamedQueues(topic, lister);
     if (unnamed.isEmpty()) {
       return new TransportException(
           Verdict.REFUSED,

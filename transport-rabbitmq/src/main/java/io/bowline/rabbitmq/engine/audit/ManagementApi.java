@@ -17,8 +17,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** Reads facts from the management API. A failed request gives an unknown fact. Thread-safe. */
+/**
+ * Reads facts from the management API. A failed request gives an unknown fact. An instance serves
+ * one call or one audit, on one thread.
+ */
 final class ManagementApi {
   private static final int UNAUTHORIZED = 401;
   private static final int NOT_FOUND = 404;
@@ -34,6 +38,9 @@ final class ManagementApi {
   private final ManagementClient client;
   private final String vhost;
   private final QueueMapping mapping;
+
+  /** The names in the list of queues that the client has; null until it has one. */
+  private @Nullable Set<String> listedQueueNames;
 
   /** A queue whose policies have not been worked out yet. */
   record ListedQueue(String name, boolean ofTopic, ParsedJsonValue description) {
@@ -65,11 +72,14 @@ final class ManagementApi {
         MONITORING_TAG_ADVICE,
         () -> {
           Predicate<ParsedJsonValue> ofTopic = fetchQueueFilter(topic);
-          return client
-              .fetch("queues", vhost)
-              .elements()
-              .map(queue -> new ListedQueue(nameOf(queue), ofTopic.test(queue), queue))
-              .toList();
+          List<ListedQueue> all =
+              client
+                  .fetch("queues", vhost)
+                  .elements()
+                  .map(queue -> new ListedQueue(nameOf(queue), ofTopic.test(queue), queue))
+                  .toList();
+          listedQueueNames = all.stream().map(ListedQueue::name).collect(Collectors.toSet());
+          return all;
         });
   }
 
@@ -141,6 +151,9 @@ final class ManagementApi {
       throws IOException, InterruptedException {
     Set<String> bound =
         mapping.queueOfTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
+    if (listedQueueNames != null && !listedQueueNames.containsAll(bound)) {
+      client.forgetDocuments(); // a queue was created after the list was fetched
+    }
     return queue -> bound.contains(nameOf(queue)) || mapping.isMappedToTopic(topic, nameOf(queue));
   }
 

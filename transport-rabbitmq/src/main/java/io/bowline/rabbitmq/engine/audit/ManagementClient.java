@@ -14,6 +14,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +24,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Fetches JSON documents from the management API. Thread-safe. */
+/**
+ * Fetches JSON documents from the management API, each only once. An instance serves one call or
+ * one audit, on one thread.
+ */
 final class ManagementClient {
   private static final int OK = 200;
   private static final Pattern UNDERSCORE_IN_HOST =
@@ -31,6 +36,7 @@ final class ManagementClient {
   private final String apiBaseUrl;
   private final HttpClient http;
   private final HttpRequest.Builder requestTemplate;
+  private final Map<String, ParsedJsonValue> documentsByPath = new HashMap<>();
 
   /** The API answered with a status other than 200. */
   static final class Refused extends IOException {
@@ -95,7 +101,21 @@ final class ManagementClient {
         .collect(Collectors.joining("/"));
   }
 
+  /** Makes the next fetch of each document ask the API again. */
+  void forgetDocuments() {
+    documentsByPath.clear();
+  }
+
   private ParsedJsonValue fetchPath(String path) throws IOException, InterruptedException {
+    ParsedJsonValue document = documentsByPath.get(path);
+    if (document == null) {
+      document = download(path);
+      documentsByPath.put(path, document);
+    }
+    return document;
+  }
+
+  private ParsedJsonValue download(String path) throws IOException, InterruptedException {
     HttpResponse<String> answer =
         send(requestTemplate.copy().uri(URI.create(apiBaseUrl + path)).build());
     if (answer.statusCode() != OK) {

@@ -15,25 +15,44 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Audits the queues of a topic by the management API, since AMQP reports neither the type nor the
- * policies of a queue. Thread-safe.
+ * policies of a queue. Thread-safe, except for the result of {@link #withSharedDocuments}.
  */
 public final class RabbitAudit {
   private final RabbitTopicLookup topics;
   private final RabbitSettings settings;
   private final RabbitTlsContexts tls;
+  private final boolean sharesDocuments;
+  private @Nullable ManagementApi sharedApi;
 
   public RabbitAudit(RabbitTopicLookup topics, RabbitSettings settings) {
-    this.topics = topics;
-    this.settings = settings;
-    this.tls = RabbitTlsContexts.forManagement(settings);
+    this(topics, settings, RabbitTlsContexts.forManagement(settings), false);
   }
 
-  /** Audits one topic for a service with these groups, if any; REFUSED if it does not exist. */
-  public TopicAudit auditTopic(String topic, List<String> groups) {
-    TopicLayout layout = topics.reloadTopic(topic);
+  private RabbitAudit(
+      RabbitTopicLookup topics,
+      RabbitSettings settings,
+      RabbitTlsContexts tls,
+      boolean sharesDocuments) {
+    this.topics = topics;
+    this.settings = settings;
+    this.tls = tls;
+    this.sharesDocuments = sharesDocuments;
+  }
+
+  /**
+   * Returns a copy for one audit of several topics on one thread, which fetches each document of
+   * the management API once.
+   */
+  public RabbitAudit withSharedDocuments() {
+    return new RabbitAudit(topics, settings, tls, true);
+  }
+
+  /** Audits an existing topic for a service with these groups, if any. */
+  public TopicAudit auditTopic(String topic, TopicLayout layout, List<String> groups) {
     Fact<ManagementApi> api = openManagementApi();
     RabbitRoutingChecks routing = new RabbitRoutingChecks(topic, layout, routerOf(api));
     Fact<AuditedQueues> byRole =
@@ -121,6 +140,11 @@ public final class RabbitAudit {
           "AMQP does not report it",
           "add the management API to the address: ?management=http://host:15672");
     }
-    return Fact.of(new ManagementApi(new ManagementClient(address.get(), settings, tls), settings));
+    ManagementApi api = sharedApi;
+    if (api == null) {
+      api = new ManagementApi(new ManagementClient(address.get(), settings, tls), settings);
+      sharedApi = sharesDocuments ? api : null;
+    }
+    return Fact.of(api);
   }
 }

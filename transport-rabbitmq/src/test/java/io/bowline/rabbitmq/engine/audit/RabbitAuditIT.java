@@ -29,11 +29,14 @@ import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicAuditor;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -42,10 +45,12 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterAll;
@@ -542,6 +547,52 @@ final class RabbitAuditIT {
     }
     management.addUser("barred", "barred", new RabbitManagement.Rights("^$", "^$", "^$"));
     startWithWarn(server.address().replace("guest:guest", "barred:barred"), uses);
+  }
+
+  @Test
+  void anAuditOfSeveralTopicsFetchesEachDocumentOnce() throws IOException {
+    List<Audited> uses =
+        List.of(
+            ensureWithDeadLetters(),
+            Audited.topic(name()),
+            Audited.topic(topic).groups("billing", "nobodys"));
+    List<String> fetched = new CopyOnWriteArrayList<>();
+    HttpServer proxy =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    proxy.createContext(
+        "/",
+        request -> {
+          fetched.add(request.getRequestURI().toString());
+          forward(request, false);
+        });
+    proxy.start();
+    try (Bowline service =
+        Patience.connect(
+            withoutManagement() + "?management=http://127.0.0.1:" + proxy.getAddress().getPort())) {
+      List<TopicAudit> together = service.audit(AuditMode.WARN, uses).topics();
+      assertEquals(fetched.stream().distinct().toList(), fetched);
+      assertEquals(1, Collections.frequency(fetched, "/api/queues/%2F"), fetched::toString);
+      assertEquals(
+          uses.stream()
+              .map(use -> TopicAuditor.auditDespiteFailures(service.admin(), use))
+              .toList(),
+          together);
+      assertEquals(Status.PASS, together.get(0).finding("dead-letters").status());
+      assertEquals(Status.UNVERIFIABLE, together.get(1).finding("settings").status());
+    } finally {
+      proxy.stop(0);
+    }
+  }
+
+  @Test
+  void anAuditFindsQueuesThatWereCreatedAfterItListedThem() {
+    String late = name();
+    BrokerAdmin batch =
+        BatchingAdmin.openBatchIfOffered(
+            bowline.admin(), List.of(Audited.topic(topic), Audited.topic(late)));
+    assertEquals(Status.PASS, batch.audit(topic).finding("queue-type").status());
+    bowline.admin().ensure(TopicSpec.of(late).lanes(1).groups("billing"));
+    assertEquals(Status.PASS, batch.audit(late).finding("queue-type").status());
   }
 
   private static void startWithWarn(String address, List<Audited> uses) {

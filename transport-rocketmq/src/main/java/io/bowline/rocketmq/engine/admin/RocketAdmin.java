@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.admin;
 
+import io.bowline.audit.Audited;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.rocketmq.engine.audit.RocketAudit;
 import io.bowline.rocketmq.engine.broker.AdminRequestSigner;
+import io.bowline.rocketmq.engine.broker.BrokerDescriptions;
 import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
 import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
 import io.bowline.rocketmq.engine.broker.GroupRetryTopics;
@@ -28,6 +30,7 @@ import io.bowline.rocketmq.engine.message.RocketMessageConverter.SubscribedTopic
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Cluster;
 import io.bowline.transport.Credentials;
 import io.bowline.transport.Provisioning;
@@ -35,6 +38,7 @@ import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -67,7 +71,7 @@ import org.slf4j.LoggerFactory;
  * Creates topics, groups and start positions, by the name server and the brokers' own ports. Needs
  * {@code rocketmq-tools}. Thread-safe: changes run one at a time, look-ups beside them.
  */
-final class RocketAdmin implements RocketTopicAdmin {
+final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   private static final Logger log = LoggerFactory.getLogger(RocketAdmin.class);
 
   private static final Pattern CONNECT_FAILURE_PATTERN =
@@ -288,10 +292,20 @@ final class RocketAdmin implements RocketTopicAdmin {
   }
 
   @Override
+  public BrokerAdmin openBatch(List<Audited> topicUses) {
+    return new RocketAdminBatch(this, admin);
+  }
+
+  @Override
   public Provisioning provide(TopicSpec spec, Mode mode) {
+    return provide(spec, mode, new BrokerDescriptions(admin));
+  }
+
+  /** Creates or compares a topic. The descriptions serve only the report, and no change. */
+  Provisioning provide(TopicSpec spec, Mode mode, BrokerDescriptions descriptions) {
     String topic = RocketNames.toBrokerTopic(spec.topic());
     String what = (mode == Mode.MAKE ? "Creating topic " : "Checking topic ") + topic;
-    Provisioning found = runRequest(what, admin -> describeProvisioning(admin, spec, mode));
+    Provisioning found = runRequest(what, admin -> describeProvisioning(descriptions, spec, mode));
     if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
       runExclusiveChange(what, admin -> ensureTopic(admin, topic, spec.lanes()));
       awaitTopicVisibleAtProxy(topic);
@@ -313,15 +327,15 @@ final class RocketAdmin implements RocketTopicAdmin {
   }
 
   /** Describes the present state of a topic and its groups, before anything is created. */
-  private Provisioning describeProvisioning(DefaultMQAdminExt admin, TopicSpec spec, Mode mode)
-      throws Exception {
+  private Provisioning describeProvisioning(
+      BrokerDescriptions descriptions, TopicSpec spec, Mode mode) throws Exception {
     String topic = RocketNames.toBrokerTopic(spec.topic());
-    RocketTopicComparison provision = new RocketTopicComparison(admin, spec, mode);
-    Collection<BrokerData> brokers = RocketBrokerLookup.brokersOfTopic(admin, topic);
+    RocketTopicComparison provision = new RocketTopicComparison(admin, descriptions, spec, mode);
+    Collection<BrokerData> brokers = descriptions.readBrokersOfTopic(topic);
     if (brokers.isEmpty()) {
       return provision.describeNewTopic(clusterMasters(admin), settings.queuesPerBroker());
     }
-    int lanes = LaneCountRecord.readLaneCount(admin, topic).orElse(settings.defaultLanes());
+    int lanes = descriptions.readLaneCount(topic).orElse(settings.defaultLanes());
     return provision.describeExistingTopic(
         lanes,
         RocketBrokerLookup.availableMasters(brokers),
@@ -600,13 +614,17 @@ final class RocketAdmin implements RocketTopicAdmin {
 
   @Override
   public TopicAudit audit(String topic) {
+    return auditTopic(topic, new RocketAudit(admin, new BrokerDescriptions(admin)));
+  }
+
+  TopicAudit auditTopic(String topic, RocketAudit audit) {
     String asked = RocketNames.toBrokerTopic(topic);
     return RocketAudit.auditTopic(
         topic,
         () ->
             runRequest(
                 "Reading the brokers of topic " + asked,
-                admin -> RocketAudit.readBrokerFacts(admin, asked, requireBrokers(asked))));
+                admin -> audit.readBrokerFacts(asked, requireBrokers(asked))));
   }
 
   /** The brokers of a topic that must exist. */

@@ -2,6 +2,7 @@
 package io.bowline.rocketmq.engine.admin;
 
 import io.bowline.engine.Plural;
+import io.bowline.rocketmq.engine.broker.BrokerDescriptions;
 import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
 import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
 import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
@@ -28,13 +29,16 @@ final class RocketTopicComparison {
       "consumeMessageOrderly true, retryMaxTimes at least %d";
 
   private final DefaultMQAdminExt admin;
+  private final BrokerDescriptions descriptions;
   private final String topic;
   private final TopicSpec spec;
   private final Mode mode;
   private final List<Part> reportParts = new ArrayList<>();
 
-  RocketTopicComparison(DefaultMQAdminExt admin, TopicSpec spec, Mode mode) {
+  RocketTopicComparison(
+      DefaultMQAdminExt admin, BrokerDescriptions descriptions, TopicSpec spec, Mode mode) {
     this.admin = admin;
+    this.descriptions = descriptions;
     this.topic = RocketNames.toBrokerTopic(spec.topic());
     this.spec = spec;
     this.mode = mode;
@@ -80,7 +84,7 @@ final class RocketTopicComparison {
     reportParts.add(
         Part.compared("topic " + topic, Plural.of(spec.lanes(), "lane"), Plural.of(lanes, "lane")));
     for (String master : masters) {
-      TopicConfig config = admin.examineTopicConfig(master, topic);
+      TopicConfig config = descriptions.readTopicConfig(master, topic);
       String where = "message.type of topic %s at %s".formatted(topic, master);
       reportParts.add(
           Part.compared(where, FifoTopicConfig.TYPE, FifoTopicConfig.messageTypeOf(config)));

@@ -4,6 +4,7 @@ package io.bowline.rocketmq.engine.audit;
 import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
+import io.bowline.rocketmq.engine.broker.BrokerDescriptions;
 import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
 import io.bowline.rocketmq.engine.broker.QueueLayoutRecord;
 import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
@@ -20,9 +21,20 @@ import org.apache.rocketmq.remoting.exception.RemotingException;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 
-/** Reads the settings of a topic's masters and of the controllers. */
+/**
+ * Reads the settings of a topic's masters and of the controllers. An instance serves one audit, on
+ * one thread.
+ */
 public final class RocketAudit {
-  private RocketAudit() {}
+  private final DefaultMQAdminExt admin;
+  private final BrokerDescriptions descriptions;
+  private final ControllerSettingsReader controllers;
+
+  public RocketAudit(DefaultMQAdminExt admin, BrokerDescriptions descriptions) {
+    this.admin = admin;
+    this.descriptions = descriptions;
+    this.controllers = new ControllerSettingsReader(admin);
+  }
 
   /** Findings about the brokers; UNVERIFIABLE if one refuses to report its settings. */
   public static TopicAudit auditTopic(String topic, Supplier<RocketTopicBrokers> brokerLookup) {
@@ -51,20 +63,19 @@ public final class RocketAudit {
     }
   }
 
-  public static RocketTopicBrokers readBrokerFacts(
-      DefaultMQAdminExt admin, String topic, Collection<BrokerData> brokers) throws Exception {
+  public RocketTopicBrokers readBrokerFacts(String topic, Collection<BrokerData> brokers)
+      throws Exception {
     List<RocketBrokerInfo> facts = new ArrayList<>();
-    ControllerSettingsReader controllers = new ControllerSettingsReader(admin);
     for (BrokerData broker : brokers) {
       String master = RocketBrokerLookup.requireMaster(broker);
-      Properties settings = admin.getBrokerConfig(master);
-      TopicConfig topicConfig = admin.examineTopicConfig(master, topic);
+      Properties settings = descriptions.readSettings(master);
+      TopicConfig topicConfig = descriptions.readTopicConfig(master, topic);
       facts.add(
           new RocketBrokerInfo(
               broker.getBrokerName(),
               broker.getBrokerAddrs().size(),
               settings,
-              fetchStatistics(admin, master),
+              fetchStatistics(master),
               controllers.fetchUncleanElection(settings),
               FifoTopicConfig.messageTypeOf(topicConfig),
               topicConfig.getAttributes().getOrDefault("cleanup.policy", "DELETE")));
@@ -76,10 +87,9 @@ public final class RocketAudit {
   }
 
   /** Empty if the master does not report them, since no critical check needs them. */
-  private static Map<String, String> fetchStatistics(DefaultMQAdminExt admin, String master)
-      throws InterruptedException {
+  private Map<String, String> fetchStatistics(String master) throws Exception {
     try {
-      return admin.fetchBrokerRuntimeStats(master).getTable();
+      return descriptions.readStatistics(master);
     } catch (MQBrokerException | RemotingException unreported) {
       return Map.of();
     }

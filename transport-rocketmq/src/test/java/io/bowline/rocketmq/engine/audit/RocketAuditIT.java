@@ -17,11 +17,16 @@ import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Provisioning.Part;
+import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicAuditor;
 import java.lang.reflect.Field;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -197,10 +202,7 @@ final class RocketAuditIT {
           .admin()
           .ensure(TopicSpec.of(mine).lanes(1).groups("mine").deadLetters(mine + "-dead"));
       AtomicInteger untilRefusal = new AtomicInteger();
-      Object tools = field(field(field(service.admin(), "this$0"), "admin"), "admin");
-      RocketBrokerLookup.internalApi((DefaultMQAdminExt) tools)
-          .getRemotingClient()
-          .registerRPCHook(new RequestSpoiler(Thread.currentThread(), untilRefusal));
+      addHook(service, new RequestSpoiler(Thread.currentThread(), untilRefusal));
       int refused = 0;
       int reported = 0;
       do {
@@ -209,6 +211,55 @@ final class RocketAuditIT {
       } while (untilRefusal.get() <= 0);
       assertTrue(refused > 10 && reported > 0, refused + " refused, " + reported + " reported");
     }
+  }
+
+  @Test
+  void anAuditOfSeveralTopicsAsksLessAndFindsTheSame() throws Exception {
+    try (Bowline service = Patience.connect(server.address())) {
+      List<Audited> uses = new ArrayList<>(List.of(Audited.topic(name())));
+      for (String mine : List.of(name(), name())) {
+        service.admin().ensure(TopicSpec.of(mine).lanes(1).groups("mine").deadLetters(topic));
+        uses.add(Audited.topic(mine).groups("mine").deadLetters(topic));
+      }
+      AtomicInteger countdown = new AtomicInteger();
+      addHook(service, new RequestSpoiler(Thread.currentThread(), countdown)); // never reaches 0
+      List<TopicAudit> together = service.audit(AuditMode.WARN, uses).topics();
+      int requests = -countdown.getAndSet(0);
+      List<TopicAudit> alone =
+          uses.stream()
+              .map(use -> TopicAuditor.auditDespiteFailures(service.admin(), use))
+              .toList();
+      assertTrue(requests < -countdown.get() * 0.7, requests + " and " + -countdown.get());
+      assertEquals(statusesOf(alone), statusesOf(together));
+      assertEquals(Status.UNVERIFIABLE, status(together.get(0), "settings"));
+      assertEquals(Status.PASS, status(together.get(2), "group-settings"));
+    }
+  }
+
+  /** Leaves out what was read, since the use of the disk changes. */
+  private static List<String> statusesOf(List<TopicAudit> audits) {
+    return audits.stream()
+        .flatMap(audit -> audit.findings().stream())
+        .map(finding -> finding.check() + " " + finding.status())
+        .toList();
+  }
+
+  @Test
+  void aBatchReadsAgainWhatItHasCreated() {
+    TopicSpec spec = TopicSpec.of(name()).lanes(3).groups("mine");
+    BrokerAdmin batch =
+        BatchingAdmin.openBatchIfOffered(bowline.admin(), List.of(Audited.topic(spec.topic())));
+    assertEquals(2, batch.plan(spec).parts(State.MISSING).size());
+    batch.ensure(spec);
+    assertEquals(bowline.admin().plan(spec), batch.plan(spec));
+    assertEquals(List.of(), batch.plan(spec).parts(State.MISSING));
+  }
+
+  private static void addHook(Bowline service, RPCHook hook) throws ReflectiveOperationException {
+    Object tools = field(field(field(service.admin(), "this$0"), "admin"), "admin");
+    RocketBrokerLookup.internalApi((DefaultMQAdminExt) tools)
+        .getRemotingClient()
+        .registerRPCHook(hook);
   }
 
   /** Gives one request of a thread a code that the server refuses as unsupported. */

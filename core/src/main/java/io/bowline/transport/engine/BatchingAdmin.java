@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport.engine;
+
+import io.bowline.audit.Audited;
+import io.bowline.transport.BrokerAdmin;
+import java.util.List;
+import java.util.Set;
+
+/** Implemented by an admin that needs fewer requests if it knows all topics of a task at once. */
+public interface BatchingAdmin {
+  /**
+   * Returns an admin for one task, which either audits these topics, or plans and ensures them. It
+   * reuses the broker's answers, so the caller uses it on one thread and drops it after the task.
+   * It returns and throws what this admin would: a topic that was missing or unanswered is asked
+   * for again.
+   */
+  BrokerAdmin openBatch(List<Audited> topicUses);
+
+  /**
+   * Runs a task that starts consumers one after the other. Before that, it may read together the
+   * numbers of lanes and the settings that each of them would ask for. No answer outlives the task.
+   *
+   * @param topics those of the consumers, with their dead-letter topics
+   */
+  default void startConsumers(Set<String> topics, Runnable starts) {
+    starts.run();
+  }
+
+  /** Opens a batch if the admin offers that, and otherwise returns the admin itself. */
+  static BrokerAdmin openBatchIfOffered(BrokerAdmin admin, List<Audited> topicUses) {
+    return admin instanceof BatchingAdmin batching ? batching.openBatch(topicUses) : admin;
+  }
+}
