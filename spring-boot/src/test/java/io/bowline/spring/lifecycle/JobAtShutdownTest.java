@@ -8,14 +8,19 @@ import io.bowline.engine.LateStart;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.spring.ConnectionLog;
 import io.bowline.spring.Shop;
 import io.bowline.spring.TransactionalOutbox;
+import io.bowline.spring.engine.lifecycle.RelayCloseTimer;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryOutboxStore;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadPoolExecutor;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
@@ -23,8 +28,10 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
+import org.springframework.context.annotation.Primary;
 import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
+import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** An instance closes while Spring waits for a job that appends. */
@@ -72,14 +79,11 @@ final class JobAtShutdownTest {
     }
   }
 
-  /** Holds up the phase of Spring's executors, and appends once the relay has closed. */
-  static final class LongJob implements SmartLifecycle {
-    private final ApplicationContext context;
-    private volatile boolean running;
+  /** Holds up the phase of Spring's executors until it has finished. */
+  abstract static class BlockingJob implements SmartLifecycle {
+    volatile boolean running;
 
-    LongJob(ApplicationContext context) {
-      this.context = context;
-    }
+    abstract void finish();
 
     @Override
     public void start() {
@@ -89,11 +93,7 @@ final class JobAtShutdownTest {
     @Override
     public void stop() {
       running = false;
-      RelayLifecycle relay = context.getBean(RelayLifecycle.class);
-      Patience.until("the relay closes", () -> relay.relay().isEmpty());
-      context
-          .getBean(TransactionTemplate.class)
-          .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+      finish();
     }
 
     @Override
@@ -104,6 +104,49 @@ final class JobAtShutdownTest {
     @Override
     public int getPhase() {
       return ExecutorConfigurationSupport.DEFAULT_PHASE;
+    }
+  }
+
+  /** Appends once the relay has closed. */
+  static final class LongJob extends BlockingJob {
+    private final ApplicationContext context;
+
+    LongJob(ApplicationContext context) {
+      this.context = context;
+    }
+
+    @Override
+    void finish() {
+      RelayLifecycle relay = context.getBean(RelayLifecycle.class);
+      Patience.until("the relay closes", () -> relay.relay().isEmpty());
+      context
+          .getBean(TransactionTemplate.class)
+          .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+    }
+  }
+
+  /** Appends to an outbox of this instance alone, later than relays with peers would wait. */
+  static final class LocalOutboxJob extends BlockingJob {
+    private final InMemoryOutboxStore local = new InMemoryOutboxStore("local");
+    private final ApplicationContext context;
+
+    LocalOutboxJob(ApplicationContext context) {
+      this.context = context;
+    }
+
+    @Bean
+    @Primary
+    InMemoryOutboxStore localOutbox() {
+      return local;
+    }
+
+    /** A check for peers that closes no relay has no effect to wait for, so this asks the timer. */
+    @Override
+    void finish() {
+      Object field = ReflectionTestUtils.getField(context.getBean(RelayCloseTimer.class), "timer");
+      ThreadPoolExecutor timer = (ThreadPoolExecutor) Objects.requireNonNull(field);
+      Patience.until("the timer has checked for peers", () -> timer.getCompletedTaskCount() > 0);
+      local.append(List.of(Message.to(Shop.TOPIC).id("late")));
     }
   }
 
@@ -132,6 +175,15 @@ final class JobAtShutdownTest {
         .flatMap(LateStart::startedResource)
         .map(OutboxRelay::lanes)
         .orElse(0);
+  }
+
+  /** A further instance on the shop's broker, for whose job Spring waits as long as it takes. */
+  private Shop peerWith(Class<? extends BlockingJob> job, String database) {
+    return new Shop(false)
+        .with(job)
+        .property("bowline.address", shop.broker.address())
+        .property("spring.datasource.url", database)
+        .property("spring.lifecycle.timeout-per-shutdown-phase", "1h");
   }
 
   private List<String> warnings() {
@@ -182,12 +234,7 @@ final class JobAtShutdownTest {
   @Test
   void aRelayLeavesALongJobsMessagesToAnotherInstanceWithoutAWarning() {
     String database = "jdbc:h2:mem:" + UUID.randomUUID();
-    Shop closing =
-        new Shop(false)
-            .with(LongJob.class)
-            .property("bowline.address", shop.broker.address())
-            .property("spring.datasource.url", database)
-            .property("spring.lifecycle.timeout-per-shutdown-phase", "1h");
+    Shop closing = peerWith(LongJob.class, database);
     shop.property("spring.datasource.url", database)
         .run(
             staying -> {
@@ -197,6 +244,21 @@ final class JobAtShutdownTest {
               Patience.until("it is sent", () -> shop.broker.stored(Shop.TOPIC).size() == 1);
             });
     assertEquals(List.of(), warnings());
+  }
+
+  @Test
+  void relaysWaitForALongJobIfOneOfTheirOutboxesHasNoPeer() {
+    String database = "jdbc:h2:mem:" + UUID.randomUUID();
+    Shop closing = peerWith(LocalOutboxJob.class, database);
+    shop.property("spring.datasource.url", database)
+        .run(
+            staying -> {
+              int lanes = staying.getBean(OutboxStore.class).lanes();
+              Patience.until("the first relay has every lane", () -> lanesOf(staying) == lanes);
+              closing.run(
+                  context -> Patience.until("it gives some up", () -> lanesOf(staying) < lanes));
+            });
+    assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
   }
 
   @Test
