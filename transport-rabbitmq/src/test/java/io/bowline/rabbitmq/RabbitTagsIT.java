@@ -294,6 +294,19 @@ final class RabbitTagsIT {
     assertEquals(List.of("paid"), routingKeys(paid));
   }
 
+  /** Without the plain queue, a message that missed the group would be returned, and not lost. */
+  @Test
+  void aGroupWithAWildcardReceivesMatchingTagsOfADirectExchange() throws IOException {
+    env.plain().exchangeDeclare(exchange, "direct", true);
+    plainQueue("user.new");
+    plainQueue("order.created");
+    group().tags("order.*").start(handled::add);
+
+    assertEquals(List.of(), send("user.new", "order.created").unconfirmed());
+
+    awaitTags("order.created");
+  }
+
   @Test
   void aFilterThatOtherClientsMessagesCannotReachIsWarnedOf() throws IOException {
     env.plain().exchangeDeclare(exchange, "topic", true);
