@@ -6,15 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.replay.ReplayReport.Fate;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of a dead letter, and what goes out for it. */
@@ -28,15 +31,19 @@ final class ReplayRequestTest {
         "run-1",
         "dead",
         "billing",
-        new ReplayRequest.Spellings(List.of("dead"), List.of("billing")),
+        new ReplayRequest.Spellings(List.of("dead"), List.of("billing", "Billing")),
         criteria,
         3,
         new ReplayRequest.ReplayAction(false, false, null));
   }
 
   private static Received letter(Map<String, String> headers) {
+    return letterFrom("billing.dead-letters", headers);
+  }
+
+  private static Received letterFrom(String source, Map<String, String> headers) {
     Map<String, String> all = new HashMap<>(headers);
-    Stamp own = new Stamp("id-1", "billing.dead-letters", 9, null);
+    Stamp own = new Stamp("id-1", source, 9, null);
     all.put(StampCodec.HEADER, StampCodec.write(own));
     return Received.of(new Origin("dead", 0, "3", "native"), "k", all, new byte[] {1});
   }
@@ -120,6 +127,32 @@ final class ReplayRequestTest {
     assertEquals(Fate.NO_ORIGIN, all.decideFate(letter(dead("bowline-dead-topic", "dead"))));
     ReplayRequest none = selection(false);
     assertEquals(Fate.NOT_SELECTED, none.decideFate(letter(dead())));
+  }
+
+  /** That run is a discard, so a letter that it selected would be lost. */
+  @Test
+  void aRunThatOnlyVisitsLettersSelectsNone() {
+    Received letter = letter(dead());
+    List<Received> visited = new ArrayList<>();
+    assertEquals(Fate.NOT_SELECTED, all.selectingNothing("run-2", visited::add).decideFate(letter));
+    assertEquals(List.of(letter), visited);
+  }
+
+  /** The consumer would skip a replay for another spelling. */
+  @Test
+  void aReplayForOneGroupNamesItAsItsConsumerDoes() {
+    Received letter = letter(dead("bowline-dead-group", "Billing"));
+    Message replay = all.restrictToGroup(all.copyForOriginalTopic(letter), letter);
+    assertEquals("Billing run-1", replay.headers().get(DeadLetterHeaders.REPLAY_FOR));
+  }
+
+  /** Letters that were written back are replayed before the others of their key. */
+  @Test
+  void aReplayedMessageThatFailedAgainWasNotWrittenBack() {
+    Map<String, String> headers = dead("bowline-replay-run", "run-0");
+    assertEquals(Optional.empty(), all.idOfReplayThatWroteBack(letter(headers)));
+    assertEquals(
+        Optional.of("run-0"), all.idOfReplayThatWroteBack(letterFrom("billing.replay", headers)));
   }
 
   @Test

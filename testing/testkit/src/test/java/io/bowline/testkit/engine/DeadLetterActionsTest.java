@@ -118,6 +118,17 @@ class DeadLetterActionsTest {
   }
 
   @Test
+  void aSecondConditionInCodeNarrowsTheFirst() {
+    threeCauses();
+    ReplayBuilder both =
+        fixture
+            .replay()
+            .where(letter -> Set.of("a", "b").contains(letter.id()))
+            .where(letter -> Set.of("b", "c").contains(letter.id()));
+    assertEquals(List.of("b"), ids(both));
+  }
+
+  @Test
   void lettersBehindTenThousandOfAnotherGroupAreRead() {
     fixture.send(
         IntStream.rangeClosed(0, ReplayBuilder.MAX_DRY_RUN_LETTERS)
