@@ -12,10 +12,12 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.report.SentMark.SentChain;
+import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -270,5 +272,58 @@ abstract class SentMessages {
 
     assertEquals(4, outbox.sent().purge(Duration.ZERO));
     assertThrows(IllegalArgumentException.class, () -> outbox.sent().resend(gap(2, 4, 4)));
+  }
+
+  /** Sends "old" and "young" as numbers 1 and 2 of a lane, two hours and ten minutes ago. */
+  private void sendAnOldAndAYoungMessage() throws Exception {
+    append("k", "old", "young");
+    outbox.recordNumbers(
+        Map.of(new SentChain(topic, 5, "shop", 1), Map.of(1L, "old", 2L, "young")));
+    send(outbox);
+    age("old", Duration.ofHours(2));
+    age("young", Duration.ofMinutes(10));
+  }
+
+  private void age(String id, Duration by) {
+    String sql = "update %s set %s = %2$s - ? where outbox = ? and message_id = ?";
+    String message = sql.formatted("bowline_outbox_sent", "sent_at");
+    String number = sql.formatted("bowline_outbox_number", "recorded");
+    new JdbcTransactionRunner(database)
+        .run(
+            "A test",
+            t ->
+                t.update(message, by.toMillis(), name, id)
+                    + t.update(number, by.toMillis(), name, id));
+  }
+
+  private long rowsOf(String table) {
+    return new JdbcTransactionRunner(database)
+        .run(
+            "A test",
+            t -> t.queryLong("select count(*) from " + table + " where outbox = ?", name));
+  }
+
+  @Test
+  void aYoungerMessageStillFillsAGapAfterAPurge() throws Exception {
+    sendAnOldAndAYoungMessage();
+    assertEquals(1, outbox.sent().purge(Duration.ofHours(1)));
+    assertEquals(List.of("young"), outbox.sent().resend(gap(1, 1, 2)).resent());
+  }
+
+  @Test
+  void aYoungerMessageStillFillsAGapAfterAPurgeInTheBackground() throws Exception {
+    sendAnOldAndAYoungMessage();
+    PurgeScheduler purge = outbox.sent().startPurge(Duration.ofHours(1), Duration.ofMillis(20));
+    try (purge) {
+      Patience.until(
+          "both tables are purged",
+          () -> rowsOf("bowline_outbox_sent") < 2 && rowsOf("bowline_outbox_number") < 2);
+    }
+    assertEquals(List.of("young"), outbox.sent().resend(gap(1, 1, 2)).resent());
+  }
+
+  @Test
+  void aDryRunRefusesToPurge() {
+    assertThrows(IllegalStateException.class, () -> outbox.sent().dryRun().purge(Duration.ZERO));
   }
 }

@@ -254,6 +254,22 @@ final class JdbcInboxTest {
     assertEquals(1, fixture.effects("m"));
   }
 
+  @Test
+  void thePurgeInTheBackgroundKeepsYoungerRows() throws Exception {
+    deducting().handle(fixture.message("expired"));
+    age(1);
+    deducting().handle(fixture.message("remembered"));
+    age(15 * 24);
+    try (JdbcInbox purging =
+        JdbcInbox.in(fixture.database, "billing").purgeEvery(Duration.ofMillis(5)).open()) {
+      Handler handler = purging.handler(fixture::deduct);
+      handler.handle(fixture.message("remembered")); // the purge now serves its topic
+      Patience.until("a row is purged", TestDatabases.holds(() -> fixture.remembered() < 2));
+      handler.handle(fixture.message("remembered"));
+    }
+    assertEquals(1, fixture.effects("remembered"));
+  }
+
   /** So no watermark of one producer's numbers could answer for it. */
   @Test
   void aCopyByAnotherProducerOrUnderAnotherNumberIsTheSameMessage() throws Exception {
