@@ -183,6 +183,31 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   }
 
   @Test
+  void aRepeatedBatchLeavesOutAMessageThatAnotherMemberProcessesMeanwhile() throws Exception {
+    effects.insertOne(new Document("_id", "busy"));
+    Handler other = inbox("billing").handler(this::apply);
+    AtomicInteger calls = new AtomicInteger();
+    BatchHandler overtaken =
+        inbox.batchHandler(
+            (messages, session) -> {
+              int call = calls.incrementAndGet();
+              if (call == 1) { // after a conflict, the next call precedes the records
+                effects.updateOne(eq("busy"), Updates.inc("views", 1));
+                effects.updateOne(session, eq("busy"), Updates.inc("views", 1));
+              } else if (call == 2) {
+                other.handle(messageWithId("1"));
+              }
+              messages.forEach(one -> apply(one, session));
+            });
+
+    assertTrue(
+        handledLikeAConsumer(
+            first -> overtaken.handle(List.of(first, messageWithId("2"))), messageWithId("1")));
+
+    assertEquals(List.of(1, 1), List.of(committedEffects("1"), committedEffects("2")));
+  }
+
+  @Test
   void aMessageThatAKilledMemberHasRecordedIsPostponedWithoutRepetitions() throws Exception {
     AtomicInteger transactions = new AtomicInteger();
     Handler successor =
@@ -300,13 +325,26 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   void aRecordExpiresAnHourAfterTheTimeForWhichItIsRemembered() throws Exception {
     inbox.remembers(Duration.ofDays(2)).handler(this::apply).handle(messageWithId("1"));
     inbox.remembers(Duration.ofDays(1)).handler(this::apply).handle(messageWithId("1"));
+    assertEquals(Duration.ofHours(49), lifetimeOfRecord());
+  }
+
+  @Test
+  void laterSettingsKeepTheTimeForWhichMessagesAreRemembered() throws Exception {
+    inbox
+        .remembers(Duration.ofDays(30))
+        .timeout(Duration.ofMinutes(1))
+        .transactions(managed(WriteConcern.MAJORITY))
+        .handler(this::apply)
+        .handle(messageWithId("1"));
+    assertEquals(Duration.ofDays(30).plusHours(1), lifetimeOfRecord());
+  }
+
+  private Duration lifetimeOfRecord() {
     Document record =
         Objects.requireNonNull(
             TestDatabase.collection("bowline_inbox").find(eq("topic", topic)).first());
-    assertEquals(
-        Duration.ofHours(49),
-        Duration.between(
-            record.getDate("doneAt").toInstant(), record.getDate("expiresAt").toInstant()));
+    return Duration.between(
+        record.getDate("doneAt").toInstant(), record.getDate("expiresAt").toInstant());
   }
 
   /** Without a time limit, a call would wait for as long as the server is frozen. */

@@ -18,6 +18,8 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
 import io.bowline.Bowline;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoInbox.MessageWork;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
@@ -130,6 +132,28 @@ final class MongoMistakesIT {
         logged.list.stream()
             .filter(line -> line.getFormattedMessage().contains("outbox.append(session, …)"))
             .count());
+  }
+
+  @Test
+  void aSecondGroupKeepsItsMessagesIfALambdaHidesTheSharedInbox() {
+    AtomicInteger calls = new AtomicInteger();
+    MongoInbox inbox = MongoInbox.in(TestDatabase.client(), name, "billing");
+    Handler hiding =
+        message -> inbox.handler((same, session) -> calls.incrementAndGet()).handle(message);
+    try (Bowline bowline = Bowline.connect("memory://" + name)) {
+      bowline.admin().ensure(TopicSpec.of("orders").groups("billing", "mailing"));
+      bowline.consumer("orders", "billing").start(hiding);
+      bowline.producer("shop").open().send(Message.to("orders")).join();
+      Patience.until("the first group has it", () -> calls.get() > 0);
+
+      ReliableConsumer second = bowline.consumer("orders", "mailing").start(hiding);
+
+      Patience.until(
+          "the second has tried",
+          () -> inbox.duplicates() > 0 || second.health().reason().contains("postponing"),
+          second::health);
+      assertEquals(0, second.close(Patience.limit()).settled());
+    }
   }
 
   @Test
