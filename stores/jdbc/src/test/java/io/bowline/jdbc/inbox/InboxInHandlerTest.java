@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
@@ -79,6 +80,21 @@ class InboxInHandlerTest {
     bowline.consumer("orders", "renamed").start(hiding);
     Patience.until(
         "the inbox is free for another group", () -> inbox.duplicates() == 1, inbox::duplicates);
+  }
+
+  @Test
+  void aSecondGroupKeepsItsBatchesIfALambdaHidesTheSharedInbox() {
+    JdbcInbox inbox = inbox();
+    BatchHandler hiding =
+        batch -> inbox.batchHandler((same, connection) -> seen.add(same.get(0).id())).handle(batch);
+    bowline.consumer("orders", "billing").startBatches(10, hiding);
+    sendAndAwait(1);
+    ReliableConsumer second = bowline.consumer("orders", "mailing").startBatches(10, hiding);
+    Patience.until(
+        "it has tried",
+        () -> inbox.duplicates() > 0 || second.health().reason().contains("postponing"),
+        second::health);
+    assertEquals(0, second.close(Patience.limit()).settled());
   }
 
   @Test
