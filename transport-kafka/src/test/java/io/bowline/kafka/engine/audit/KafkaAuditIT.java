@@ -344,7 +344,12 @@ final class KafkaAuditIT {
         status(Status.UNVERIFIABLE, together.get(0), "replication-factor");
         status(Status.UNVERIFIABLE, together.get(1), "cleanup-policy");
         status(Status.PASS, together.get(2), "cleanup-policy");
-        status(Status.PASS, together.get(2), "group");
+        assertEquals(
+            List.of("group billing of topic open"),
+            together.get(2).findings(Status.PASS).stream()
+                .filter(one -> one.check().name().equals("group"))
+                .map(one -> one.check().where())
+                .toList());
       }
     }
   }

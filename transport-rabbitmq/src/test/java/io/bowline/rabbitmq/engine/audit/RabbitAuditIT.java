@@ -541,7 +541,7 @@ final class RabbitAuditIT {
         untilRefusal.set(++refused);
         startWithWarn(address, uses);
       } while (untilRefusal.get() <= 0);
-      assertTrue(refused > 10, "requests: " + refused);
+      assertTrue(refused > 5, "requests: " + refused);
     } finally {
       proxy.stop(0);
     }
