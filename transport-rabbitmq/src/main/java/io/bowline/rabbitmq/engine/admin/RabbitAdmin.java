@@ -266,13 +266,14 @@ public final class RabbitAdmin
           new TopicLayout(1, false), List.of(named.get().requireExists(channels)));
     }
     boolean there = topics.exchangeExists(channels, spec.topic());
-    if (mode == Mode.MAKE) {
-      createTopic(channels, spec);
-    }
+    boolean hasWantedLanes =
+        mode == Mode.MAKE
+            ? tryDeclareTopic(channels, spec, there) && !hasFurtherLane(channels, spec)
+            : !there;
     TopicLayout kind =
-        there || mode == Mode.MAKE
-            ? topics.readTopic(channels, spec.topic())
-            : new TopicLayout(spec.lanes(), true);
+        hasWantedLanes
+            ? new TopicLayout(spec.lanes(), true)
+            : topics.readTopic(channels, spec.topic());
     if (there) {
       knownLayouts.put(spec.topic(), kind);
       return compareLanes(spec, kind);
@@ -499,15 +500,15 @@ public final class RabbitAdmin
                 isQueue ? group : unnamed.get(0)));
   }
 
-  private void createTopic(AmqpChannels channels, TopicSpec spec) {
+  /** Declares the exchanges of a topic; false if it is foreign, or has another number of lanes. */
+  private boolean tryDeclareTopic(AmqpChannels channels, TopicSpec spec, boolean exists) {
     String topic = spec.topic();
-    if (topics.exchangeExists(channels, topic)
-        && !topics.exchangeExists(channels, RabbitNames.laneCountGuardExchange(topic))) {
+    if (exists && !topics.exchangeExists(channels, RabbitNames.laneCountGuardExchange(topic))) {
       // The exchange was not created by Bowline, so nothing is added to it.
-      return;
+      return false;
     }
     if (!tryReserveLaneCount(channels, spec)) {
-      return;
+      return false;
     }
     for (int lane = spec.lanes() - 1; lane >= 0; lane--) {
       declareInternalExchange(channels, RabbitNames.laneMarkerExchange(topic, lane), Map.of());
@@ -515,6 +516,13 @@ public final class RabbitAdmin
     channels.runRequest(
         "declare exchange " + topic,
         channel -> channel.exchangeDeclare(topic, BuiltinExchangeType.DIRECT, true));
+    return true;
+  }
+
+  /** Whether a deleted topic of the same name has left the marker of one more lane. */
+  private boolean hasFurtherLane(AmqpChannels channels, TopicSpec spec) {
+    return topics.exchangeExists(
+        channels, RabbitNames.laneMarkerExchange(spec.topic(), spec.lanes()));
   }
 
   /** Whether the topic may be created: not if it exists with another number of lanes. */

@@ -590,9 +590,9 @@ final class RabbitAuditIT {
     BrokerAdmin batch =
         BatchingAdmin.openBatchIfOffered(
             bowline.admin(), List.of(Audited.topic(topic), Audited.topic(late)));
-    assertEquals(Status.PASS, batch.audit(topic).finding("queue-type").status());
+    assertEquals(Status.PASS, batch.audit(topic).finding("groups").status());
     bowline.admin().ensure(TopicSpec.of(late).lanes(1).groups("billing"));
-    assertEquals(Status.PASS, batch.audit(late).finding("queue-type").status());
+    assertEquals(Status.PASS, batch.audit(late).finding("groups").status());
   }
 
   private static void startWithWarn(String address, List<Audited> uses) {
