@@ -231,7 +231,7 @@ public final class Bowline implements AutoCloseable {
    * correct unsafe settings. Changes nothing. See {@code docs/reference/audit.md}.
    *
    * @throws TransportException REFUSED if a topic does not exist; UNKNOWN if the broker did not
-   *     answer within the connect timeout
+   *     answer a request within the connect timeout
    */
   public AuditReport audit(String... topics) {
     return audit(Stream.of(topics).map(Audited::topic).toList());
@@ -242,7 +242,7 @@ public final class Bowline implements AutoCloseable {
    * receives everything, dead letters are as durable, and times are consistent.
    *
    * @throws TransportException REFUSED if a topic does not exist; UNKNOWN if the broker did not
-   *     answer within the connect timeout
+   *     answer a request within the connect timeout
    */
   public AuditReport audit(List<Audited> topicUses) {
     return auditEach(topicUses, TopicAuditor::audit);

@@ -18,7 +18,8 @@ public interface BatchingAdmin {
 
   /**
    * Runs a task that starts consumers one after the other. Before that, it may read together the
-   * numbers of lanes and the settings that each of them would ask for. No answer outlives the task.
+   * numbers of lanes and the settings that each of them would ask for. The answers that they have
+   * not taken are dropped after the task.
    *
    * @param topics those of the consumers, with their dead-letter topics
    */

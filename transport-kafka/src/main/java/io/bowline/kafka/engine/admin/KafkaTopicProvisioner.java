@@ -176,6 +176,7 @@ public final class KafkaTopicProvisioner {
 
   /** Creates the topic, and waits until each partition has a leader that answers. */
   Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
+    boolean needsLeaders = mode == Mode.MAKE && !hasAnsweringLeaders.test(spec.topic());
     long end = System.nanoTime() + requestTimeout.toNanos();
     Optional<TopicDescription> found =
         prefetched.descriptions().valueOf(spec.topic()).or(() -> findTopic(spec.topic()));
@@ -187,7 +188,7 @@ public final class KafkaTopicProvisioner {
       found = awaitTopic(spec.topic(), found, end);
     }
     int lanes = found.map(one -> one.partitions().size()).orElse(spec.lanes());
-    if (mode == Mode.MAKE && lanes == spec.lanes() && !hasAnsweringLeaders.test(spec.topic())) {
+    if (needsLeaders && lanes == spec.lanes()) {
       awaitLeaders(spec, end);
     }
     List<Part> parts = new ArrayList<>();

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +47,7 @@ final class PrefetchedOffsets {
   private final Duration requestTimeout;
   private final PrefetchedTopics prefetched;
   private final Set<String> allTopics;
-  private final Set<String> topicsWithGroups;
+  private final Set<String> backlogTopics;
   private final Set<String> groups;
   private final Map<AgeQuestion, PrefetchedAnswers<TopicPartition, ListOffsetsResultInfo>>
       offsetsByAge = new HashMap<>();
@@ -64,11 +65,11 @@ final class PrefetchedOffsets {
     this.requestTimeout = requestTimeout;
     this.prefetched = prefetched;
     allTopics = KafkaAdminBatch.topicsOf(topicUses);
-    topicsWithGroups =
+    backlogTopics =
         topicUses.stream()
             .filter(use -> !use.groups().isEmpty())
             .map(Audited::topic)
-            .collect(Collectors.toSet());
+            .collect(Collectors.toCollection(HashSet::new));
     groups = topicUses.stream().flatMap(use -> use.groups().stream()).collect(Collectors.toSet());
   }
 
@@ -105,7 +106,10 @@ final class PrefetchedOffsets {
         .flatMap(commits -> clusterId.map(id -> new GroupOffsets(id, commits, offsets)));
   }
 
-  /** Reads in the order that {@link KafkaBacklogQuery#fetchBacklog} needs. */
+  /**
+   * Reads in the order that {@link KafkaBacklogQuery#fetchBacklog} needs. A topic that lacks an
+   * answer is left out from then on, so that its silent leader is waited for only once.
+   */
   private Backlogs fetchBacklogs() {
     Backlogs read =
         new Backlogs(
@@ -114,7 +118,9 @@ final class PrefetchedOffsets {
             PrefetchedAnswers.fetch(groups, requestTimeout, lookups::commitsForAllTopics),
             new EnumMap<>(OffsetKind.class));
     for (OffsetKind kind : List.of(OffsetKind.OLDEST, OffsetKind.END, OffsetKind.STABLE_END)) {
-      read.offsetsByKind.put(kind, fetchOffsets(kind, topicsWithGroups));
+      var answers = fetchOffsets(kind, backlogTopics);
+      read.offsetsByKind.put(kind, answers);
+      backlogTopics.removeIf(topic -> answers.valuesOf(partitionsIfOnline(topic)).isEmpty());
     }
     return read;
   }
@@ -135,9 +141,7 @@ final class PrefetchedOffsets {
     OffsetSpec since =
         OffsetSpec.forTimestamp(System.currentTimeMillis() - question.age.toMillis());
     List<String> topics =
-        topicsWithGroups.stream()
-            .filter(one -> retentionOf(one).equals(question.retention))
-            .toList();
+        backlogTopics.stream().filter(one -> retentionOf(one).equals(question.retention)).toList();
     return PrefetchedAnswers.fetch(
         onlinePartitionsOf(topics),
         requestTimeout,

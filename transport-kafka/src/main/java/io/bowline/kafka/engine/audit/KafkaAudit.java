@@ -48,11 +48,21 @@ public final class KafkaAudit {
   private final Duration requestTimeout;
   private final IntSupplier maxRequestBytes;
   private final PrefetchedTopics prefetched;
+  private final ClusterFact<TopicOrBrokerConfig> brokerSettings = new ClusterFact<>();
+  private final ClusterFact<Map<String, Short>> featureLevels = new ClusterFact<>();
+  private final ClusterFact<TopicDescription> offsetsTopic = new ClusterFact<>();
 
-  /** Null until the first topic is audited. */
-  private @Nullable ClusterFacts cluster;
+  /** A fact that all topics share. A request that has thrown is sent again for the next topic. */
+  private static final class ClusterFact<T> {
+    private @Nullable Fact<T> answer;
 
-  private record ClusterFacts(Fact<Collection<Node>> nodes, List<Finding> findings) {}
+    Fact<T> readOnce(Supplier<Fact<T>> request) {
+      if (answer == null) {
+        answer = request.get();
+      }
+      return answer;
+    }
+  }
 
   /**
    * Creates an audit that reads through this admin client.
@@ -80,13 +90,16 @@ public final class KafkaAudit {
     Fact<TopicDescription> described =
         KafkaAdminCalls.retryWhileTopicUnknown(TOPIC_PROPAGATION_TIME, () -> describeTopic(topic));
     Fact<TopicOrBrokerConfig> settings = readTopicSettings(topic);
-    if (cluster == null) {
-      cluster = readCluster();
-    }
+    Fact<Collection<Node>> nodes = readIfOffered("the brokers", this::listBrokers);
     KafkaTopicChecks ofTopic = new KafkaTopicChecks(topic, described, settings);
     List<Finding> findings = new ArrayList<>(ofTopic.checkAll(maxRequestBytes.getAsInt()));
-    findings.addAll(cluster.findings());
-    findings.add(ofTopic.checkRacks(cluster.nodes()));
+    findings.addAll(
+        new KafkaClusterChecks(
+                readIfOffered("its settings", () -> readBrokerSettings(nodes)),
+                readIfOffered(
+                    "the features", () -> featureLevels.readOnce(this::readFeatureLevels)))
+            .checkAll(readIfOffered("topic " + OFFSETS_TOPIC, this::describeOffsetsTopic)));
+    findings.add(ofTopic.checkRacks(nodes));
     Durability durability =
         described
             .value()
@@ -94,16 +107,6 @@ public final class KafkaAudit {
             .orElse(Durability.UNVERIFIED);
     return new TopicAudit(
         topic, durability, settings.then(KafkaTopicChecks::retentionOf), findings);
-  }
-
-  private ClusterFacts readCluster() {
-    Fact<Collection<Node>> nodes = readIfOffered("the brokers", this::listBrokers);
-    return new ClusterFacts(
-        nodes,
-        new KafkaClusterChecks(
-                readIfOffered("its settings", () -> readBrokerSettings(nodes)),
-                readIfOffered("the features", this::readFeatureLevels))
-            .checkAll(readIfOffered("topic " + OFFSETS_TOPIC, this::describeOffsetsTopic)));
   }
 
   /**
@@ -146,7 +149,7 @@ public final class KafkaAudit {
 
   private Fact<TopicDescription> describeOffsetsTopic() {
     try {
-      return describeTopic(OFFSETS_TOPIC);
+      return offsetsTopic.readOnce(() -> describeTopic(OFFSETS_TOPIC));
     } catch (TransportException e) {
       if (e.getCause() instanceof UnknownTopicOrPartitionException) {
         return Fact.unknown(
@@ -163,9 +166,12 @@ public final class KafkaAudit {
         all ->
             all.isEmpty()
                 ? Fact.unknown("the cluster named no broker", "repeat the audit")
-                : awaitSettings(
-                    "the cluster",
-                    askForSettings(ConfigResource.Type.BROKER, all.iterator().next().idString())));
+                : brokerSettings.readOnce(() -> readSettingsOf(all.iterator().next())));
+  }
+
+  private Fact<TopicOrBrokerConfig> readSettingsOf(Node broker) {
+    return awaitSettings(
+        "the cluster", askForSettings(ConfigResource.Type.BROKER, broker.idString()));
   }
 
   /** The settings of a topic that exists. A broker that does not offer the request hides all. */

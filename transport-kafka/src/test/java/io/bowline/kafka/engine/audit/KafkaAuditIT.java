@@ -354,6 +354,21 @@ final class KafkaAuditIT {
     }
   }
 
+  @Test
+  @Tag("long")
+  void theTopicOfCommitsIsFoundIfItAppearsDuringAnAudit() {
+    try (LocalKafka fresh = LocalKafka.startNew();
+        PlainKafka plain = new PlainKafka(fresh.address());
+        Bowline service = Patience.connect(fresh.address())) {
+      service.admin().ensure(TopicSpec.of("orders").lanes(1));
+      BrokerAdmin batch =
+          BatchingAdmin.openBatchIfOffered(service.admin(), List.of(Audited.topic("orders")));
+      status(Status.UNVERIFIABLE, batch.audit("orders"), "commits-replicated");
+      plain.commit("billing", "orders", 0);
+      status(Status.FAIL, batch.audit("orders"), "commits-replicated");
+    }
+  }
+
   private static List<TopicAudit> auditEach(BrokerAdmin admin, List<Audited> uses) {
     return uses.stream().map(use -> TopicAuditor.auditDespiteFailures(admin, use)).toList();
   }

@@ -21,7 +21,7 @@ import java.util.Optional;
 
 /**
  * The {@linkplain BatchingAdmin#openBatch batch} of RabbitMQ. AMQP cannot ask for several topics
- * together, so it reads the lanes of each topic once, and each document of the management API. It
+ * together, so it reads the lanes of each topic once, and the lists of the management API. It
  * offers only what an audit and a provisioning call. Confined to one thread.
  */
 final class RabbitAdminBatch implements BrokerAdmin, GroupRoutingCheck {

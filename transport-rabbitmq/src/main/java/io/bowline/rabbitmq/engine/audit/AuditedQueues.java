@@ -41,7 +41,7 @@ record AuditedQueues(
     return api.listQueues(topic)
         .then(
             all -> {
-              List<ListedQueue> ofTopic = all.stream().filter(ListedQueue::ofTopic).toList();
+              List<ListedQueue> ofTopic = all.stream().filter(ListedQueue::wanted).toList();
               List<ListedQueue> own = selectOwn(ofTopic, topic, groups, mapping);
               Fact<List<RabbitQueueInfo>> settings = api.readSettings(own);
               return Fact.of(
@@ -49,7 +49,7 @@ record AuditedQueues(
                       settings,
                       api.readSettings(
                           ofTopic.stream().filter(queue -> !own.contains(queue)).toList()),
-                      readDeadLetterQueues(api, all, settings.value().orElse(List.of()), routing),
+                      readDeadLetterQueues(api, settings.value().orElse(List.of()), routing),
                       all.stream()
                           .filter(ListedQueue::isTemporary)
                           .map(ListedQueue::name)
@@ -76,10 +76,7 @@ record AuditedQueues(
   }
 
   private static Fact<List<RabbitQueueInfo>> readDeadLetterQueues(
-      ManagementApi api,
-      List<ListedQueue> all,
-      List<RabbitQueueInfo> own,
-      RabbitRoutingChecks routing) {
+      ManagementApi api, List<RabbitQueueInfo> own, RabbitRoutingChecks routing) {
     List<RabbitQueueInfo> found = new ArrayList<>();
     Set<String> visited = new HashSet<>();
     List<RabbitQueueInfo> sources = own;
@@ -90,8 +87,7 @@ record AuditedQueues(
         targets.addAll(routing.deadLetterQueuesOf(source));
       }
       targets.removeAll(visited);
-      Fact<List<RabbitQueueInfo>> next =
-          api.readSettings(all.stream().filter(queue -> targets.contains(queue.name())).toList());
+      Fact<List<RabbitQueueInfo>> next = api.findQueues(targets).then(api::readSettings);
       if (next.value().isEmpty()) {
         return next;
       }

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -42,8 +41,12 @@ final class ManagementApi {
   /** The names in the list of queues that the client has; null until it has one. */
   private @Nullable Set<String> listedQueueNames;
 
-  /** A queue whose policies have not been worked out yet. */
-  record ListedQueue(String name, boolean ofTopic, ParsedJsonValue description) {
+  /**
+   * A queue whose policies have not been worked out yet.
+   *
+   * @param wanted whether it is one of those that the list was fetched for
+   */
+  record ListedQueue(String name, boolean wanted, ParsedJsonValue description) {
     boolean isTemporary() {
       return description.get("exclusive").isTrue() || description.get("auto_delete").isTrue();
     }
@@ -62,25 +65,46 @@ final class ManagementApi {
   /** The queues to which a topic routes, and those that the address names for it. */
   Fact<List<RabbitQueueInfo>> queues(String topic) {
     return listQueues(topic)
-        .then(all -> readSettings(all.stream().filter(ListedQueue::ofTopic).toList()));
+        .then(all -> readSettings(all.stream().filter(ListedQueue::wanted).toList()));
   }
 
   /** All queues of the virtual host, with a mark on the {@link #queues} of this topic. */
   Fact<List<ListedQueue>> listQueues(String topic) {
     return fetchFact(
+        "the queues", MONITORING_TAG_ADVICE, () -> fetchQueueList(fetchQueuesOfTopic(topic)));
+  }
+
+  /** Those of these queues that exist. */
+  Fact<List<ListedQueue>> findQueues(Set<String> names) {
+    return fetchFact(
         "the queues",
         MONITORING_TAG_ADVICE,
-        () -> {
-          Predicate<ParsedJsonValue> ofTopic = fetchQueueFilter(topic);
-          List<ListedQueue> all =
-              client
-                  .fetch("queues", vhost)
-                  .elements()
-                  .map(queue -> new ListedQueue(nameOf(queue), ofTopic.test(queue), queue))
-                  .toList();
-          listedQueueNames = all.stream().map(ListedQueue::name).collect(Collectors.toSet());
-          return all;
-        });
+        () -> fetchQueueList(names).stream().filter(ListedQueue::wanted).toList());
+  }
+
+  private List<ListedQueue> fetchQueueList(Set<String> wanted)
+      throws IOException, InterruptedException {
+    forgetListsThatLack(wanted);
+    List<ListedQueue> all =
+        client
+            .fetch("queues", vhost)
+            .elements()
+            .map(queue -> new ListedQueue(nameOf(queue), wanted.contains(nameOf(queue)), queue))
+            .toList();
+    listedQueueNames = all.stream().map(ListedQueue::name).collect(Collectors.toSet());
+    return all;
+  }
+
+  /** A queue that an earlier list lacks may have been created since, and its policy too. */
+  private void forgetListsThatLack(Set<String> queues) {
+    if (listedQueueNames != null && !listedQueueNames.containsAll(queues)) {
+      client.forgetDocuments("queues", "policies", "operator-policies");
+    }
+  }
+
+  /** Makes exchanges and their bindings be read again, since groups may have been added. */
+  void forgetExchanges() {
+    client.forgetDocuments("exchanges");
   }
 
   /** The settings of these queues; unknown if the policies of one of them are. */
@@ -107,12 +131,13 @@ final class ManagementApi {
         "the queues",
         MONITORING_TAG_ADVICE,
         () -> {
-          Predicate<ParsedJsonValue> ofTopic = fetchQueueFilter(topic);
+          Set<String> ofTopic = fetchQueuesOfTopic(topic);
+          forgetListsThatLack(ofTopic);
           return client
               .fetchWithoutStatistics("queues", vhost)
               .elements()
-              .filter(ofTopic)
               .map(ManagementApi::nameOf)
+              .filter(ofTopic::contains)
               .toList();
         });
   }
@@ -147,14 +172,13 @@ final class ManagementApi {
     return 2 * online.size() > members.size() && online.contains(queue.get("leader").value());
   }
 
-  private Predicate<ParsedJsonValue> fetchQueueFilter(String topic)
-      throws IOException, InterruptedException {
-    Set<String> bound =
-        mapping.queueOfTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
-    if (listedQueueNames != null && !listedQueueNames.containsAll(bound)) {
-      client.forgetDocuments(); // a queue was created after the list was fetched
+  /** The names of the queues that are bound to a topic or named for it. Some may not exist. */
+  private Set<String> fetchQueuesOfTopic(String topic) throws IOException, InterruptedException {
+    Set<String> queues = new HashSet<>(mapping.queuesMappedToTopic(topic));
+    if (mapping.queueOfTopic(topic).isEmpty()) {
+      queues.addAll(fetchBoundQueues(topic));
     }
-    return queue -> bound.contains(nameOf(queue)) || mapping.isMappedToTopic(topic, nameOf(queue));
+    return queues;
   }
 
   /**

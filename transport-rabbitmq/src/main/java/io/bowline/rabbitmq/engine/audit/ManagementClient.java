@@ -101,9 +101,9 @@ final class ManagementClient {
         .collect(Collectors.joining("/"));
   }
 
-  /** Makes the next fetch of each document ask the API again. */
-  void forgetDocuments() {
-    documentsByPath.clear();
+  /** Makes the next fetch of each document below these paths ask the API again. */
+  void forgetDocuments(String... firstSegments) {
+    documentsByPath.keySet().removeIf(path -> Stream.of(firstSegments).anyMatch(path::startsWith));
   }
 
   private ParsedJsonValue fetchPath(String path) throws IOException, InterruptedException {

@@ -44,8 +44,8 @@ public final class RabbitAudit {
   }
 
   /**
-   * Returns a copy for one audit of several topics on one thread, which fetches each document of
-   * the management API once.
+   * Returns a copy for one audit of several topics on one thread, which fetches the lists of the
+   * virtual host and the facts of the cluster once.
    */
   public RabbitAudit withSharedDocuments() {
     return new RabbitAudit(topics, settings, tls, true);
@@ -54,6 +54,7 @@ public final class RabbitAudit {
   /** Audits an existing topic for a service with these groups, if any. */
   public TopicAudit auditTopic(String topic, TopicLayout layout, List<String> groups) {
     Fact<ManagementApi> api = openManagementApi();
+    api.value().ifPresent(ManagementApi::forgetExchanges);
     RabbitRoutingChecks routing = new RabbitRoutingChecks(topic, layout, routerOf(api));
     Fact<AuditedQueues> byRole =
         api.then(one -> AuditedQueues.read(one, topic, groups, settings.queueMapping(), routing));

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -137,5 +138,12 @@ public final class QueueMapping {
   /** Whether a queue is named for a topic, or for one of its groups. */
   public boolean isMappedToTopic(String topic, String queue) {
     return queue.equals(queuesByPropertySuffix.get(topic)) || groupOf(topic, queue).isPresent();
+  }
+
+  /** The queues that are named for a topic or for one of its groups. */
+  public Set<String> queuesMappedToTopic(String topic) {
+    return queuesByPropertySuffix.values().stream()
+        .filter(queue -> isMappedToTopic(topic, queue))
+        .collect(Collectors.toSet());
   }
 }

@@ -585,14 +585,47 @@ final class RabbitAuditIT {
   }
 
   @Test
-  void anAuditFindsQueuesThatWereCreatedAfterItListedThem() {
+  void anAuditFindsAGroupThatWasAddedAfterItBegan() {
+    Audited use = ensureWithDeadLetters();
+    BrokerAdmin batch = beginAudit(use);
+    bowline.admin().ensure(TopicSpec.of(use.topic()).lanes(1).groups("late"));
+    TopicAudit audit = TopicAuditor.audit(batch, use.groups("late"));
+    assertEquals(Status.PASS, audit.finding("group").status(), audit::toString);
+    assertEquals(
+        bowline.audit(use.topic()).topics().get(0).finding("groups"), audit.finding("groups"));
+  }
+
+  @Test
+  void anAuditJudgesANamedQueueThatWasCreatedAfterItBegan() throws Exception {
     String late = name();
-    BrokerAdmin batch =
-        BatchingAdmin.openBatchIfOffered(
-            bowline.admin(), List.of(Audited.topic(topic), Audited.topic(late)));
-    assertEquals(Status.PASS, batch.audit(topic).finding("groups").status());
-    bowline.admin().ensure(TopicSpec.of(late).lanes(1).groups("billing"));
-    assertEquals(Status.PASS, batch.audit(late).finding("groups").status());
+    bowline.admin().useQueue(late, "billing", late);
+    BrokerAdmin batch = beginAudit(Audited.topic(topic));
+    try (Channel channel = plain.createChannel()) {
+      channel.queueDeclare(late, true, false, false, Map.of("x-queue-type", "classic"));
+    }
+    assertEquals(Status.FAIL, batch.audit(late).finding("queue-type").status());
+  }
+
+  @Test
+  void anAuditJudgesADeadLetterQueueThatWasCreatedAfterItBegan() throws Exception {
+    String source = name();
+    String dead = name();
+    try (Channel channel = plain.createChannel()) {
+      channel.exchangeDeclare(dead, "fanout", true);
+      channel.queueDeclare(source, true, false, false, Map.of("x-dead-letter-exchange", dead));
+      bowline.admin().useQueue(source, "billing", source);
+      BrokerAdmin batch = beginAudit(Audited.topic(topic));
+      channel.queueDeclare(dead, true, false, false, Map.of("x-message-ttl", 1_000));
+      channel.queueBind(dead, dead, "");
+      assertEquals(Status.FAIL, batch.audit(source).finding("message-ttl").status());
+    }
+  }
+
+  /** Returns a batch that has audited this use, and so has listed the queues. */
+  private BrokerAdmin beginAudit(Audited first) {
+    BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(bowline.admin(), List.of(first));
+    TopicAuditor.audit(batch, first);
+    return batch;
   }
 
   private static void startWithWarn(String address, List<Audited> uses) {

@@ -28,12 +28,10 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 public final class RocketAudit {
   private final DefaultMQAdminExt admin;
   private final BrokerDescriptions descriptions;
-  private final ControllerSettingsReader controllers;
 
   public RocketAudit(DefaultMQAdminExt admin, BrokerDescriptions descriptions) {
     this.admin = admin;
     this.descriptions = descriptions;
-    this.controllers = new ControllerSettingsReader(admin);
   }
 
   /** Findings about the brokers; UNVERIFIABLE if one refuses to report its settings. */
@@ -66,6 +64,7 @@ public final class RocketAudit {
   public RocketTopicBrokers readBrokerFacts(String topic, Collection<BrokerData> brokers)
       throws Exception {
     List<RocketBrokerInfo> facts = new ArrayList<>();
+    ControllerSettingsReader controllers = new ControllerSettingsReader(admin);
     for (BrokerData broker : brokers) {
       String master = RocketBrokerLookup.requireMaster(broker);
       Properties settings = descriptions.readSettings(master);
