@@ -172,27 +172,15 @@ final class ConnectionPoolWarningTest {
   }
 
   @Test
-  void aListenerThatStartsLaterIsReportedAtTheStartAndNotAgain() {
+  void aStoppedListenerCountsOnlyOnceItIsStartedAndWithItsConcurrencyThen() {
     shop(false, Billing.class)
         .property("bowline.listener.auto-startup", "false")
         .run(
             context -> {
-              assertThat(warnings()).hasSize(1);
-              context.getBean(ListenerRegistry.class).start("beans");
-              assertThat(warnings()).hasSize(1);
-            });
-  }
-
-  @Test
-  void withSeveralManagersAListenerCountsOnlyOnceItIsStarted() {
-    shop(false, Billing.class)
-        .with(TwoPools.class)
-        .property("bowline.listener.auto-startup", "false")
-        .run(
-            context -> {
+              context.getBean(ListenerRegistry.class).setConcurrency("beans", 12);
               assertThat(warnings()).isEmpty();
               context.getBean(ListenerRegistry.class).start("beans");
-              assertThat(warnings()).hasSize(1);
+              assertThat(warnings()).singleElement().asString().contains("can hold 12");
             });
   }
 

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +31,8 @@ public final class ConnectionPoolCheck {
   private final List<PoolUser> users = new ArrayList<>();
 
   /**
-   * Looking for their pools could create a lazy transaction manager, so they count once started.
+   * Stopped listeners without an inbox count once they are started. They may never be, and looking
+   * for their pools could create lazy beans.
    */
   private final List<Listener> unstartedListeners = new ArrayList<>();
 
@@ -74,8 +76,8 @@ public final class ConnectionPoolCheck {
   /** Counts new listeners. Those with an inbox must have their shares of the pool. */
   synchronized void registerListeners(List<Listener> listeners) {
     for (Listener listener : listeners) {
-      if (listener.settings().isAutoStartup() || !hasSeveralTransactionManagers()) {
-        addPoolUsers(listener);
+      if (listener.settings().isAutoStartup() || listener.settings().hasInbox()) {
+        addPoolUsers(listener, () -> findInitialConcurrency(listener.settings()));
       } else {
         unstartedListeners.add(listener);
       }
@@ -83,14 +85,9 @@ public final class ConnectionPoolCheck {
     warnOfUnreportedPools();
   }
 
-  private boolean hasSeveralTransactionManagers() {
-    return HAS_SPRING_JDBC && new ListenerDatabaseFinder(beans).hasSeveralManagers();
-  }
-
-  private void addPoolUsers(Listener listener) {
-    ListenerSettings settings = listener.settings();
+  private void addPoolUsers(Listener listener, IntSupplier concurrency) {
     for (ConnectionPool pool : findPools(listener)) {
-      users.add(new PoolUser(settings, pool, findInitialConcurrency(settings)));
+      users.add(new PoolUser(listener.settings(), pool, concurrency.getAsInt()));
     }
   }
 
@@ -135,7 +132,7 @@ public final class ConnectionPoolCheck {
     List<Listener> started =
         unstartedListeners.stream().filter(one -> one.settings().equals(listener)).toList();
     unstartedListeners.removeAll(started);
-    started.forEach(this::addPoolUsers);
+    started.forEach(one -> addPoolUsers(one, () -> calls));
     for (PoolUser user : users) {
       if (user.listener.equals(listener)) {
         user.startedTopics.add(topic);

@@ -9,7 +9,6 @@ import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.interceptor.TransactionAttribute;
@@ -24,12 +23,6 @@ record ListenerDatabaseFinder(BeanFactory beans) {
           TransactionDefinition.PROPAGATION_REQUIRED,
           TransactionDefinition.PROPAGATION_REQUIRES_NEW,
           TransactionDefinition.PROPAGATION_NESTED);
-
-  /** Whether several transaction managers are declared. It creates none of them. */
-  boolean hasSeveralManagers() {
-    return beans instanceof ListableBeanFactory all
-        && all.getBeanNamesForType(TransactionManager.class, true, false).length > 1;
-  }
 
   /** Empty if the method begins no transaction, or its manager has no data source. */
   Optional<DataSource> findDatabase(ListenerMethod method) {
