@@ -31,8 +31,10 @@ final class ArgumentFileReader {
   private static final String ESCAPE_LETTERS = "abfnrtv";
   private static final String ESCAPED_CHARACTERS = "\007\b\f\n\r\t\013";
 
-  /** The characters with a meaning of their own, which a backslash takes away. */
-  private static final String SELF_ESCAPING_CHARACTERS = "\\\"'# \n";
+  /**
+   * The characters with a meaning of their own, here or in a shell, which a backslash takes away.
+   */
+  private static final String SELF_ESCAPING_CHARACTERS = "\\\"'# \n$`";
 
   /** The largest file, in MiB. */
   private static final int MAX_MIB = 16;
@@ -140,7 +142,8 @@ final class ArgumentFileReader {
       char escaped = take();
       int letter = ESCAPE_LETTERS.indexOf(escaped);
       if (letter < 0 && SELF_ESCAPING_CHARACTERS.indexOf(escaped) < 0) {
-        throw wrongLine("has an unknown escape between quotes. Write \\\\ for a backslash");
+        throw wrongLine(
+            "has an unknown escape between quotes. Write \\\\ for a backslash, or remove it");
       }
       return letter < 0 ? escaped : ESCAPED_CHARACTERS.charAt(letter);
     }

@@ -60,6 +60,11 @@ final class ArgumentFileTest {
   }
 
   @Test
+  void theEscapesOfAShellKeepWorking() throws IOException {
+    assertEquals(List.of("pa$wo`rd"), expand("\"pa\\$wo\\`rd\""));
+  }
+
+  @Test
   void anUnknownEscapeIsRefused() throws IOException {
     for (String key : List.of("'CORP\\s3cret'", "'a\\8'", "\"a\\_b\"", "'a\\.b'", "'\\\u00fc'")) {
       assertRefused(write("--json\n--key " + key), "line 2", "Write \\\\ for a backslash");
