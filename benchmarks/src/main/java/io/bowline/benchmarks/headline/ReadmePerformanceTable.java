@@ -48,14 +48,14 @@ record ReadmePerformanceTable(String resultsMarkdown) {
                   + " settings](docs/guides/choosing.md#the-recommended-production-configuration)",
               STARTER + ", recommended"),
           new Row(
-              "Sending 100 bytes to Kafka",
-              "Kafka's bare client, tuned alike",
+              "Messages of 100 bytes to Kafka",
+              "Kafka's bare client",
               "processor time",
               "send-kafka",
               "pipelined",
               "100 | Bowline"),
           new Row(
-              "Receiving 1 KiB from Kafka, empty handler",
+              "Messages of 1 KiB from Kafka, empty handler",
               "Kafka's bare client",
               "the one thread that polls",
               "consume-kafka",
@@ -88,7 +88,7 @@ record ReadmePerformanceTable(String resultsMarkdown) {
     return String.format(
         Locale.ROOT,
         "Two other outbox libraries ran the same orders: gruelbox reached %.2f of the hand-written"
-            + " rate, and Spring Modulith %.2f. Of these services, only Bowline's keep the messages"
+            + " rate, and Spring Modulith %.2f. Only Bowline keeps the messages"
             + " of a key in order. With the starter's defaults, an order costs %.2f ms of processor"
             + " time, against %.2f ms with hand-written code.\n",
         orders.ratio("gruelbox").ratio(),
@@ -103,9 +103,9 @@ record ReadmePerformanceTable(String resultsMarkdown) {
     return String.format(
         Locale.ROOT,
         "At one message a second, the median delay from commit to consumer is %.0f ms with one"
-            + " instance, and %.0f ms with three. On Kafka, the crash of an instance delayed orders"
-            + " by up to %s with the defaults, and by up to %s with the"
-            + " recommended settings.\n",
+            + " instance, and %.0f ms with three, which have to poll for each other's messages."
+            + " Kafka notices the crash of an instance only after a timeout. That delayed orders by"
+            + " up to %s with the defaults, and by up to %s with the recommended settings.\n",
         trickle.number("Bowline, 1 instance", MEDIAN_DELAY_COLUMN),
         trickle.number("Bowline, 3 instances", MEDIAN_DELAY_COLUMN),
         pauses.cell("kafka | defaults | kill", LONGEST_DELAY_COLUMN),
