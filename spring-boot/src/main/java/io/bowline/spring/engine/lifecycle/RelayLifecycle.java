@@ -17,14 +17,6 @@ import org.slf4j.LoggerFactory;
  * last job have ended, and no longer than the connection pool. Thread-safe.
  */
 public final class RelayLifecycle extends PhasedLifecycle {
-  /**
-   * The phase of the relays.
-   *
-   * @deprecated use {@link LifecyclePhases#RELAYS}
-   */
-  @Deprecated(since = "1.9.0")
-  public static final int LIFECYCLE_PHASE = LifecyclePhases.RELAYS;
-
   public static final String NO_BROKER_MESSAGE =
       "this service sends none of its messages, since it has no broker. "
           + BrokerConnection.SET_ADDRESS_ADVICE;

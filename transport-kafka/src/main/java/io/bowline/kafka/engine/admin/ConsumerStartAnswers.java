@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The numbers of lanes and the settings that were read for consumers that are starting. Each is
- * given out once, since whoever asks again wants to see a change. It has no topic ids, which decide
- * whether a commit counts. Thread-safe.
+ * returned once, since a second look-up is meant to find a change. It has no topic ids, which
+ * decide whether a commit counts. Thread-safe.
  */
 public final class ConsumerStartAnswers {
   private final Map<String, Integer> laneCountsByTopic = new ConcurrentHashMap<>();
