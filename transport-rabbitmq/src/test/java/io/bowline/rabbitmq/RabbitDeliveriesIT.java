@@ -355,6 +355,25 @@ class RabbitDeliveriesIT {
   }
 
   @Test
+  void aBacklogDoesNotHideTheDropsAtAClose() {
+    limitByPolicy(1);
+    env.ensure(1);
+    send(0, 100, i -> "k");
+    Transport blind = env.open(Patience.config(env.server().address().split("[?]", -1)[0]));
+    Diary diary = new Diary();
+    for (int round = 0; round < 2; round++) {
+      Patience.until("no other member is counted", () -> members() == 0);
+      try (Subscription member =
+          blind.subscribe(new SubscriptionSpec(env.topic(), "g", 3), diary)) {
+        take(member, 3);
+      }
+    }
+    long left = backlog();
+    assertTrue(left > 50, left + " are left");
+    assertEquals(List.of("DELIVERY_LIMIT 0 " + (100 - left)), losses(diary));
+  }
+
+  @Test
   void dropsByADeclaredLimitAreReported() throws IOException {
     declare(Map.of("x-queue-type", "quorum", "x-delivery-limit", 2));
     send(0, 1, i -> "k");

@@ -8,8 +8,10 @@ import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import io.bowline.Bowline;
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.ChainState;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.CommitsLost;
+import io.bowline.gap.engine.ConfirmedSave;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
@@ -76,6 +78,22 @@ final class MongoBadDaysIT {
     assertEquals(
         List.of("4-7"),
         gaps.gaps("orders", "billing").stream().map(gap -> gap.from() + "-" + gap.to()).toList());
+  }
+
+  @Test
+  void aChainThatIsGoneAltogetherIsALoss() {
+    GapStore.Claim claim = gaps.claim(new GapStore.GroupLane("orders", "billing", 0));
+    ChainState.Extent extent = new ChainState.Extent(1, 5, true);
+    ChainState chain =
+        new ChainState(
+            "shop", 1, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
+    List<GapStore.Change> changes = List.of(new GapStore.Change(claim, List.of(chain)));
+    gaps.saveAll(changes);
+
+    database.getCollection("bowline_gap_chain").deleteMany(new Document());
+
+    assertThrows(
+        CommitsLost.class, () -> gaps.verifyAndSaveAll(new ConfirmedSave(claim, chain), changes));
   }
 
   @Test

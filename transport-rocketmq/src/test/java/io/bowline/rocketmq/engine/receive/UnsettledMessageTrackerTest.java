@@ -161,6 +161,17 @@ final class UnsettledMessageTrackerTest {
   }
 
   @Test
+  void aSecondLostLeaseDoesNotFreeTheMessagesBehindTheFirst() {
+    handOut(3);
+    heldMessages.onLeaseLost(at(0));
+    heldMessages.onLeaseLost(at(2));
+    heldMessages.remove(at(0));
+    heldMessages.accept(at(1));
+    assertTrue(heldMessages.isAtOrAfterLostLease(at(1)));
+    assertEquals(List.of(), offsets(heldMessages.readyToAcknowledge(at(1))));
+  }
+
+  @Test
   void aMessageMissingFromARedeliveryIsLost() {
     handOut(3);
     assertEquals(ReceiveOutcome.KNOWN, arrive(0, 2));
