@@ -425,13 +425,11 @@ tests:
       - expr: ALERTS{alertstate="firing", severity="page"}
         eval_time: 18m
         exp_samples: []
-  - name: BowlineNothingSucceeds
+  - name: BowlineManyDeadLetters
     interval: 1m
     input_series:
-      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="succeeded"}'
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
         values: '0+60x5 300x8 360+60x20'
-      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="failed"}'
-        values: '0x5 400+400x8 3600x20'
       - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
         values: '0x6 30+60x7 450x20'
     promql_expr_test:
@@ -441,33 +439,61 @@ tests:
       - expr: ALERTS{alertstate="firing", severity="page"}
         eval_time: 8m
         exp_samples:
-          - labels: 'ALERTS{alertname="BowlineNothingSucceeds", alertstate="firing", group="billing", severity="page", topic="orders"}'
+          - labels: 'ALERTS{alertname="BowlineManyDeadLetters", alertstate="firing", group="billing", severity="page", topic="orders"}'
             value: 1
       - expr: ALERTS{alertstate="firing", severity="page"}
-        eval_time: 16m
+        eval_time: 20m
         exp_samples: []
   - name: an outage pages also in a service with one message a minute
     interval: 1m
     input_series:
-      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="succeeded"}'
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
         values: '0+1x5 5x30'
-      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="failed"}'
-        values: '0x5 8+8x30'
       - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
         values: '0x6 1+1x29'
     promql_expr_test:
       - expr: ALERTS{alertstate="firing", severity="page"}
         eval_time: 22m
         exp_samples:
-          - labels: 'ALERTS{alertname="BowlineNothingSucceeds", alertstate="firing", group="billing", severity="page", topic="orders"}'
+          - labels: 'ALERTS{alertname="BowlineManyDeadLetters", alertstate="firing", group="billing", severity="page", topic="orders"}'
             value: 1
-  - name: a few bad orders in a quiet service, and many among good ones, page nobody
+  - name: an outage that hits half of the events pages
     interval: 1m
     input_series:
-      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="succeeded"}'
-        values: '5x30 5+60x20'
-      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="failed"}'
-        values: '0x5 24x24 24+160x20'
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
+        values: '0+60x20 1230+30x20'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '0x20 30+30x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 20m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 22m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineManyDeadLetters", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+  - name: an outage that hits half of the events pages also in a quiet service
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
+        values: '0+2x20 41+1x20'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '0x20 1+1x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 25m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 32m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineManyDeadLetters", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+  - name: a few bad orders in a quiet service, and one in twenty of many, page nobody
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
+        values: '5x30 5+380x20'
       - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
         values: '0x6 3x24 3+20x19'
     promql_expr_test:
@@ -478,7 +504,26 @@ tests:
         eval_time: 20m
         exp_samples: []
       - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 33m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
         eval_time: 45m
+        exp_samples: []
+  - name: one bad order in twenty pages nobody if a few calls handle them in batches
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_calls_seconds_count{instance="a",group="billing",topic="orders",outcome="succeeded"}'
+        values: '0+4x30'
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
+        values: '0+380x30'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '0+20x30'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 5m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 25m
         exp_samples: []
   - name: BowlineMessagesShed
     interval: 1m
@@ -585,6 +630,69 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineMessagesMissing", alertstate="firing", group="billing", severity="page", topic="orders"}'
             value: 1
+  - name: BowlineCommitsLost
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_commits_lost_total{job="shop",instance="a",group="billing",topic="orders"}'
+        values: '0x70 1x90'
+      - series: 'up{job="shop",instance="a"}'
+        values: '1x160'
+      - series: 'process_start_time_seconds{job="shop",instance="a"}'
+        values: '0x160'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 70m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 71m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineCommitsLost", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 120m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineCommitsLost", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 140m
+        exp_samples: []
+  - name: lost commits page after the service is stopped for the repair
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_commits_lost_total{job="shop",instance="a",group="billing",topic="orders"}'
+        values: '0x10 1x2 stale'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 30m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineCommitsLost", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+  - name: lost commits page if a new instance has counted them before its first scrape
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_commits_lost_total{job="shop",instance="a",group="billing",topic="orders"}'
+        values: '_x10 1x20'
+      - series: 'process_start_time_seconds{job="shop",instance="a"}'
+        values: '_x10 590x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 11m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineCommitsLost", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+  - name: a loss of long ago pages nobody when Prometheus first scrapes the instance
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_commits_lost_total{job="shop",instance="a",group="billing",topic="orders"}'
+        values: '_x100 1x20'
+      - series: 'up{job="shop",instance="a"}'
+        values: '_x100 1x20'
+      - series: 'process_start_time_seconds{job="shop",instance="a"}'
+        values: '_x100 0x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 105m
+        exp_samples: []
   - name: BowlineStrayNumbers
     interval: 1m
     input_series:

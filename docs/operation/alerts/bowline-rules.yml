@@ -226,22 +226,26 @@ groups:
           summary: "The circuit breaker of {{ $labels.group }} on {{ $labels.topic }} is open"
           description: "A dependency is down, and this instance's messages wait. After 30 minutes they begin to become dead letters."
           runbook: docs/operation/runbooks.md#bowlinecircuitopen
-      # Catches the outages that no circuit breaker does. The second operand is for a service with few messages.
-      - alert: BowlineNothingSucceeds
+      # Ten dead letters that are also a tenth of the finished messages, whatever their cause.
+      # The second operand is for a service with few messages, and ends five minutes after its last dead letter.
+      - alert: BowlineManyDeadLetters
         expr: |-
           (
             sum by (group, topic) (increase(bowline_consumer_deadlettered_total[2m])) >= 10
-            unless sum by (group, topic) (increase(bowline_consumer_calls_seconds_count{outcome="succeeded"}[2m])) > 0
+            unless sum by (group, topic) (increase(bowline_consumer_acknowledged_total[2m]))
+              > 9 * sum by (group, topic) (increase(bowline_consumer_deadlettered_total[2m]))
           ) or (
             sum by (group, topic) (increase(bowline_consumer_deadlettered_total[15m])) >= 10
-            unless sum by (group, topic) (increase(bowline_consumer_calls_seconds_count{outcome="succeeded"}[15m])) > 0
+            and sum by (group, topic) (increase(bowline_consumer_deadlettered_total[5m])) > 0
+            unless sum by (group, topic) (increase(bowline_consumer_acknowledged_total[15m]))
+              > 9 * sum by (group, topic) (increase(bowline_consumer_deadlettered_total[15m]))
           )
         labels:
           severity: page
         annotations:
-          summary: "All messages of {{ $labels.topic }} become dead letters of {{ $labels.group }}"
-          description: "No call of the handler succeeds, so a dependency is probably down. Pause the listener until it is back."
-          runbook: docs/operation/runbooks.md#bowlinenothingsucceeds
+          summary: "Many messages of {{ $labels.topic }} become dead letters of {{ $labels.group }}"
+          description: "At least a tenth of the messages fail for good, so a dependency is probably down. Pause the listener until it is back."
+          runbook: docs/operation/runbooks.md#bowlinemanydeadletters
       - alert: BowlineLanesMove
         expr: |-
           sum by (group, topic) (increase(bowline_consumer_lanes_total{change!="assigned"}[15m])) > 10
@@ -317,6 +321,21 @@ groups:
           summary: "{{ $value }} messages of {{ $labels.topic }} did not reach {{ $labels.group }}"
           description: "A WARN has the lane, and the producer and numbers or what the broker did."
           runbook: docs/operation/runbooks.md#bowlinemessagesmissing
+      # The second operand finds a loss that a new instance has counted before its first scrape.
+      - alert: BowlineCommitsLost
+        expr: |-
+          sum by (group, topic) (
+            increase(bowline_consumer_commits_lost_total[1h]) > 0
+            or (max_over_time(bowline_consumer_commits_lost_total[1h]) > 0
+              unless last_over_time(bowline_consumer_commits_lost_total[1h] offset 1h)
+              and on (job, instance) (up offset 1h == 1 or time() - process_start_time_seconds < 3600))
+          )
+        labels:
+          severity: page
+        annotations:
+          summary: "The database of {{ $labels.group }} on {{ $labels.topic }} has lost commits"
+          description: "It was restored, or has failed over to a replica that was behind. Effects of acknowledged messages may be gone, even if no message is reported as missing."
+          runbook: docs/operation/runbooks.md#bowlinecommitslost
       - alert: BowlineStrayNumbers
         expr: |-
           sum by (group, topic, seen) (increase(bowline_consumer_numbers_total{seen=~"zombie|other lane"}[1d])) > 0

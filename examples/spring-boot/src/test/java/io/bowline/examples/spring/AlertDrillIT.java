@@ -284,8 +284,8 @@ final class AlertDrillIT {
       orderForManyCustomers();
       awaitAlerts("BowlineHandlersFail");
       awaitAlerts("BowlineDeadLetters");
-      awaitAlerts("BowlineNothingSucceeds");
-      operator.open("BowlineNothingSucceeds").require("#bowlinehandlersfail");
+      awaitAlerts("BowlineManyDeadLetters");
+      operator.open("BowlineManyDeadLetters").require("#bowlinehandlersfail");
       order("cleo", "espresso");
       Runbook runbook = operator.findCause("BowlineHandlersFail");
       assertShows(runbook.searchLogs("failed and is tried again in"), "response code: 503");
@@ -298,7 +298,7 @@ final class AlertDrillIT {
       Runbook letters = operator.open("BowlineDeadLetters");
       replayLetters(letters, findCauseOfLetters(letters, "IOException"));
       awaitRepair("BowlineHandlersFail", "BowlineDeadLetters");
-      assertPaged("BowlineNothingSucceeds");
+      assertPaged("BowlineManyDeadLetters");
     }
 
     /** The call stays without an answer after the repair, so only a restart ends it. */
