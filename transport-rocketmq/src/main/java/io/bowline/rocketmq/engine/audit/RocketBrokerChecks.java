@@ -148,12 +148,23 @@ public final class RocketBrokerChecks {
     return checkNoBrokerHas(
         Check.critical("replication", findingLocation),
         REPLICATION_SETTINGS,
-        "Two brokers have a confirmed message.",
+        "Two brokers have a confirmed message." + masterChangeCaveat(),
         new Fault<>(
             fault,
             "no replica, or the broker does not wait for it",
             "There is one copy of a confirmed message: it is lost with the broker's disk.",
             formatRemedies(fault, RocketBrokerChecks::replicationRemedy)));
+  }
+
+  /**
+   * The old master shrinks its set of replicas in sync when they disconnect, despite its minimum.
+   */
+  private String masterChangeCaveat() {
+    return brokers.value().orElse(List.of()).stream().anyMatch(RocketBrokerInfo::hasController)
+        ? " But when an operator changes the master, RocketMQ 5.4.0 to 5.5.1 can confirm a message"
+            + " that the new master lacks. Stop the senders for such a change, and use a gap"
+            + " store and kept messages."
+        : "";
   }
 
   private static String replicationRemedy(RocketBrokerInfo broker) {

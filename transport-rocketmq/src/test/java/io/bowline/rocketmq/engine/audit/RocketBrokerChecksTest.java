@@ -74,6 +74,15 @@ final class RocketBrokerChecksTest {
           "flushDiskType=SYNC_FLUSH");
 
   @Test
+  void replicationWithAControllerPassesButWarnsOfAChangeOfTheMaster() {
+    Finding withController = finding("replication", BY_ROLE, BY_CONTROLLER);
+    assertEquals(Status.PASS, withController.status());
+    assertTrue(withController.meaning().contains("Stop the senders"), withController::toString);
+    assertEquals(
+        "Two brokers have a confirmed message.", finding("replication", BY_ROLE).meaning());
+  }
+
+  @Test
   void aReplicaIsWaitedForByRoleOrByController() {
     assertEquals(Status.PASS, status("replication", BY_ROLE, BY_CONTROLLER));
     assertEquals(
