@@ -43,4 +43,16 @@ public interface Prefetching {
   default boolean mayStayAway() {
     return false;
   }
+
+  /**
+   * Whether this member may return messages that were delivered for the first time, leave its
+   * group, and join it again at once. It is asked after a failover of the consumer's database, and
+   * may wait for the broker.
+   *
+   * @return false if that could cost messages, as under a low delivery limit; by default what
+   *     {@link #mayStayAway} returns
+   */
+  default boolean mayRejoin() {
+    return mayStayAway();
+  }
 }

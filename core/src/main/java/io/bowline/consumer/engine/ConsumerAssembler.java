@@ -184,7 +184,8 @@ public final class ConsumerAssembler {
     registerReplayGauges(meters, backlogMonitor);
     meters.registerStoreUnreachableGauge(() -> outageDetector.healthReason().isPresent());
     meters.registerStoreUnreachableGauge(healthMonitor::isBlockedByStore);
-    RedeliveryTracker earlierDeliveries = new RedeliveryTracker();
+    RedeliveryTracker earlierDeliveries =
+        new RedeliveryTracker(settings.invocation().handlerStores().isInbox());
     AttemptCounter attemptCounter = createAttemptCounter();
     HandlerCallHooks hooks =
         new HandlerCallHooks(

@@ -96,8 +96,8 @@ final class PollLoop {
             consumerGaps,
             heldMessages,
             components.machine(),
-            () ->
-                gapStore.filter(components.storeOutageDetector()::hasUnansweredProbe).isPresent());
+            () -> gapStore.filter(components.storeOutageDetector()::hasUnansweredProbe).isPresent(),
+            () -> drainer().mayRejoin());
     this.runnableMessages = new RunnableMessageCounter(components.limits()::maxRunningCalls);
     this.readAhead = new ReadAheadEstimator(components.limits(), clock.nanos());
     WrongLaneDetector wrongLaneDetector = new WrongLaneDetector(components.meters());

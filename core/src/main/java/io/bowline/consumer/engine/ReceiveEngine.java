@@ -13,6 +13,7 @@ import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.framework.TagFilteringConsumer;
 import io.bowline.consumer.engine.gap.GapReportingComponents;
+import io.bowline.consumer.engine.gap.ServerChanged;
 import io.bowline.consumer.engine.retrystore.RetryStoreCoordinator;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.consumer.engine.settings.GroupStartPosition;
@@ -278,8 +279,9 @@ public final class ReceiveEngine
       if (hasWorked(loop)) {
         rejoinAttempts = 0;
       }
-      // Lost commits are logged where they are found, which may be while the consumer closes.
-      if (!(broken instanceof CommitsLost) && shouldLog(broken)) {
+      // These two are logged where they are found, which may be while the consumer closes.
+      if (!(broken instanceof CommitsLost || broken instanceof ServerChanged)
+          && shouldLog(broken)) {
         LevelLog.log(
             log,
             broken instanceof Error ? Level.ERROR : Level.WARN,

@@ -122,10 +122,16 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
         heldMessages.listMessages().stream().anyMatch(InFlightMessage::isRunning), unsaved, full);
   }
 
+  /** Whether this member can leave its group and join again at once, without losing messages. */
+  boolean mayRejoin() {
+    return mayReturnMessages()
+        && subscriptionState.prefetching().map(Prefetching::mayRejoin).orElse(true);
+  }
+
   /**
-   * Whether this member may return its messages to the broker because a store is unreachable. Where
-   * the broker may limit deliveries, all must be in their first delivery. Otherwise they would pass
-   * from member to member if all members are cut off.
+   * Whether this member may return its messages to the broker because of a store. Where the broker
+   * may limit deliveries, all must be in their first delivery. Otherwise they would pass from
+   * member to member if all members are cut off.
    */
   private boolean mayReturnMessages() {
     return (subscriptionState.holdsLanesAlone() && !subscriptionState.isPrefetching())

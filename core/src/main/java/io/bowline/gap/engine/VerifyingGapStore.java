@@ -3,6 +3,7 @@ package io.bowline.gap.engine;
 
 import io.bowline.gap.GapStore;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -12,12 +13,34 @@ import org.jspecify.annotations.Nullable;
  */
 public interface VerifyingGapStore {
   /**
-   * Does what {@link GapStore#saveAll} does, and checks an earlier save in the same transaction.
+   * What a save checks besides its claims.
    *
-   * @param earlier null to check only the claims
-   * @throws CommitsLost if the database lacks that save or one of the claims. The states from which
-   *     a consumer finds the lost messages are then not overwritten
+   * @param earlier a save that the database must still have; null for none
+   * @param namesServer whether the result is to name the server
    */
-  Set<GapStore.GroupLane> verifyAndSaveAll(
-      @Nullable ConfirmedSave earlier, List<GapStore.Change> changes);
+  record Check(@Nullable ConfirmedSave earlier, boolean namesServer) {}
+
+  /**
+   * The result of a save.
+   *
+   * @param refusedLanes the lanes that other members have claimed
+   * @param server as by {@link #findServer}; null if it was not asked for, or is not known
+   */
+  record Result(Set<GapStore.GroupLane> refusedLanes, @Nullable String server) {}
+
+  /**
+   * Does what {@link GapStore#saveAll} does, and makes the check in the same transaction.
+   *
+   * @throws CommitsLost if the database lacks the earlier save or one of the claims. The states
+   *     from which a consumer finds the lost messages are then not overwritten
+   */
+  Result verifyAndSaveAll(Check check, List<GapStore.Change> changes);
+
+  /**
+   * A name for the server that writes a claimed lane now, which is another one after a failover.
+   * Empty if the database does not say.
+   */
+  default Optional<String> findServer(GapStore.GroupLane lane) {
+    return Optional.empty();
+  }
 }

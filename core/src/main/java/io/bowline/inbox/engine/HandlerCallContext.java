@@ -23,6 +23,8 @@ public final class HandlerCallContext {
 
     void recordDatabaseFailure(String description);
 
+    void recordPossibleLockWait();
+
     void warnOfSeparateTransaction(String outbox, boolean joinsManagedTransaction, String remedy);
 
     @Nullable Class<?> fatalClassOf(Throwable failure);
@@ -76,6 +78,17 @@ public final class HandlerCallContext {
     CallingConsumer consumer = CURRENT_CONSUMER.get();
     if (consumer != null) {
       consumer.recordDatabaseFailure(description);
+    }
+  }
+
+  /**
+   * Records that this call may have failed by waiting for another transaction. If the database
+   * failed before, that may be a commit which still hangs, so the failure is not known to be over.
+   */
+  public static void recordPossibleLockWait() {
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    if (consumer != null) {
+      consumer.recordPossibleLockWait();
     }
   }
 

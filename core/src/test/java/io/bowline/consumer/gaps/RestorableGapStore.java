@@ -8,7 +8,7 @@ import io.bowline.gap.engine.ConfirmedSave;
 import io.bowline.gap.engine.VerifyingGapStore;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A gap store whose lane 0, with the chain of {@link Numbers}, can go back in time. */
@@ -17,6 +17,11 @@ public final class RestorableGapStore implements GapStore, VerifyingGapStore {
 
   private InMemoryGapStore kept = new InMemoryGapStore();
   private long claimNumber;
+  private @Nullable String server;
+
+  synchronized void answerAs(String newServer) {
+    server = newServer;
+  }
 
   /** Goes back to this state, and loses so many claims. */
   public synchronized void restore(ChainState chain, int lostClaims) {
@@ -49,11 +54,16 @@ public final class RestorableGapStore implements GapStore, VerifyingGapStore {
   }
 
   @Override
-  public synchronized Set<GroupLane> verifyAndSaveAll(
-      @Nullable ConfirmedSave earlier, List<Change> changes) {
+  public synchronized Optional<String> findServer(GroupLane lane) {
+    return Optional.ofNullable(server);
+  }
+
+  @Override
+  public synchronized Result verifyAndSaveAll(Check check, List<Change> changes) {
+    ConfirmedSave earlier = check.earlier();
     if (earlier != null && !earlier.isContainedIn(Numbers.kept(kept))) {
       earlier.throwIfLost(claimNumber);
     }
-    return saveAll(changes);
+    return new Result(saveAll(changes), check.namesServer() ? server : null);
   }
 }

@@ -3,8 +3,10 @@ package io.bowline.consumer.gaps;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.engine.gap.ConfirmedSaveHistory;
+import io.bowline.consumer.engine.gap.GapMeters;
 import io.bowline.consumer.engine.gap.GapProgressSaver;
+import io.bowline.consumer.engine.gap.GapSettings;
+import io.bowline.consumer.engine.gap.LostCommitGuard;
 import io.bowline.consumer.engine.gap.RotatingLaneGapTracker;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
@@ -21,10 +23,12 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.retry.SteadyClock;
+import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LossFacts;
 import io.bowline.transport.ScriptedSubscription.Written;
 import io.bowline.transport.Subscription;
+import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -67,7 +71,15 @@ final class TurnsModel {
     final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
     final GapProgressSaver claims =
         new GapProgressSaver(
-            store, "orders", "billing", clock, () -> false, new ConfirmedSaveHistory());
+            store,
+            "orders",
+            "billing",
+            clock,
+            () -> false,
+            new LostCommitGuard(
+                new GapSettings("orders", "billing", null, store, false),
+                clock,
+                new GapMeters(new MeterSet(null), Tags.empty())));
     final GapDetector detector = new GapDetector("orders", "billing", GRACE, claims);
     final RotatingLaneGapTracker turns =
         new RotatingLaneGapTracker(new InTurns(), detector, claims, held);

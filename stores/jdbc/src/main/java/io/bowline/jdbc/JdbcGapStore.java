@@ -15,6 +15,7 @@ import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.ServerNameQuery;
 import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.move.engine.PlacementStore;
@@ -74,10 +75,8 @@ public final class JdbcGapStore
   private static final String SELECT_CLAIM_NUMBER =
       "select claim from " + LANE_TABLE + " where lane_key = ?";
   private static final String LOCK_LANE = SELECT_CLAIM_NUMBER + " for update";
-  private static final String LOCK_LANES =
-      "select lane_key, claim from "
-          + LANE_TABLE
-          + " where lane_key in (%s) order by lane_key for update";
+  private static final String FROM_LOCKED_LANES =
+      " from " + LANE_TABLE + " where lane_key in (%s) order by lane_key for update";
   private static final String INSERT_LANE_ROW =
       "insert into "
           + LANE_TABLE
@@ -106,6 +105,7 @@ public final class JdbcGapStore
 
   private final JdbcTransactionRunner transactions;
   private final PlacementStore placements;
+  private final ServerNameQuery serverName = new ServerNameQuery();
 
   private JdbcGapStore(DataSource database) {
     placements = new JdbcBrokerPlacementStore(database);
@@ -181,6 +181,7 @@ public final class JdbcGapStore
 
   private static long lockLaneAndIncrementClaim(Transaction transaction, GroupLane lane)
       throws SQLException {
+    transaction.requireDurableCommit(); // a claim that a crash loses would look like lost effects
     long number = transaction.queryLong(LOCK_LANE, laneKey(lane)) + 1;
     if (number == 1) {
       // If another transaction inserts the lane at the same time, this transaction is repeated.
@@ -303,7 +304,7 @@ public final class JdbcGapStore
 
   @Override
   public Set<GroupLane> saveAll(List<Change> changes) {
-    return saveInParts(changes, null, false);
+    return saveInParts(changes, null).refusedLanes();
   }
 
   /**
@@ -313,29 +314,77 @@ public final class JdbcGapStore
    */
   @Internal
   @Override
-  public Set<GroupLane> verifyAndSaveAll(@Nullable ConfirmedSave earlier, List<Change> changes) {
-    return saveInParts(changes, earlier, true);
+  public VerifyingGapStore.Result verifyAndSaveAll(
+      VerifyingGapStore.Check check, List<Change> changes) {
+    return serverName.runOrFallBack(
+        () -> saveInParts(changes, check),
+        () -> saveInParts(changes, new VerifyingGapStore.Check(check.earlier(), false)));
   }
 
-  private Set<GroupLane> saveInParts(
-      List<Change> changes, @Nullable ConfirmedSave earlier, boolean verifiesClaims) {
+  /**
+   * Names the server. The query takes a lock, so that no proxy sends it to a replica.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public Optional<String> findServer(GroupLane lane) {
+    return serverName.runOrFallBack(() -> lockLane(lane, true), () -> lockLane(lane, false));
+  }
+
+  private Optional<String> lockLane(GroupLane lane, boolean namesServer) {
+    return transactions.run(
+        "Asking which server has " + lane,
+        transaction ->
+            Optional.ofNullable(
+                lockLanes(transaction, List.of(laneKey(lane)), namesServer).server));
+  }
+
+  /** Saves the changes, and checks nothing if the check is null. */
+  private VerifyingGapStore.Result saveInParts(
+      List<Change> changes, VerifyingGapStore.@Nullable Check check) {
     Set<GroupLane> refused = new HashSet<>();
-    List<List<Change>> parts = SqlInClause.partition(changes, MAX_LANES_PER_SAVE);
-    for (int i = 0; i < parts.size(); i++) {
-      List<Change> some = parts.get(i);
-      ConfirmedSave toVerify = i == 0 ? earlier : null;
+    String server = null;
+    VerifyingGapStore.Check checkOfPart = check;
+    for (List<Change> some : SqlInClause.partition(changes, MAX_LANES_PER_SAVE)) {
       String what = "Saving " + some.get(0).claim().lane() + (some.size() > 1 ? " and others" : "");
-      refused.addAll(
-          transactions.run(
-              what,
-              transaction -> {
-                if (toVerify != null) {
-                  requireNotLost(transaction, toVerify);
-                }
-                return saveAndReturnRefusedLanes(transaction, some, verifiesClaims);
-              }));
+      VerifyingGapStore.Check now = checkOfPart;
+      VerifyingGapStore.Result part =
+          transactions.run(what, transaction -> savePart(transaction, some, now));
+      refused.addAll(part.refusedLanes());
+      server = server == null ? part.server() : server;
+      checkOfPart = check == null ? null : new VerifyingGapStore.Check(null, false);
     }
-    return refused;
+    return new VerifyingGapStore.Result(refused, server);
+  }
+
+  /** The claim numbers of locked lanes, and the server that has them if it was asked for. */
+  private static final class LockedLanes {
+    final Map<ByteBuffer, Long> claimNumbersByKey = new HashMap<>();
+    @Nullable String server;
+  }
+
+  private LockedLanes lockLanes(Transaction transaction, List<byte[]> keys, boolean namesServer)
+      throws SQLException {
+    LockedLanes locked = new LockedLanes();
+    Optional<String> column = namesServer ? serverName.column(transaction) : Optional.empty();
+    try {
+      SqlInClause.queryInParts(
+          transaction,
+          "select lane_key, claim" + column.map(", "::concat).orElse("") + FROM_LOCKED_LANES,
+          row -> {
+            locked.claimNumbersByKey.put(ByteBuffer.wrap(row.getBytes(1)), row.getLong(2));
+            locked.server = column.isPresent() ? row.getString(3) : null;
+            return true;
+          },
+          keys);
+    } catch (SQLException failure) {
+      if (column.isPresent()) {
+        serverName.throwIfRefused(transaction, failure);
+      }
+      throw failure;
+    }
+    return locked;
   }
 
   private static void requireNotLost(Transaction transaction, ConfirmedSave save)
@@ -348,24 +397,23 @@ public final class JdbcGapStore
     }
   }
 
-  /**
-   * Saves the changes of the lanes that the caller still owns, and returns the lanes that were
-   * taken over by another claim.
-   */
-  private static Set<GroupLane> saveAndReturnRefusedLanes(
-      Transaction transaction, List<Change> changes, boolean verifiesClaims) throws SQLException {
+  /** Saves the changes of the lanes that the caller still owns. */
+  private VerifyingGapStore.Result savePart(
+      Transaction transaction, List<Change> changes, VerifyingGapStore.@Nullable Check check)
+      throws SQLException {
+    transaction.requireDurableCommit(); // a save that a crash loses would look like lost effects
     List<byte[]> keys = changes.stream().map(change -> laneKey(change.claim().lane())).toList();
-    Map<ByteBuffer, Long> claims = new HashMap<>();
-    SqlInClause.queryInParts(
-            transaction, LOCK_LANES, row -> Map.entry(row.getBytes(1), row.getLong(2)), keys)
-        .forEach(row -> claims.put(ByteBuffer.wrap(row.getKey()), row.getValue()));
+    LockedLanes locked = lockLanes(transaction, keys, check != null && check.namesServer());
+    if (check != null && check.earlier() != null) {
+      requireNotLost(transaction, check.earlier()); // before a lock, a proxy may ask a replica
+    }
     Set<GroupLane> refused = new HashSet<>();
     List<List<?>> rows = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
       byte[] key = keys.get(i);
       Change change = changes.get(i);
-      long storedClaim = claims.getOrDefault(ByteBuffer.wrap(key), 0L);
-      if (verifiesClaims) {
+      long storedClaim = locked.claimNumbersByKey.getOrDefault(ByteBuffer.wrap(key), 0L);
+      if (check != null) {
         CommitsLost.throwIfClaimLost(change.claim(), storedClaim);
       }
       if (storedClaim != change.claim().number()) {
@@ -376,7 +424,7 @@ public final class JdbcGapStore
       rows.addAll(prepareGapIndexRows(transaction, change.claim().lane(), change.chains()));
     }
     upsertChains(transaction, rows);
-    return refused;
+    return new VerifyingGapStore.Result(refused, locked.server);
   }
 
   private static List<?> toChainRow(byte[] laneKey, ChainState chain) {

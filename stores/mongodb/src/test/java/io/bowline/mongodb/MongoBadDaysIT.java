@@ -12,6 +12,7 @@ import io.bowline.gap.ChainState;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.CommitsLost;
 import io.bowline.gap.engine.ConfirmedSave;
+import io.bowline.gap.engine.VerifyingGapStore.Check;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
@@ -93,7 +94,8 @@ final class MongoBadDaysIT {
     database.getCollection("bowline_gap_chain").deleteMany(new Document());
 
     assertThrows(
-        CommitsLost.class, () -> gaps.verifyAndSaveAll(new ConfirmedSave(claim, chain), changes));
+        CommitsLost.class,
+        () -> gaps.verifyAndSaveAll(new Check(new ConfirmedSave(claim, chain), false), changes));
   }
 
   @Test
@@ -101,13 +103,14 @@ final class MongoBadDaysIT {
     GapStore.GroupLane lane = new GapStore.GroupLane("orders", "billing", 0);
     List<GapStore.Change> replaced = List.of(new GapStore.Change(gaps.claim(lane), List.of()));
     List<GapStore.Change> latest = List.of(new GapStore.Change(gaps.claim(lane), List.of()));
-    assertEquals(Set.of(lane), gaps.verifyAndSaveAll(null, replaced));
+    assertEquals(
+        Set.of(lane), gaps.verifyAndSaveAll(new Check(null, false), replaced).refusedLanes());
 
     database
         .getCollection("bowline_gap_lane")
         .updateMany(new Document(), new Document("$set", new Document("claim", 1L)));
 
-    assertThrows(CommitsLost.class, () -> gaps.verifyAndSaveAll(null, latest));
+    assertThrows(CommitsLost.class, () -> gaps.verifyAndSaveAll(new Check(null, false), latest));
   }
 
   @Test

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * last save that made progress is still there, all earlier ones are too. Confined to the polling
  * thread. Pure.
  */
-public final class ConfirmedSaveHistory {
+final class ConfirmedSaveHistory {
   /** For how many chains of a lane the saved progress is remembered. */
   private static final int MAX_CHAINS_PER_LANE = 32;
 

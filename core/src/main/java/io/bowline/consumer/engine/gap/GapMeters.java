@@ -32,6 +32,7 @@ public final class GapMeters {
   private final Map<SequenceCheckResult, Counter> countersBySequenceResult =
       new EnumMap<>(SequenceCheckResult.class);
   private final Counter uncheckedNumbers;
+  private final Counter lostCommits;
   private final Counter garbledStamps;
   private final Counter mismatchedStamps;
 
@@ -54,6 +55,11 @@ public final class GapMeters {
       countersBySequenceResult.put(
           sight, meters.counter("bowline.consumer.numbers", what, tags.and("seen", seen)));
     }
+    lostCommits =
+        meters.counter(
+            "bowline.consumer.commits.lost",
+            "How often the database of the gap store was found to have lost commits",
+            tags);
     garbledStamps =
         meters.counter(
             "bowline.consumer.stamps.garbled", "Messages whose stamp cannot be read", tags);
@@ -94,6 +100,11 @@ public final class GapMeters {
     if (counter != null) {
       counter.increment();
     }
+  }
+
+  /** Counts one proof that the gap store's database has lost commits. */
+  void countLostCommits() {
+    lostCommits.increment();
   }
 
   /** A message with a stamp that cannot be read arrived. */

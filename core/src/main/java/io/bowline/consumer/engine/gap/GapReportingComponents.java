@@ -12,7 +12,7 @@ public final class GapReportingComponents {
   final OpenGapView view;
   final GapReporter reporter;
   final BrokerLossTracker losses;
-  final ConfirmedSaveHistory confirmedSaves = new ConfirmedSaveHistory();
+  final LostCommitGuard lostCommits;
   volatile boolean isSaveFailing;
 
   public GapReportingComponents(
@@ -23,6 +23,7 @@ public final class GapReportingComponents {
     view = new OpenGapView(clock);
     reporter = new GapReporter(settings.listener(), threads, meters, view);
     losses = new BrokerLossTracker(settings, reporter, view, clock);
+    lostCommits = new LostCommitGuard(settings, clock, meters);
     meters.registerGauges(view);
   }
 

@@ -47,6 +47,7 @@ public final class ConsumerHealthMonitor {
   private static final long LANE_LOSS_WINDOW_NANOS = Duration.ofMinutes(10).toNanos();
   private static final int MAX_REMEMBERED_LANE_LOSSES = 100;
   private static final int MAX_FAILURE_CHARS = 500;
+  private static final String INBOX_DATABASE = "its database";
 
   /**
    * How long a store's failure counts if its messages wait in the retry store. Another member may
@@ -192,7 +193,14 @@ public final class ConsumerHealthMonitor {
   private LastFailure toLastFailure(HandlerInvocation call, Throwable failure) {
     long now = nanoClock.getAsLong();
     if (call.databaseFailure != null && failure instanceof Postponed) {
-      return new LastFailure(call.databaseFailure, "its database", now);
+      return new LastFailure(call.databaseFailure, INBOX_DATABASE, now);
+    }
+    LastFailure before = lastFailure;
+    if (call.mayHaveWaitedForLock
+        && consecutiveFailures.get() > 0
+        && INBOX_DATABASE.equals(before.failedStoreName)) {
+      // A commit that hangs keeps its locks, so the wait does not show that the database works.
+      return new LastFailure(before.failureClassName, INBOX_DATABASE, now);
     }
     String store = failure instanceof Deferral deferral ? deferral.failedStoreName() : null;
     Throwable cause = store == null ? null : failure.getCause();

@@ -29,6 +29,9 @@ public final class HandlerInvocation {
   /** How the database of the handler's inbox or version guard has failed; null if it has not. */
   public @Nullable String databaseFailure;
 
+  /** Whether the inbox or version guard may have failed by waiting for another transaction. */
+  public boolean mayHaveWaitedForLock;
+
   /** Whether the user's code gets its messages one at a time, in one transaction. */
   public boolean sharesTransaction;
 

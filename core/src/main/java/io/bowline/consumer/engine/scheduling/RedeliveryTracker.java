@@ -24,6 +24,23 @@ public final class RedeliveryTracker {
   /** Whether no delivery has been remembered yet, which avoids all lookups until a lane is lost. */
   private volatile boolean empty = true;
 
+  private final boolean hasInbox;
+
+  /** A tracker for a consumer without an inbox. */
+  public RedeliveryTracker() {
+    this(false);
+  }
+
+  /**
+   * Creates a tracker.
+   *
+   * @param hasInbox if true, processed messages are not remembered. Only the inbox knows whether
+   *     their effects have survived a failover of the database
+   */
+  public RedeliveryTracker(boolean hasInbox) {
+    this.hasInbox = hasInbox;
+  }
+
   private static final class RecentEntryMap<V> extends LinkedHashMap<String, V> {
     private static final long serialVersionUID = 1;
 
@@ -35,8 +52,10 @@ public final class RedeliveryTracker {
 
   /** Remembers that a message was processed and not acknowledged. */
   public synchronized void rememberHandled(Delivery delivery) {
-    handledMessageFingerprints.add(fingerprintOf(delivery));
-    empty = false;
+    if (!hasInbox) {
+      handledMessageFingerprints.add(fingerprintOf(delivery));
+      empty = false;
+    }
   }
 
   /** Remembers that the lane of a message was lost before its handler was called. */

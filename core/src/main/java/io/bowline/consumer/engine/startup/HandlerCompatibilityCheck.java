@@ -316,6 +316,11 @@ public final class HandlerCompatibilityCheck {
       }
 
       @Override
+      public void recordPossibleLockWait() {
+        call.mayHaveWaitedForLock = true;
+      }
+
+      @Override
       public void warnOfSeparateTransaction(
           String outbox, boolean joinsManagedTransaction, String remedy) {
         if (handlerDatabase != null

@@ -10,6 +10,9 @@ import io.bowline.consumer.gaps.RestorableGapStore;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.engine.CommitsLost;
 import io.bowline.machine.Machine;
+import io.bowline.telemetry.engine.MeterSet;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,14 +21,14 @@ import org.junit.jupiter.api.Test;
 /** Each way to save checks the save before it, and leaves the evidence of a loss in the store. */
 class GapProgressSaverTest {
   private final RestorableGapStore store = new RestorableGapStore();
-  private final GapProgressSaver saver =
-      new GapProgressSaver(
-          store,
-          "orders",
-          "billing",
+  private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  private final LostCommitGuard guard =
+      new LostCommitGuard(
+          new GapSettings("orders", "billing", null, store, false),
           Machine.REAL.clock(),
-          () -> false,
-          new ConfirmedSaveHistory());
+          new GapMeters(new MeterSet(meters), Tags.empty()));
+  private final GapProgressSaver saver =
+      new GapProgressSaver(store, "orders", "billing", Machine.REAL.clock(), () -> false, guard);
 
   private static ChainState finishedUpTo(long number) {
     ChainState.Extent extent = new ChainState.Extent(1, number, true);
@@ -38,12 +41,18 @@ class GapProgressSaverTest {
     var unused = saver.claimLane(0);
     saver.addUnsavedStates(Map.of(0, List.of(finishedUpTo(5))));
     assertTrue(saver.trySaveAllLanes());
+    assertEquals(0, countedLosses());
     store.restore(finishedUpTo(2), 0);
     saver.addUnsavedStates(Map.of(0, List.of(finishedUpTo(6))));
   }
 
+  private double countedLosses() {
+    return meters.get("bowline.consumer.commits.lost").counter().count();
+  }
+
   private void assertLossIsNoticed() {
-    assertThrows(CommitsLost.class, saver::throwIfCommitsLost);
+    assertThrows(CommitsLost.class, guard::throwIfMustRejoin);
+    assertEquals(1, countedLosses());
     assertEquals(Map.of(0, List.of(finishedUpTo(2))), store.read("orders", "billing"));
   }
 

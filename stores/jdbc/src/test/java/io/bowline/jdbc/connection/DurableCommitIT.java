@@ -4,6 +4,9 @@ package io.bowline.jdbc.connection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.gap.ChainState;
+import io.bowline.gap.GapStore.GroupLane;
+import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
@@ -73,6 +76,26 @@ final class DurableCommitIT {
           connection -> writer.schedule(connection, Message.to("beans").key("a"), Instant.EPOCH));
       assertEquals(1, outbox.releaseDue());
     }
+  }
+
+  /** A consumer would take a claim or a save that a crash has lost for lost effects. */
+  @Test
+  void aGapStoreWaitsForTheDisk() throws Exception {
+    UrlDataSource own = (UrlDataSource) TestDatabases.POSTGRESQL.empty();
+    JdbcSchema.of(own).create();
+    for (String table : List.of("bowline_gap_lane", "bowline_gap_chain")) {
+      new JdbcTemplate(own)
+          .execute(
+              "alter table " + table + " add check (current_setting('synchronous_commit') = 'on')");
+    }
+    JdbcGapStore store =
+        JdbcGapStore.in(new UrlDataSource(own.url() + "&options=-c%20synchronous_commit%3Doff"));
+    ChainState.Extent extent = new ChainState.Extent(1, 5, true);
+    ChainState chain =
+        new ChainState(
+            "shop", 1, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
+
+    assertTrue(store.save(store.claim(new GroupLane("orders", "billing", 0)), List.of(chain)));
   }
 
   /** The message is acknowledged after this commit, so a crash would lose its effect. */

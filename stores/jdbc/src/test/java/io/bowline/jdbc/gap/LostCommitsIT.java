@@ -2,6 +2,7 @@
 package io.bowline.jdbc.gap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
@@ -15,6 +16,7 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore.Change;
 import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.gap.engine.ConfirmedSave;
+import io.bowline.gap.engine.VerifyingGapStore.Check;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
@@ -31,8 +33,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import javax.sql.DataSource;
@@ -52,7 +54,7 @@ final class LostCommitsIT {
   private final Warnings saverWarnings = new Warnings(GapProgressSaver.class);
   private final Warnings engineWarnings = new Warnings(ReceiveEngine.class);
   private final AtomicBoolean dropsAnswerOfNextSave = new AtomicBoolean();
-  private final AtomicInteger statements = new AtomicInteger();
+  private final List<String> statements = new CopyOnWriteArrayList<>();
   private DataSource database;
   private JdbcGapStore store;
   private ReliableConsumer consumer;
@@ -80,7 +82,7 @@ final class LostCommitsIT {
                 });
   }
 
-  /** Counts statements, and can fail the commit of a save after it has succeeded. */
+  /** Records statements, and can fail the commit of a save after it has succeeded. */
   private DataSource observed() {
     ClassLoader loader = getClass().getClassLoader();
     return (DataSource)
@@ -104,7 +106,7 @@ final class LostCommitsIT {
                       throw failure.getCause();
                     }
                     if (method.getName().equals("prepareStatement")) {
-                      statements.incrementAndGet();
+                      statements.add(values[0].toString());
                       saves.compareAndSet(false, values[0].toString().contains("lane_key in"));
                     } else if (method.getName().equals("commit")
                         && saves.get()
@@ -307,8 +309,9 @@ final class LostCommitsIT {
     assertEquals(0, warningsOfLostCommits());
   }
 
+  /** A proxy may send the reads before a transaction's first lock to a replica that is behind. */
   @Test
-  void verifyingTakesOneStatementHoweverManyLanesAreSaved() throws SQLException {
+  void verifyingTakesOneStatementAfterTheLockHoweverManyLanesAreSaved() throws SQLException {
     open(TestDatabases.H2);
     JdbcGapStore counted = JdbcGapStore.in(observed());
     ChainState.Extent extent = new ChainState.Extent(1, 5, true);
@@ -321,11 +324,28 @@ final class LostCommitsIT {
             .map(claim -> new Change(claim, List.of(chain)))
             .toList();
 
-    statements.set(0);
+    statements.clear();
     counted.saveAll(changes);
-    int unverified = statements.getAndSet(0);
-    counted.verifyAndSaveAll(new ConfirmedSave(changes.get(599).claim(), chain), changes);
+    int unverified = statements.size();
+    statements.clear();
+    ConfirmedSave earlier = new ConfirmedSave(changes.get(599).claim(), chain);
+    counted.verifyAndSaveAll(new Check(earlier, true), changes);
 
-    assertEquals(unverified + 1, statements.get());
+    assertEquals(unverified + 1, statements.size());
+    assertTrue(statements.get(0).endsWith("for update"), statements.get(0));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+  void namingTheServerTakesNoStatement(TestDatabases kind) throws SQLException {
+    open(kind);
+    JdbcGapStore counted = JdbcGapStore.in(observed());
+    List<Change> changes =
+        List.of(new Change(counted.claim(new GroupLane("orders", group, 0)), List.of()));
+    statements.clear();
+
+    assertNotNull(counted.verifyAndSaveAll(new Check(null, true), changes).server());
+
+    assertEquals(1, statements.size(), statements::toString);
   }
 }

@@ -24,7 +24,10 @@ import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.memory.InMemoryKeySequences;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.LocalPostgres;
 import io.bowline.transport.TopicSpec;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -37,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /** A consumer's database answers, but refuses to write. The gauge of the page must show that. */
 @SuppressWarnings("NullAway.Init") // each test chooses its database first
@@ -54,6 +58,10 @@ final class UnwritableDatabaseIT {
 
   private ConsumerBuilder prepare() throws SQLException {
     database = kind.empty();
+    return prepareTablesAndTopic();
+  }
+
+  private ConsumerBuilder prepareTablesAndTopic() {
     JdbcSchema.of(database).create();
     bowline.admin().ensure(TopicSpec.of("orders").lanes(1).groups("billing"));
     Duration pause = Duration.ofMillis(50);
@@ -225,6 +233,62 @@ final class UnwritableDatabaseIT {
         consumer::health);
     assertFalse(pages());
     assertRecovers(1);
+  }
+
+  private long endedCalls() {
+    return meters.find("bowline.consumer.calls").timers().stream().mapToLong(Timer::count).sum();
+  }
+
+  /** Each later attempt only waits for the lock of the commit that hangs. */
+  @Test
+  void aCommitThatHangsPagesUntilItEnds() throws SQLException {
+    try (BrokerServer server = LocalPostgres.startNew("synchronous_commit=on")) {
+      database = TestDatabases.source(server);
+      JdbcInbox inbox =
+          JdbcInbox.in(database, "billing").timeout(Duration.ofSeconds(5)).purgeByHand().open();
+      consumer = prepareTablesAndTopic().start(inbox.handler(counting));
+      requireStandby("gone");
+
+      send();
+
+      Patience.until("a second call has begun and ended", () -> endedCalls() >= 2);
+      assertTrue(pages(), () -> consumer.health().toString());
+      assertTrue(consumer.health().reason().contains("its database"), consumer.health().reason());
+      requireStandby("");
+      Patience.until(
+          "it has recovered",
+          () -> broker.unaccepted("orders", "billing") == 0 && !pages(),
+          consumer::health);
+      assertEquals(1, calls.get());
+      consumer.close();
+    }
+  }
+
+  private void requireStandby(String name) throws SQLException {
+    run("alter system set synchronous_standby_names = '" + name + "'");
+    run("select pg_reload_conf()");
+    JdbcTemplate server = new JdbcTemplate(database);
+    Patience.until(
+        "the server has the setting",
+        () -> name.equals(server.queryForObject("show synchronous_standby_names", String.class)));
+  }
+
+  @Test
+  void aHandlerThatPostponesAfterAnOutageEndsThePage() throws SQLException {
+    consumer =
+        prepare()
+            .start(
+                inbox(
+                    (message, connection) -> {
+                      throw new Postponed("The tax service is away");
+                    }));
+    refuseInserts("bowline_inbox", "53100", 0);
+    send();
+    Patience.until("it pages", this::pages, consumer::health);
+
+    acceptInserts();
+
+    Patience.until("the database is not blamed", () -> !pages(), consumer::health);
   }
 
   @Test

@@ -165,12 +165,24 @@ public final class RabbitSubscription
   public boolean mayStayAway() {
     Connection connection = consumingConnection.awaitOpen(Duration.ZERO).orElse(null);
     return connection != null
-        && target.queues().stream()
-            .allMatch(
-                queue ->
-                    queue.keepsMessagesWithoutConsumers(ConsumeChannel.serverVersion(connection)))
+        && queuesKeepReturnedMessages(connection)
         && GroupMemberCounter.hasSeveralConsumers(
             connection, oneConsumerPerLane ? target.membersQueue() : target.queue(0));
+  }
+
+  @Override
+  public boolean mayRejoin() {
+    // Without a connection, the broker has taken the messages back already.
+    return consumingConnection
+        .awaitOpen(Duration.ZERO)
+        .map(this::queuesKeepReturnedMessages)
+        .orElse(true);
+  }
+
+  private boolean queuesKeepReturnedMessages(Connection connection) {
+    return target.queues().stream()
+        .allMatch(
+            queue -> queue.keepsMessagesWithoutConsumers(ConsumeChannel.serverVersion(connection)));
   }
 
   private void joinAndOpenChannels(Connection connection) throws IOException {

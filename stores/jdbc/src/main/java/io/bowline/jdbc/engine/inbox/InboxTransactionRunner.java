@@ -231,6 +231,10 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         conflicts.recordSuccess(messages, attempt - 1, System.nanoTime());
         return;
       }
+      if (failure.phase == TransactionPhase.COMMIT
+          && failure.kind == DatabaseFailureKind.CONNECTION_BROKEN) {
+        reportToConsumer(failure); // if the commit hangs, the next attempt only sees its locks
+      }
       if (failure.handlerTimedOut && failure.kind == DatabaseFailureKind.CONNECTION_BROKEN) {
         failTimedOutCallUnlessRecorded(task, failure, attempt);
         return;
@@ -341,6 +345,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
             && (checkFailure.kind == DatabaseFailureKind.CONFLICT
                 || checkFailure.thrown instanceof SQLTimeoutException);
     if (checkFailure.phase == TransactionPhase.HANDLER || recordStillLocked) {
+      HandlerCallContext.recordPossibleLockWait();
       throw timeoutError;
     }
     throw reportAndCreatePostponed(checkFailure, attempt + 1);
@@ -348,16 +353,16 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
 
   /** Reports to the consumer why a transaction of its own could not record a message. */
   public void reportRecordingFailure(Throwable thrown) {
-    reportUnlessContention(
+    reportToConsumer(
         classifyFailure(
             TransactionPhase.BEFORE_HANDLER, thrown, transactions.cachedDatabaseInfo()));
   }
 
   /**
-   * Reports a failure of the database to the consumer. A conflict or a wait for a lock is none: it
-   * concerns one row, and an operator must look for the other transaction.
+   * Reports a failure of the database to the consumer. A conflict or a wait for a lock is reported
+   * as such: it concerns one row, and an operator must look for the other transaction.
    */
-  private static void reportUnlessContention(AttemptFailure failure) {
+  private static void reportToConsumer(AttemptFailure failure) {
     SQLException cause =
         failure.observedFailure != null
             ? failure.observedFailure
@@ -366,9 +371,9 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         failure.kind == DatabaseFailureKind.OTHER
             && cause != null
             && LockWaitTimeout.isCancelledStatement(cause);
-    if (failure.kind != DatabaseFailureKind.CONFLICT
-        && !waitedForLock
-        && !(failure.thrown instanceof Postponed)) {
+    if (failure.kind == DatabaseFailureKind.CONFLICT || waitedForLock) {
+      HandlerCallContext.recordPossibleLockWait();
+    } else if (!(failure.thrown instanceof Postponed)) {
       HandlerCallContext.recordDatabaseFailure(
           cause == null
               ? failure.thrown.getClass().getName()
@@ -377,7 +382,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   }
 
   private Postponed reportAndCreatePostponed(AttemptFailure failure, int attempt) {
-    reportUnlessContention(failure);
+    reportToConsumer(failure);
     String problem =
         switch (failure.phase) {
           case CONNECT -> "the data source returned no connection";
@@ -478,11 +483,11 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   }
 
   /** Records the messages. That waits for another transaction that has recorded one of them. */
-  private static List<Received> recordMessages(Transaction transaction, ProcessingTask task)
+  private List<Received> recordMessages(Transaction transaction, ProcessingTask task)
       throws SQLException {
     long startNanos = System.nanoTime();
     try {
-      transaction.requireDurableCommit(); // the message is acknowledged after this commit
+      transaction.applyHandlerSettings(timeouts);
       List<Received> newMessages =
           task.messageRecorder.recordAndReturnNewMessages(transaction, task.messages);
       // Recording the messages may have needed no statement.

@@ -106,6 +106,11 @@ public abstract class Dialect {
   /** An expression for the current time: milliseconds since 1970, in any time zone. */
   public abstract String nowMillisSql();
 
+  /** An expression whose value differs between a primary and its replicas; empty if none does. */
+  Optional<String> serverNameSql() {
+    return Optional.empty();
+  }
+
   /** An expression for the current time in a timestamp column, whatever zone the session has. */
   public String nowTimestampSql() {
     return "current_timestamp(6)";
@@ -390,6 +395,15 @@ public abstract class Dialect {
    */
   Optional<SetupStatement> durableCommitStatement() {
     return Optional.empty();
+  }
+
+  /**
+   * The settings of a transaction in which a handler runs, which include a durable commit.
+   *
+   * @param networkTimeout after how long the client closes a silent connection
+   */
+  Optional<SetupStatement> handlerSettingsStatement(Duration networkTimeout) {
+    return durableCommitStatement();
   }
 
   /**

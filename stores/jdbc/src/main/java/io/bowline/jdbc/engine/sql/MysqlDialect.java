@@ -358,6 +358,11 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
+  Optional<String> serverNameSql() {
+    return Optional.of("@@server_id");
+  }
+
+  @Override
   public String nowMillisSql() {
     return "timestampdiff(microsecond, '1970-01-01', utc_timestamp(3)) div 1000";
   }

@@ -302,6 +302,12 @@ public final class PostgresqlDialect extends Dialect {
     return found;
   }
 
+  /** A replica shares every id with its primary, so only the time of its start differs. */
+  @Override
+  Optional<String> serverNameSql() {
+    return Optional.of("cast(extract(epoch from pg_postmaster_start_time()) as text)");
+  }
+
   @Override
   public String nowMillisSql() {
     return toMillisSql("clock_timestamp()");
@@ -481,6 +487,21 @@ public final class PostgresqlDialect extends Dialect {
   @Override
   Optional<SetupStatement> durableCommitStatement() {
     return Optional.of(ENABLE_SYNCHRONOUS_COMMIT);
+  }
+
+  /**
+   * Also ends a wait for a lock a second after the client has given up, unless the user has set a
+   * limit. The server does not notice a closed connection while it waits, so each attempt would
+   * leave a session behind until the lock is free.
+   */
+  @Override
+  Optional<SetupStatement> handlerSettingsStatement(Duration networkTimeout) {
+    long millis = Math.min(Integer.MAX_VALUE, networkTimeout.plusSeconds(1).toMillis());
+    return ENABLE_SYNCHRONOUS_COMMIT.mergedWith(
+        SetupStatement.select(
+            "case when current_setting('lock_timeout') = '0' then set_config('lock_timeout', '"
+                + millis
+                + "', true) end"));
   }
 
   @Override

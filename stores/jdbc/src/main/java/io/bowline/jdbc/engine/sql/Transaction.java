@@ -404,6 +404,17 @@ public final class Transaction {
   }
 
   /**
+   * Prepares this transaction for a handler. Its commit waits for the disk, since the message is
+   * acknowledged after it, and its session does not outlive a client that has given up.
+   */
+  public void applyHandlerSettings(TransactionTimeouts timeouts) throws SQLException {
+    Optional<SetupStatement> set = dialect.handlerSettingsStatement(timeouts.networkTimeout());
+    if (set.isPresent()) {
+      applyOrDeferSetting(set.get());
+    }
+  }
+
+  /**
    * Sets a flag that shows later that this transaction is still open. The flag is set with the next
    * statement, if the database has one that ends with the transaction and that the driver knows
    * without asking. The result is {@link Dialect.TransactionAliveFlag#evidence}.

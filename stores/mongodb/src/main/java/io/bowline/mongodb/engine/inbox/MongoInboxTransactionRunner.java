@@ -105,6 +105,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
         if (lost && attempt.isWritingInboxRecords) {
           // Another member is processing the message. If that member was killed, its
           // transaction stays open for a minute.
+          HandlerCallContext.recordPossibleLockWait();
           throw toPostponed(failure);
         }
         // A conflict fails at once instead of waiting, so only time limits its repetitions.

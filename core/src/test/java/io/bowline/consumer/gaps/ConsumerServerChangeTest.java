@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.gaps;
+
+import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.bowline.LoggedLines;
+import io.bowline.consumer.ConsumerFixture;
+import io.bowline.consumer.FakeDatabase;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.engine.gap.GapProgressSaver;
+import io.bowline.gap.ChainState;
+import io.bowline.message.Received;
+import io.bowline.transport.Await;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Prefetching;
+import io.bowline.transport.ScriptedSubscription;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+/** Another server answers for the database of a running member's gap store. */
+@Isolated("reads the log")
+class ConsumerServerChangeTest {
+  private final Logger logger = (Logger) LoggerFactory.getLogger(GapProgressSaver.class);
+  private final ConsumerFixture fixture = new ConsumerFixture();
+  private final RestorableGapStore store = new RestorableGapStore();
+  private final LoggedLines log = new LoggedLines(GapProgressSaver.class.getName());
+  private final List<String> askedOfInbox = new CopyOnWriteArrayList<>();
+  private final Semaphore slowCallMayEnd = new Semaphore(0);
+  private @Nullable ReliableConsumer consumer;
+
+  ConsumerServerChangeTest() {
+    logger.setLevel(Level.INFO);
+    store.answerAs("primary");
+    fixture.builder.gapStore(store);
+  }
+
+  @AfterEach
+  void close() {
+    slowCallMayEnd.release(100);
+    if (consumer != null) {
+      consumer.close();
+    }
+    fixture.close();
+    log.close();
+    logger.setLevel(null);
+  }
+
+  private void handle(Received message) throws InterruptedException {
+    askedOfInbox.add(message.text());
+    if (message.text().equals("slow")) {
+      slowCallMayEnd.acquire();
+    }
+  }
+
+  private ScriptedSubscription startWithInbox() throws InterruptedException {
+    consumer = fixture.builder.start(new FakeDatabase().inbox(this::handle));
+    return fixture.broker.nextSubscription();
+  }
+
+  private void failOverBetweenTwoMessages(ScriptedSubscription member) {
+    Numbers.deliver(member, 1);
+    awaitAccepted(member, "1");
+    store.answerAs("replica");
+    Numbers.deliver(member, 2);
+    Await.until("it is decided", () -> member.isClosed() || member.accepted().size() == 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMemberWithAnInboxJoinsAgainOnceBeforeItAcknowledges(boolean claimsForEachBatch)
+      throws InterruptedException {
+    if (claimsForEachBatch) {
+      fixture.broker.shareLanesInTurns();
+    }
+    ScriptedSubscription before = startWithInbox();
+
+    failOverBetweenTwoMessages(before);
+
+    assertEquals(List.of("1"), before.accepted());
+    ScriptedSubscription after = fixture.broker.nextSubscription();
+    Numbers.deliver(after, 2, 3);
+    awaitAccepted(after, "2", "3");
+    assertEquals(List.of("1", "2", "2", "3"), askedOfInbox);
+    assertEquals(1, log.with("The consumer joins its group again, so that").size());
+    assertEquals(List.of(), log.with("has lost commits"));
+  }
+
+  @Test
+  void aFailoverBeforeTheFirstSaveIsNoticedToo() throws InterruptedException {
+    ScriptedSubscription member = startWithInbox();
+    ConsumerFixture.turns(member, 2);
+    store.answerAs("replica");
+
+    Numbers.deliver(member, 1);
+
+    Await.until("it is decided", () -> member.isClosed() || member.accepted().size() == 1);
+    assertEquals(List.of(), member.accepted());
+  }
+
+  @Test
+  void aMemberWithoutAnInboxRepeatsNothing() throws InterruptedException {
+    ScriptedSubscription member = fixture.start();
+
+    failOverBetweenTwoMessages(member);
+
+    assertEquals(List.of("1", "2"), member.accepted());
+    assertEquals(List.of(), log.with("failed over"));
+  }
+
+  @Test
+  void aNewServerDoesNotHideTheProofOfALoss() throws InterruptedException {
+    ScriptedSubscription member = startWithInbox();
+    Numbers.deliver(member, 1);
+    awaitAccepted(member, "1");
+    ChainState backup = Numbers.kept(store);
+    Numbers.deliver(member, 2);
+    awaitAccepted(member, "1", "2");
+    store.restore(backup, 0);
+    store.answerAs("replica");
+
+    Numbers.deliver(member, 3);
+
+    Await.until("it has left", member::isClosed);
+    assertEquals(1, log.with("has lost commits").size());
+    assertEquals(List.of(), log.with("has restarted or failed over"));
+  }
+
+  @Test
+  void aMemberThatMayNotReturnItsMessagesWarnsAndStays() throws InterruptedException {
+    fixture.broker.prefetching(
+        new Prefetching() {
+          @Override
+          public void reportDemand(boolean hasIdleHandlers, Set<Integer> starvedLanes) {}
+
+          @Override
+          public List<Delivery> takePrefetched(int max) {
+            return List.of();
+          }
+        });
+    ScriptedSubscription member = startWithInbox();
+
+    failOverBetweenTwoMessages(member);
+    Numbers.deliver(member, 3);
+
+    awaitAccepted(member, "1", "2", "3");
+    assertFalse(member.isClosed());
+    assertEquals(1, log.with("their effects may be gone").size());
+  }
+
+  /** The commit of that call may be among those that a failover has lost. */
+  @Test
+  void theInboxIsAskedAboutAMessageThatWasProcessedAfterItsLaneWasLost()
+      throws InterruptedException {
+    fixture.builder.concurrency(1);
+    ScriptedSubscription member = startWithInbox();
+    member.deliver("k", "slow");
+    Await.until("it runs", () -> askedOfInbox.size() == 1);
+    member.inPoll(() -> member.listener().lost(Set.of(0))).join();
+    member.inPoll(() -> member.listener().assigned(Set.of(0))).join();
+    member.ours(delivery -> delivery.attempt() == 2);
+    slowCallMayEnd.release(2);
+
+    member.redeliver("k", "slow", 0);
+
+    awaitAccepted(member, "slow");
+    assertEquals(List.of("slow", "slow"), askedOfInbox);
+  }
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.failover;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.Bowline;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.gap.GapStore.Change;
+import io.bowline.gap.GapStore.GroupLane;
+import io.bowline.gap.engine.VerifyingGapStore.Check;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.UrlDataSource;
+import io.bowline.message.Message;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.LocalMariaDb;
+import io.bowline.testkit.servers.LocalPostgres;
+import io.bowline.testkit.servers.LocalPostgresReplica;
+import io.bowline.transport.TopicSpec;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.net.URI;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** A gap store names its server, so that a consumer notices a failover that lost very little. */
+final class ServerChangeIT {
+  private static final GroupLane LANE = new GroupLane("orders", "billing", 0);
+  private static final Check NAMING = new Check(null, true);
+
+  /** The replica has the gap store's last save, and lacks only the commit of one handler. */
+  @Test
+  void anEffectThatAShortFailoverLosesIsRepeated() {
+    InMemoryBroker broker = InMemoryBroker.named("short-" + UUID.randomUUID());
+    SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    try (BrokerServer primary = LocalPostgres.startNew();
+        LocalPostgresReplica replica = LocalPostgresReplica.startNew(primary)) {
+      DataSource database =
+          new UrlDataSource(
+              "jdbc:postgresql://%s,%s/postgres?user=postgres&targetServerType=primary&hostRecheckSeconds=0"
+                  .formatted(hostOf(primary), hostOf(replica.server())));
+      JdbcTemplate tables = new JdbcTemplate(database);
+      JdbcSchema.of(database).create();
+      tables.execute("create table invoices (name text)");
+      AtomicBoolean hasFailedOver = new AtomicBoolean();
+      try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open();
+          Bowline bowline = Bowline.at(broker.address()).metrics(meters).connect()) {
+        bowline.admin().ensure(TopicSpec.of("orders").lanes(1).groups("billing"));
+        ReliableConsumer consumer =
+            bowline
+                .consumer("orders", "billing")
+                .gapStore(JdbcGapStore.in(database))
+                .intercept(
+                    call -> {
+                      boolean fails =
+                          call.messages().get(0).text().equals("lost")
+                              && !hasFailedOver.getAndSet(true);
+                      if (fails) {
+                        awaitReplication(tables, replica);
+                        replica.replication().freeze();
+                      }
+                      call.proceed();
+                      if (fails) {
+                        primary.kill();
+                        replica.replication().cutAll();
+                        replica.promote();
+                      }
+                    })
+                .start(
+                    inbox.handler(
+                        (message, connection) -> {
+                          try (Statement insert = connection.createStatement()) {
+                            insert.execute(
+                                "insert into invoices values ('" + message.text() + "')");
+                          }
+                        }));
+        ReliableProducer producer = bowline.producer("shop").open();
+
+        for (String text : List.of("before", "lost", "next")) {
+          producer.send(Message.to("orders").key("anna").text(text)).join();
+          Patience.until(
+              text + " is acknowledged",
+              () -> broker.unaccepted("orders", "billing") == 0,
+              consumer::health);
+        }
+
+        assertEquals(
+            List.of("before", "lost", "next"),
+            tables.queryForList("select name from invoices order by name", String.class));
+        assertEquals(0, meters.get("bowline.consumer.commits.lost").counter().count());
+      }
+    }
+  }
+
+  private static String hostOf(BrokerServer server) {
+    return URI.create(server.address().substring("jdbc:".length())).getAuthority();
+  }
+
+  private static void awaitReplication(JdbcTemplate primary, LocalPostgresReplica replica) {
+    String written = primary.queryForObject("select pg_current_wal_lsn()", String.class);
+    JdbcTemplate standby = new JdbcTemplate(TestDatabases.source(replica.server()));
+    String hasAll = "select pg_last_wal_replay_lsn() >= '" + written + "'";
+    Patience.until(
+        "it is replicated",
+        () -> Boolean.TRUE.equals(standby.queryForObject(hasAll, Boolean.class)));
+  }
+
+  @Test
+  void mariaDbIsNamedByItsServerId() {
+    try (BrokerServer server = LocalMariaDb.startNew()) {
+      DataSource database = TestDatabases.source(server);
+      JdbcSchema.of(database).create();
+      JdbcGapStore store = JdbcGapStore.in(database);
+      List<Change> changes = List.of(new Change(store.claim(LANE), List.of()));
+      String first = store.findServer(LANE).orElseThrow();
+      assertEquals(first, store.verifyAndSaveAll(NAMING, changes).server());
+
+      new JdbcTemplate(database).execute("set global server_id = 77");
+
+      assertNotEquals("77", first);
+      assertEquals("77", store.verifyAndSaveAll(NAMING, changes).server());
+    }
+  }
+
+  @Test
+  void aLoginThatMayNotAskStillSavesAndOneWithoutItsTablesAsksAgain() {
+    String name = "own_" + UUID.randomUUID().toString().replace('-', '_');
+    BrokerServer server = TestDatabases.POSTGRESQL.server();
+    new JdbcTemplate(TestDatabases.source(server)).execute("create database " + name);
+    String address = server.address().replaceFirst("(//[^/]+/)[^?]*", "$1" + name);
+    JdbcSchema.of(new UrlDataSource(address)).create();
+    JdbcTemplate owner = new JdbcTemplate(new UrlDataSource(address));
+    owner.execute("create role " + name);
+    owner.execute("grant all on all tables in schema public to " + name);
+    DataSource limited = new UrlDataSource(address + "&options=-c%20role%3D" + name);
+    JdbcGapStore running = JdbcGapStore.in(limited);
+    List<Change> changes = List.of(new Change(running.claim(LANE), List.of()));
+
+    owner.execute("revoke all on bowline_gap_lane from " + name);
+    assertThrows(JdbcStoreException.class, () -> running.verifyAndSaveAll(NAMING, changes));
+    owner.execute("grant all on bowline_gap_lane to " + name);
+    assertTrue(running.findServer(LANE).isPresent());
+
+    owner.execute("revoke execute on function pg_postmaster_start_time from public");
+    assertNull(running.verifyAndSaveAll(NAMING, changes).server());
+    assertEquals(Optional.empty(), JdbcGapStore.in(limited).findServer(LANE));
+  }
+}
