@@ -77,6 +77,8 @@ module io.bowline.core {
       io.bowline.testkit.memory;
   exports io.bowline.replay.engine to
       io.bowline.cli;
+  exports io.bowline.report.engine to
+      io.bowline.cli;
   exports io.bowline.move.engine to
       io.bowline.cli,
       io.bowline.jdbc,

@@ -14,6 +14,8 @@ module io.bowline.jdbc {
       io.bowline.spring;
   exports io.bowline.jdbc.engine.jta to
       io.bowline.spring;
+  exports io.bowline.jdbc.engine.reconcile to
+      io.bowline.cli;
   exports io.bowline.jdbc.engine.sql to
       io.bowline.spring;
   exports io.bowline.jdbc.engine.tables to

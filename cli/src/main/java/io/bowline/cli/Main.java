@@ -23,6 +23,7 @@ import io.bowline.cli.outbox.OutboxShowCommand;
 import io.bowline.cli.outbox.ScheduledChangeCommand;
 import io.bowline.cli.outbox.ScheduledListCommand;
 import io.bowline.cli.prove.ProveCommand;
+import io.bowline.cli.reconcile.ReconcileCommand;
 import io.bowline.cli.retries.RetriesEditCommand;
 import io.bowline.cli.retries.RetriesListCommand;
 import io.bowline.cli.retries.RetriesRetryCommand;
@@ -69,7 +70,7 @@ import picocli.CommandLine.Spec;
       "Further transports and JDBC drivers: name their jars in BOWLINE_CLASSPATH.",
       "",
       "Exit status: 0 correct, 1 problems found, 2 wrong arguments, 3 broker or store not reached,",
-      "             4 proof inconclusive.",
+      "             4 inconclusive.",
       "",
       "Example:       bowline audit kafka://localhost:9092 beans.deduct",
       "Help:          bowline help COMMAND"
@@ -125,6 +126,7 @@ public final class Main implements Runnable {
             .addSubcommand(new BacklogCommand(terminal))
             .addSubcommand(new FindCommand(terminal))
             .addSubcommand(new ConsoleCommand(terminal))
+            .addSubcommand(new ReconcileCommand(terminal))
             .addSubcommand(new GapsCommand(terminal))
             .addSubcommand(gapCommands(terminal))
             .addSubcommand(deadLetterCommands(terminal))

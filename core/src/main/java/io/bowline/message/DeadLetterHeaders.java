@@ -74,7 +74,8 @@ public final class DeadLetterHeaders {
 
   /**
    * On a message that was replayed to one group only: that group, a space, and the {@link
-   * #REPLAY_RUN}. Copies of the message do not have it.
+   * #REPLAY_RUN}, or {@code null} if {@code bowline reconcile} has resent it. Copies of the message
+   * do not have it.
    */
   public static final String REPLAY_FOR = "bowline-replay-for";
 

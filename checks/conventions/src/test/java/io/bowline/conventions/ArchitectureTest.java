@@ -119,6 +119,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.producer",
               List.of(
+                  "io.bowline.replay.engine",
                   "io.bowline.outbox..",
                   "io.bowline.jdbc..",
                   "io.bowline.mongodb..",
@@ -158,7 +159,10 @@ final class ArchitectureTest {
                   "io.bowline.rocketmq..",
                   "io.bowline.spring.engine.lifecycle",
                   "io.bowline.testkit..")),
-          Map.entry("io.bowline.jdbc", List.of("io.bowline.spring..", "io.bowline.cli.tables")),
+          Map.entry("io.bowline.report", List.of("io.bowline.cli.reconcile")),
+          Map.entry(
+              "io.bowline.jdbc",
+              List.of("io.bowline.spring..", "io.bowline.cli.tables", "io.bowline.cli.reconcile")),
           Map.entry("io.bowline.testkit", List.of("io.bowline.testkit..")));
 
   /** Each package of core with its engine, and the packages of core on which both may depend. */
@@ -254,6 +258,7 @@ final class ArchitectureTest {
                   "io.bowline.id",
                   "io.bowline.telemetry",
                   "io.bowline.transport",
+                  "io.bowline.report",
                   "io.bowline.producer")),
           Map.entry(
               "io.bowline",

@@ -28,8 +28,8 @@ public final class ExitStatus {
   public static final int UNREACHABLE = 3;
 
   /**
-   * {@code bowline prove} found no broken guarantee, or {@code bowline move} no failed check, but
-   * not everything could be checked.
+   * {@code bowline prove} found no broken guarantee, {@code bowline move} no failed check, or
+   * {@code bowline reconcile} nothing missing, but not everything could be checked.
    */
   public static final int INCONCLUSIVE = 4;
 

@@ -3,6 +3,7 @@ package io.bowline.consumer.engine.settings;
 
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.ResentCopies;
 import io.bowline.transport.TopicSpec;
 
 /** Recognises for which groups a message was replayed. Pure. */
@@ -10,16 +11,18 @@ public final class ReplayRestriction {
   private ReplayRestriction() {}
 
   /**
-   * Whether this group must skip the message, because a replay sent it only for other groups. Older
-   * versions and other programs copy the replay's header to dead letters and further topics. Such a
-   * copy has the id of another replay, another source or a mismatched stamp, and is handled.
+   * Whether this group must skip the message, because a replay or a resend sent it only for other
+   * groups. Older versions and other programs copy the replay's header to dead letters and further
+   * topics. Such a copy has the id of another replay, another source or a mismatched stamp, and is
+   * handled.
    */
   public static boolean excludesGroup(String group, Received message) {
     String restriction = message.headers().get(DeadLetterHeaders.REPLAY_FOR);
     if (restriction == null) {
       return hasSeparateCopyForGroup(group, message);
     }
-    String run = " " + message.headers().get(DeadLetterHeaders.REPLAY_RUN);
+    String run =
+        " " + message.headers().getOrDefault(DeadLetterHeaders.REPLAY_RUN, ResentCopies.NO_RUN);
     if (!restriction.endsWith(run) || message.stampMismatched()) {
       return false;
     }

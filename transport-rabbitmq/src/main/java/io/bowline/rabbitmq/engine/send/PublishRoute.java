@@ -4,6 +4,7 @@ package io.bowline.rabbitmq.engine.send;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.RawMessage;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.ResentCopies;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.ExchangeType;
@@ -132,6 +133,10 @@ record PublishRoute(
   private static PublishRoute toExchange(
       Outgoing message, TopicLayout topic, @Nullable ExchangeType type) {
     String lane = RabbitNames.routingKey(message.lane());
+    if (ResentCopies.isResentCopy(message.headers())) {
+      // Other applications may have bound queues by the tag, and the copy is for one group.
+      return new PublishRoute(lane, List.of(), false);
+    }
     Map<String, String> original = message.raw().map(RawMessage::properties).orElse(Map.of());
     boolean returns = message.topic().equals(original.get(RabbitMessageConverter.EXCHANGE));
     String earlierKey = original.get(RabbitMessageConverter.ROUTING_KEY);

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq.engine.send;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.StampCodec;
+import io.bowline.message.engine.ResentCopies;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
@@ -153,7 +154,8 @@ final class ReplayRouter {
 
   private @Nullable ReplayTarget findTarget(Outgoing message) {
     if (targetsByReplayGroup.isEmpty()
-        || !message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)) {
+        || !(message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)
+            || ResentCopies.isResentCopy(message.headers()))) {
       return null;
     }
     return StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.reconcile;
+
+import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.terminal.SkippedCheck;
+import io.bowline.cli.terminal.Unreachable;
+import io.bowline.engine.store.RowKeyDigest;
+import io.bowline.jdbc.JdbcMessageSearch;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
+import io.bowline.replay.ReplayReport.End;
+import io.bowline.replay.engine.BacklogCursorReader;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.BrokerAdmin;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * The messages that waited for a group at the broker or in its retry store. It keeps 64 bits of a
+ * digest of each id, so that a large backlog fits into a small heap. Confined to one thread.
+ */
+final class WaitingMessages {
+  /** How long a read of the backlog may bring nothing before the broker counts as unreachable. */
+  private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
+
+  private final ReconcileRequest request;
+  private final ProgressLine progress;
+  private final LongList idDigests = new LongList();
+
+  /** The ready messages by lane, if the broker only counts them. */
+  private Map<Integer, Long> readyByLane = Map.of();
+
+  private long readyInAllLanes;
+  private boolean mayHoldUncounted;
+  private long lastArrivalNanos;
+
+  WaitingMessages(ReconcileRequest request, ProgressLine progress) {
+    this.request = request;
+    this.progress = progress;
+  }
+
+  /** Reads the group's backlog, or counts it where the broker shows it only to members. */
+  void readBroker(BrokerAdmin admin) {
+    String topic = request.topic();
+    String group = request.group();
+    Optional<BacklogCursor> browsed = admin.browse(topic, group);
+    if (browsed.isPresent()) {
+      try (BacklogCursor cursor = browsed.get()) {
+        readBacklog(cursor);
+      }
+      return;
+    }
+    // A member that leaves during the count returns its messages to a lane that was counted.
+    mayHoldUncounted = admin.holdsUncounted(topic, group);
+    Backlog backlog = admin.backlog(topic, group);
+    readyByLane = backlog.lanes();
+    readyInAllLanes = backlog.messages();
+    mayHoldUncounted =
+        mayHoldUncounted
+            || admin.holdsUncounted(topic, group)
+            || !admin.areQueuesInService(topic, group).value().orElse(true);
+  }
+
+  private void readBacklog(BacklogCursor cursor) {
+    lastArrivalNanos = System.nanoTime();
+    End end =
+        BacklogCursorReader.read(
+            cursor,
+            () -> System.nanoTime() - lastArrivalNanos > MAX_SILENCE.toNanos(),
+            delivery -> {
+              lastArrivalNanos = System.nanoTime();
+              addUnlessForOtherGroup(delivery.asReceived());
+              return !idDigests.hasOverflowed();
+            },
+            done -> progress.show("Reading the backlog:", done, cursor.size()));
+    if (end == End.TIMEOUT) {
+      throw new Unreachable(
+          "Reading the backlog of %s for group %s: the broker sent nothing for %d s. Try again"
+              .formatted(request.topic(), request.group(), MAX_SILENCE.toSeconds()),
+          new TimeoutException());
+    }
+  }
+
+  private void addUnlessForOtherGroup(Received message) {
+    String address = message.headers().get(DeadLetterHeaders.REPLAY_FOR);
+    if (address == null || address.startsWith(request.group() + " ")) {
+      idDigests.add(digest(message.id()));
+      message.formerId().ifPresent(former -> idDigests.add(digest(former)));
+    }
+  }
+
+  /** Reads the retry store, if the database has one. It must be the last place that is read. */
+  void readRetryStore(Ledgers ledgers) {
+    if (ledgers.inbox.hasRetryStore()) {
+      JdbcMessageSearch.scan(
+          ledgers.receiverDatabase(),
+          JdbcMessageSearch.Place.RETRYING,
+          request.topic()::equals,
+          match -> {
+            if (match.found().holder().equals(request.group())) {
+              idDigests.add(digest(match.found().id()));
+            }
+          },
+          () -> progress.show("Reading the retry store:", idDigests.size(), 0));
+    }
+    idDigests.sort();
+  }
+
+  boolean contains(String id) {
+    return idDigests.size() > 0 && idDigests.containsSorted(digest(id));
+  }
+
+  /** Whether a lane, or any if it is not known, has ready messages whose ids were not read. */
+  boolean hasUnreadBacklog(OptionalInt lane) {
+    long ready =
+        lane.isPresent()
+            ? readyByLane.getOrDefault(lane.getAsInt(), readyInAllLanes)
+            : readyInAllLanes;
+    return ready > 0 || idDigests.hasOverflowed();
+  }
+
+  /** Whether the broker may have a message of this lane that was not seen. */
+  boolean mayHoldUnseen(OptionalInt lane) {
+    return mayHoldUncounted || hasUnreadBacklog(lane);
+  }
+
+  Optional<SkippedCheck> unreadPart() {
+    return idDigests.hasOverflowed()
+        ? Optional.of(
+            new SkippedCheck(
+                "the backlog beyond its first " + LongList.CAPACITY + " messages",
+                "run the command again when the group has caught up"))
+        : Optional.empty();
+  }
+
+  private static long digest(String id) {
+    return ByteBuffer.wrap(RowKeyDigest.of(id)).getLong();
+  }
+}

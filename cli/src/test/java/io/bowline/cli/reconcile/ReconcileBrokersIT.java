@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.reconcile;
+
+import static io.bowline.cli.reconcile.ReconcileVerdictsIT.assertHas;
+import static io.bowline.cli.reconcile.TestDatabase.Kind.POSTGRESQL;
+import static io.bowline.cli.terminal.ExitStatus.INCONCLUSIVE;
+import static io.bowline.cli.terminal.ExitStatus.OK;
+import static io.bowline.cli.terminal.ExitStatus.PROBLEMS_FOUND;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.bowline.cli.RabbitTools;
+import io.bowline.cli.Shell.Result;
+import io.bowline.rabbitmq.engine.names.TopicAndGroup;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.Servers;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What {@code bowline reconcile} sees at each real broker, and where its copies go. */
+@Tag("long")
+final class ReconcileBrokersIT {
+  enum Broker {
+    KAFKA,
+    RABBITMQ,
+    ROCKETMQ;
+
+    String address() {
+      BrokerServer server =
+          switch (this) {
+            case KAFKA -> Servers.kafka();
+            case RABBITMQ -> Servers.rabbitmq();
+            case ROCKETMQ -> Servers.rocketmq();
+          };
+      return server.address();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aResendReachesOnlyItsGroupAndKeepsItsTagFilter(Broker broker) {
+    try (Shop shop = Shop.on(broker.address(), POSTGRESQL)) {
+      ReconcileResendIT.resendReachesOnlyItsGroupAndKeepsItsTagFilter(shop);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"KAFKA", "ROCKETMQ"})
+  void aBacklogIsOnItsWayBesideALostOrder(Broker broker) {
+    try (Shop shop = Shop.on(broker.address(), POSTGRESQL)) {
+      shop.startBilling().bill("a").lose("b").send("c", "d");
+
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "missing", 1, "onItsWay", 2));
+    }
+  }
+
+  @Test
+  void whatRabbitMqMayHoldIsUndecidedAndIsResentOnlyWhenItsLaneIsEmpty() {
+    try (Shop shop = Shop.on(Broker.RABBITMQ.address(), POSTGRESQL)) {
+      shop.startBilling().bill("a").lose("b").startBilling();
+      shop.expect(INCONCLUSIVE, Map.of("applied", 1, "undecided", 1));
+      shop.expectResend(1);
+      shop.expect(OK, Map.of("applied", 2));
+
+      shop.stopBilling().send("c");
+      Patience.until(
+          "the order is ready",
+          () -> shop.bowline.admin().backlog(shop.topic, shop.group).messages() == 1);
+      shop.expect(INCONCLUSIVE, Map.of("applied", 2, "undecided", 1));
+      assertHas(shop.expectResend(0).out(), "Wait until the backlog is empty");
+      assertEquals(List.of("a", "b", "c"), shop.startBilling().awaitInvoices("c").invoices());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aQueueOfAnotherApplicationThatIsBoundByTheTagGetsNoCopy(boolean foreignExchange)
+      throws Exception {
+    String address = Broker.RABBITMQ.address();
+    TestDatabase database = new TestDatabase(POSTGRESQL);
+    try (Shop shop = new Shop(address, database, database);
+        Connection connection = connectPlainly(address)) {
+      if (foreignExchange) {
+        RabbitTools.declareTopicExchange(address, shop.topic);
+      }
+      shop.open(foreignExchange ? 1 : 2);
+      Channel channel = connection.createChannel();
+      String queue = channel.queueDeclare().getQueue();
+      channel.queueBind(queue, shop.topic, "paid");
+      shop.startBilling().bill("a").lose(List.of(shop.order("b").tag("paid")));
+
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "missing", 1));
+      shop.expectResend(1);
+      List<String> tags = new CopyOnWriteArrayList<>();
+      shop.startBilling(member -> member.filter(order -> tags.add(order.tag().orElse(""))));
+      shop.awaitInvoices("b");
+      assertEquals(List.of("paid"), tags);
+      assertEquals(
+          "b", new String(channel.basicGet(queue, true).getBody(), StandardCharsets.UTF_8));
+      assertNull(channel.basicGet(queue, true));
+    }
+  }
+
+  @Test
+  void aConfirmOfRabbitMqProvesThatTheGroupsQueueHasTheCopy() throws Exception {
+    String address = Broker.RABBITMQ.address();
+    TestDatabase database = new TestDatabase(POSTGRESQL);
+    try (Shop shop = new Shop(address, database, database);
+        Connection connection = connectPlainly(address)) {
+      RabbitTools.declareTopicExchange(address, shop.topic);
+      shop.open(1).startBilling().bill("a").lose("b");
+      // The other group's queue would still confirm a copy.
+      String queue = new TopicAndGroup(shop.topic, shop.group).queue(0);
+      connection.createChannel().queueUnbind(queue, shop.topic, "#");
+
+      shop.expectResend(1);
+      shop.startBilling().awaitInvoices("b");
+    }
+  }
+
+  /** Its bindings filter, so an order that never arrives is not lost, and must get no copy. */
+  @Test
+  void aGroupThatReadsAnExistingQueueIsRefused() throws Exception {
+    String address = Broker.RABBITMQ.address();
+    TestDatabase database = new TestDatabase(POSTGRESQL);
+    try (Shop shop = new Shop(address, database, database);
+        Connection connection = connectPlainly(address)) {
+      RabbitTools.declareTopicExchange(address, shop.topic, shop.topic + "-all");
+      Channel channel = connection.createChannel();
+      String queue = shop.topic + "-paid";
+      channel.queueDeclare(queue, true, false, false, Map.of());
+      channel.queueBind(queue, shop.topic, "paid");
+      shop.bowline.admin().useQueue(shop.topic, shop.group, queue);
+      shop.start(shop.billing(), shop.invoicing()).deploySender();
+      shop.send(List.of(shop.order("a").tag("paid"))).awaitInvoices("a");
+      shop.send(List.of(shop.order("b").tag("cancelled"), shop.order("c").tag("paid")));
+      shop.awaitInvoices("c").stopBilling();
+
+      Result result = shop.reconcile("--resend");
+      assertEquals(PROBLEMS_FOUND, result.status(), result::toString);
+      assertHas(result.err(), "reads an existing queue");
+    }
+  }
+
+  private static Connection connectPlainly(String address) throws Exception {
+    ConnectionFactory plain = new ConnectionFactory();
+    plain.setUri(address.replaceFirst("^rabbitmq(://[^/?]*).*", "amqp$1"));
+    return plain.newConnection();
+  }
+}
