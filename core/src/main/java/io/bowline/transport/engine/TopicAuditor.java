@@ -164,6 +164,9 @@ public final class TopicAuditor {
       return unrouted.orElseGet(() -> check.pass(read, "Messages sent now are kept for it."));
     } catch (TransportException e) {
       String said = refusalReasonOrRethrow(e);
+      if (admin instanceof GroupIndependentRetention) {
+        return check.unverifiable(said, "let the login describe the group, and repeat the audit");
+      }
       // Without a right to read the retention, the groups cannot be read either.
       return brokerAudit.retention().value().isEmpty()
           ? check.unverifiable(said, brokerAudit.retention().remedy())

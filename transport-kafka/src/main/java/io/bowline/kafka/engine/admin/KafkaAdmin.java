@@ -24,6 +24,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.ExpiredPositionRecovery;
+import io.bowline.transport.engine.GroupIndependentRetention;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +46,8 @@ import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
-public final class KafkaAdmin implements BrokerAdmin, BatchingAdmin, ExpiredPositionRecovery {
+public final class KafkaAdmin
+    implements BrokerAdmin, BatchingAdmin, ExpiredPositionRecovery, GroupIndependentRetention {
   private final SharedAdminClient admin;
   private final BatchedAdminLookups foregroundLookups;
 

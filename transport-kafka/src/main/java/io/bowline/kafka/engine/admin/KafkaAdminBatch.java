@@ -15,6 +15,7 @@ import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
 import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.GroupIndependentRetention;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +32,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
  * leaves what has no answer to {@link KafkaAdmin}. It offers only what an audit and a provisioning
  * call, so that nothing else can use an old answer. Confined to one thread.
  */
-final class KafkaAdminBatch implements BrokerAdmin {
+final class KafkaAdminBatch implements BrokerAdmin, GroupIndependentRetention {
   private final KafkaAdmin single;
   private final Supplier<Admin> admin;
   private final BatchedAdminLookups lookups;

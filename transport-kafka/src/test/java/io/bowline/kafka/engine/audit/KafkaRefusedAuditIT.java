@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
+import io.bowline.audit.AuditReport;
 import io.bowline.audit.Audited;
+import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Severity;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
@@ -26,6 +28,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.internals.KafkaFutureImpl;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -67,6 +70,18 @@ final class KafkaRefusedAuditIT {
         assertEquals(Severity.WARNING, audit.finding(check).check().severity(), check);
       }
       assertEquals(Status.FAIL, audit.finding("replication-factor").status());
+    }
+  }
+
+  @Test
+  void aGroupThatTheLoginMayNotDescribeIsUnverifiable() throws Exception {
+    try (Bowline bowline =
+        connectRefusing(Errors.GROUP_AUTHORIZATION_FAILED, request -> request.contains("Group"))) {
+      for (AuditReport report : List.of(bowline.audit(uses), bowline.audit(AuditMode.WARN, uses))) {
+        Finding group = report.topics().get(0).finding("group");
+        assertEquals(Status.UNVERIFIABLE, group.status(), group::toString);
+        assertTrue(group.remedy().contains("describe the group"), group::toString);
+      }
     }
   }
 
