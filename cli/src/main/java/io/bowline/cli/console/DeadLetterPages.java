@@ -27,6 +27,7 @@ final class DeadLetterPages {
   private static final int MAX_PAGES = 1_000_000;
   private static final int MAX_CAUSES_ON_INDEX_PAGE = 10;
   private static final int MAX_REASON_CHARS = 300;
+  private static final String AT_LEAST = "at least ";
 
   /**
    * How long the overview reuses a summary. The time is long because the overview refreshes itself,
@@ -61,13 +62,17 @@ final class DeadLetterPages {
 
   private Optional<DeadLetterSummary> readSummary(
       PageContext page, ConsoleTopicGroup group, Duration cacheTime) {
-    LetterFilter all = new LetterFilter(group, null, null, null);
+    return readSummary(page, new LetterFilter(group, null, null, null), cacheTime);
+  }
+
+  private Optional<DeadLetterSummary> readSummary(
+      PageContext page, LetterFilter choice, Duration cacheTime) {
     Optional<DeadLetterSummary> summary =
         page.queryWithCache(
             brokerQueryCache,
-            all,
+            choice,
             cacheTime,
-            () -> letters.read(all, read -> read.summary(DeadLetterAccess.OPERATION_TIMEOUT)));
+            () -> letters.read(choice, read -> read.summary(DeadLetterAccess.OPERATION_TIMEOUT)));
     summary.ifPresent(read -> addReadNotices(page, read));
     return summary;
   }
@@ -161,7 +166,7 @@ final class DeadLetterPages {
     long others = summary.letters() - causes.stream().mapToLong(Cause::letters).sum();
     return group.toModel(
         "count",
-        (summary.complete() ? "" : "at least ")
+        (summary.complete() ? "" : AT_LEAST)
             + PageFormatter.formatCount(summary.letters(), "dead letter"),
         "any",
         summary.letters() > 0,
@@ -215,9 +220,15 @@ final class DeadLetterPages {
             page, choice, skipped, PAGE_SIZE + 1, letter -> letterRow(page, choice, letter));
     ConsoleLink self = choice.link("/dead-letters/list");
     int count = Math.min(PAGE_SIZE, rows.size());
+    String total =
+        rows.size() > PAGE_SIZE
+            ? countLetters(page, choice, skipped + count)
+            : describeTotal(skipped + (long) count, page.incompleteAnswerCount() == 0);
     Map<String, Object> model = actionLinksModel(choice);
     model.putAll(
         PageView.model(
+            "total", total,
+            "covered", total.startsWith(AT_LEAST) ? "all (" + total + ")" : "all " + total,
             "rawTopic", choice.group().topic(),
             "rawGroup", choice.group().groupName(),
             "cause", choice.cause(),
@@ -234,6 +245,25 @@ final class DeadLetterPages {
             "up", choice.group().link("/dead-letters/causes")));
     return new PageView(
         "letters", choice.cause() == null ? "Dead letters" : "Dead letters of one cause", model);
+  }
+
+  /**
+   * Counts the letters of a list that has a further page. Where reading counts as a delivery, the
+   * letters of later pages are not read for that.
+   */
+  private String countLetters(PageContext page, LetterFilter choice, int lastShown) {
+    Optional<DeadLetterSummary> summary =
+        letters.groupSearch.canReadWithoutDelivery(choice.group())
+            ? readSummary(page, choice, PageContext.DEFAULT_CACHE_TIME)
+            : Optional.empty();
+    return summary
+        .filter(read -> read.letters() > lastShown)
+        .map(read -> describeTotal(read.letters(), read.complete()))
+        .orElseGet(() -> describeTotal(lastShown + 1L, false));
+  }
+
+  private static String describeTotal(long letters, boolean isExact) {
+    return (isExact ? "" : AT_LEAST) + PageFormatter.formatNumber(letters);
   }
 
   /**

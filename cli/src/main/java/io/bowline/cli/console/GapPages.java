@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.cli.console.GapOutboxFinder.Choice;
+import io.bowline.cli.repair.GapEvidence;
 import io.bowline.cli.repair.GroupGapSnapshot;
 import io.bowline.cli.repair.Operator;
 import io.bowline.cli.repair.OutboxRepair;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The console page that lists gaps, with its actions to resend or dismiss them. Thread-safe. */
 final class GapPages {
@@ -28,6 +31,8 @@ final class GapPages {
   private final ConsoleStores stores;
   private final ConsoleBacklogPoller monitor;
   private final OutboxPages outboxes;
+  private final GapOutboxFinder outboxFinder;
+  private final boolean allowsChanges;
 
   /** The open gaps of a group whose members use this store. */
   private record GroupGaps(
@@ -37,7 +42,13 @@ final class GapPages {
     }
   }
 
-  GapPages(ConsoleStores stores, ConsoleBacklogPoller monitor, OutboxPages outboxes) {
+  GapPages(
+      ConsoleStores stores,
+      ConsoleBacklogPoller monitor,
+      OutboxPages outboxes,
+      boolean allowsChanges) {
+    this.outboxFinder = new GapOutboxFinder(stores);
+    this.allowsChanges = allowsChanges;
     this.stores = stores;
     this.monitor = monitor;
     this.outboxes = outboxes;
@@ -101,40 +112,62 @@ final class GapPages {
   PageView indexView(PageContext page) {
     page.enableAutoRefresh();
     List<GroupGaps> all = readAllGaps(page);
-    List<Map<String, Object>> sources =
+    List<Choice> sources =
         all.stream().allMatch(one -> one.gaps().isEmpty())
             ? List.of()
             : outboxes.readAllOutboxes(page).stream()
                 .filter(one -> one.store().isSql())
-                .map(
-                    one ->
-                        PageView.model(
-                            "value",
-                            one.store().index() + ":" + one.name(),
-                            "name",
-                            PageFormatter.formatName(one.name()),
-                            "place",
-                            one.store().queryCache().displayAddress()))
+                .map(one -> new Choice(one.store(), one.name()))
                 .toList();
+    Function<Gap, List<Choice>> keepers =
+        !allowsChanges || sources.isEmpty()
+            ? gap -> List.of()
+            : outboxFinder.findForPage(page, gapsToLookUp(all));
+    Function<Gap, Map<String, Object>> outboxesOfGap =
+        gap -> outboxChoiceModel(sources, keepers.apply(gap));
     return new PageView(
         "gaps",
         "Gaps",
         PageView.model(
             "groups",
-            all.stream().map(GapPages::groupModel).toList(),
+            all.stream().map(one -> groupModel(one, outboxesOfGap)).toList(),
             "limit",
             all.isEmpty() ? null : GroupGapSnapshot.COVERAGE_NOTICE,
             "others",
             all.isEmpty()
                 ? List.of()
                 : groupsWithoutStore(page, all).stream().map(group -> group.toModel()).toList(),
-            "outboxes",
-            sources,
             "resendable",
             !sources.isEmpty()));
   }
 
-  private static Map<String, Object> groupModel(GroupGaps groupGaps) {
+  /** The gaps that have a button to resend them, up to a limit. */
+  private static List<Gap> gapsToLookUp(List<GroupGaps> all) {
+    return all.stream()
+        .flatMap(one -> one.gaps().stream().limit(MAX_GAPS_SHOWN))
+        .filter(gap -> isReportedAsLost(gap) && gap.cause() == Gap.Cause.UNKNOWN)
+        .limit(MAX_GAPS_SHOWN)
+        .toList();
+  }
+
+  /** If several outboxes seem to have the messages, none is preselected. */
+  private static Map<String, Object> outboxChoiceModel(List<Choice> all, List<Choice> keepers) {
+    return PageView.model(
+        "kept",
+        !keepers.isEmpty(),
+        "outboxes",
+        all.stream()
+            .map(
+                one ->
+                    PageView.model(
+                        "value", one.formValue(),
+                        "label", one.label(),
+                        "selected", keepers.equals(List.of(one))))
+            .toList());
+  }
+
+  private static Map<String, Object> groupModel(
+      GroupGaps groupGaps, Function<Gap, Map<String, Object>> outboxesOfGap) {
     return groupGaps.group.toModel(
         "unchecked",
         groupGaps.facts.lossDetectionCaveats().stream().map(SkippedCheck::toString).toList(),
@@ -145,11 +178,12 @@ final class GapPages {
         "gaps",
         groupGaps.gaps().stream()
             .limit(MAX_GAPS_SHOWN)
-            .map(gap -> gapRow(groupGaps, gap))
+            .map(gap -> gapRow(groupGaps, gap, outboxesOfGap.apply(gap)))
             .toList());
   }
 
-  private static Map<String, Object> gapRow(GroupGaps groupGaps, Gap gap) {
+  private static Map<String, Object> gapRow(
+      GroupGaps groupGaps, Gap gap, Map<String, Object> outboxChoice) {
     Function<String, ConsoleLink> link =
         path ->
             groupGaps
@@ -177,6 +211,8 @@ final class GapPages {
         groupGaps.facts.resentGaps().lastResentAt(gap).map(PageFormatter::timeModel).orElse(null),
         "keys",
         gap.keys().stream().map(numbers -> PageFormatter.formatName(numbers.toString())).toList(),
+        "choice",
+        outboxChoice,
         "unnamed",
         !ReportedGaps.namesAll(gap),
         "resend",
@@ -252,15 +288,41 @@ final class GapPages {
             .orElseThrow(() -> new Refusal(404, "There is no such outbox."));
     Store store = stores.selectedBy(parameters).store();
     return new ChangePlan.Request(
-        new ConsoleLink("/gaps"), who -> planResend(repair, store, current, who));
+        new ConsoleLink("/gaps"), who -> planResend(repair, outbox, store, current, who));
   }
 
-  private static ChangePlan planResend(
-      OutboxRepair repair, Store store, Supplier<Gap> gapReader, String operatorName) {
+  /** Fails if the chosen outbox does not have the messages of a gap, and another one has. */
+  private void requireNoOtherOutboxHas(Gap gap, OutboxRepair chosen, String chosenValue) {
+    List<Choice> keepers = outboxFinder.find(gap);
+    if (!keepers.isEmpty()
+        && keepers.stream().noneMatch(one -> one.formValue().equals(chosenValue))) {
+      throw new IllegalArgumentException(
+          "Outbox %s does not have the messages of this gap, but another one has. Go back, and choose %s."
+              .formatted(
+                  PageFormatter.formatName(chosen.name()),
+                  keepers.stream().map(Choice::label).collect(Collectors.joining(" or "))));
+    }
+  }
+
+  private ChangePlan planResend(
+      OutboxRepair repair,
+      String outboxValue,
+      Store store,
+      Supplier<Gap> gapReader,
+      String operatorName) {
     Gap gap = gapReader.get();
     Supplier<Resent<Gap.KeyNumbers>> dryRun =
         () -> repair.resend(gap, gap.source(), new Operator(operatorName, true));
-    Resent<Gap.KeyNumbers> planned = dryRun.get();
+    Resent<Gap.KeyNumbers> planned;
+    try {
+      planned = dryRun.get();
+    } catch (IllegalArgumentException refused) {
+      requireNoOtherOutboxHas(gap, repair, outboxValue);
+      throw refused;
+    }
+    if (!GapEvidence.hasAny(planned)) {
+      requireNoOtherOutboxHas(gap, repair, outboxValue);
+    }
     Supplier<Optional<Instant>> resent =
         () ->
             store.gaps(

@@ -149,17 +149,35 @@ final class OutboxPages {
     long parked = all.stream().mapToLong(one -> one.pending.parked()).sum();
     long waiting = all.stream().mapToLong(one -> one.pending.rows()).sum();
     String unsent = PageFormatter.formatNumber(waiting) + " unsent";
-    if (all.stream().anyMatch(OutboxSnapshot::isStalled)) {
+    List<OutboxSnapshot> stalled = all.stream().filter(OutboxSnapshot::isStalled).toList();
+    if (!stalled.isEmpty()) {
       String detail = parked == 0 ? "" : ", " + PageFormatter.formatNumber(parked) + " parked";
-      return OverviewTile.of("Outbox", "/outbox", "No relay", unsent + detail, "bad");
+      return OverviewTile.of(
+          "Outbox",
+          "/outbox",
+          "No relay",
+          "for " + describeOutboxes(stalled) + "; " + unsent + detail,
+          "bad");
     }
-    Optional<String> doubt = all.stream().flatMap(one -> one.doubt().stream()).findFirst();
+    Optional<String> doubt =
+        all.stream()
+            .flatMap(
+                one ->
+                    one.doubt().map(why -> why + " in " + describeOutboxes(List.of(one))).stream())
+            .findFirst();
     if (parked == 0 && doubt.isPresent()) {
       return OverviewTile.of("Outbox", "/outbox", unsent, doubt.get(), "warn");
     }
     return all.isEmpty()
         ? tile.unknownCountModel("Parked in outbox", "/outbox", "no outbox")
         : tile.problemCountModel("Parked in outbox", "/outbox", parked, unsent);
+  }
+
+  /** Names the first of some outboxes, since a tile has little room. */
+  private static String describeOutboxes(List<OutboxSnapshot> outboxes) {
+    return "outbox "
+        + PageFormatter.formatName(outboxes.get(0).name)
+        + (outboxes.size() == 1 ? "" : " and " + (outboxes.size() - 1) + " more");
   }
 
   PageView indexView(PageContext page) {

@@ -3,6 +3,7 @@ package io.bowline.cli.gaps;
 
 import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.console.Store;
+import io.bowline.cli.repair.GapEvidence;
 import io.bowline.cli.repair.GroupGapSnapshot;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.Outboxes;
@@ -22,9 +23,13 @@ import io.bowline.producer.Outcome;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -124,10 +129,12 @@ public final class GapResendCommand extends GapCommand {
     var unused =
         WrongUsage.wrapIllegalArgument(() -> outboxes.open(repair.name(), keySequenceSource));
     repair.store();
-    return applyToSelectedGaps((gaps, gap) -> resendUnlessAlreadyResent(repair, gaps, gap));
+    return applyToSelectedGaps(
+        (gaps, gap) -> resendUnlessAlreadyResent(outboxes, repair, gaps, gap));
   }
 
-  private Outcome resendUnlessAlreadyResent(OutboxRepair repair, GapStore gaps, Gap gap) {
+  private Outcome resendUnlessAlreadyResent(
+      Outboxes outboxes, OutboxRepair repair, GapStore gaps, Gap gap) {
     Optional<Instant> before =
         GapResendHistory.read(gaps, gap.topic(), gap.group()).lastResentAt(gap);
     if (before.isPresent() && !resendAgain) {
@@ -136,7 +143,7 @@ public final class GapResendCommand extends GapCommand {
           "It was resent at %s, so nothing is sent. To send it again, add --again"
               .formatted(before.get()));
     }
-    Outcome outcome = resendGap(repair, gap);
+    Outcome outcome = resendGap(outboxes, repair, gap);
     if (!outcome.done() || changeOptions.isDryRun()) {
       return outcome;
     }
@@ -145,18 +152,71 @@ public final class GapResendCommand extends GapCommand {
         .orElse(outcome);
   }
 
-  private Outcome resendGap(OutboxRepair repair, Gap gap) {
+  private Outcome resendGap(Outboxes outboxes, OutboxRepair repair, Gap gap) {
+    Instant from = since == null || ReportedGaps.namesAll(gap) ? null : since.instant();
+    Supplier<Optional<Outcome>> otherOutbox = () -> adviseOtherOutbox(outboxes, repair, gap, from);
     try {
-      return since == null || ReportedGaps.namesAll(gap)
-          ? resendByKeyNumbers(repair, gap)
-          : resendTimeRange(repair, gap, since.instant());
+      return from == null
+          ? resendByKeyNumbers(repair, gap, otherOutbox)
+          : resendTimeRange(repair, gap, from, otherOutbox);
     } catch (IllegalArgumentException refused) {
-      return new Outcome(false, String.valueOf(refused.getMessage()));
+      return otherOutbox.get().orElseGet(() -> failure(String.valueOf(refused.getMessage())));
     }
   }
 
-  private Outcome resendTimeRange(OutboxRepair repair, Gap gap, Instant from) {
-    Instant end = until == null ? gap.since().plus(DEFAULT_UNTIL_AFTER_DETECTION) : until.instant();
+  /** The command sees only the databases that it was given, so it cannot rule out another one. */
+  private Outcome failure(String detail) {
+    return new Outcome(
+        false,
+        outboxAddress == null && detail.endsWith(GapStoreAdmin.UNKEPT_MESSAGES_ADVICE)
+            ? detail.replace(
+                GapStoreAdmin.UNKEPT_MESSAGES_ADVICE,
+                "If the sender's outbox is in another database, give --outbox-store. Otherwise: "
+                    + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE)
+            : detail);
+  }
+
+  /**
+   * Names the outboxes that have the messages of a gap, if the chosen one is not among them.
+   *
+   * @param from the start of the time range; null if the messages are found by their numbers
+   */
+  private Optional<Outcome> adviseOtherOutbox(
+      Outboxes outboxes, OutboxRepair chosen, Gap gap, @Nullable Instant from) {
+    Map<String, GapEvidence> evidenceByOptions = new LinkedHashMap<>();
+    BiConsumer<Outboxes, String> search =
+        (database, suffix) -> {
+          for (String name : GapEvidence.listOutboxes(database)) {
+            evidenceByOptions.put(
+                name + suffix,
+                from == null
+                    ? GapEvidence.find(database, name, gap)
+                    : GapEvidence.findByTime(database, name, gap, from, endOfTimeRange(gap)));
+          }
+        };
+    search.accept(outboxes, "");
+    if (outboxAddress != null
+        && store.connector().kind() == Store.Kind.SQL
+        && GapEvidence.strongest(evidenceByOptions).isEmpty()) {
+      search.accept(store.connector().outboxes(), " without --outbox-store");
+    }
+    List<String> keepers = GapEvidence.strongest(evidenceByOptions);
+    return keepers.isEmpty() || keepers.contains(chosen.name())
+        ? Optional.empty()
+        : Optional.of(
+            new Outcome(
+                false,
+                "Outbox %s does not have its messages, but another one has. Use --outbox %s"
+                    .formatted(chosen.name(), String.join(", or --outbox ", keepers))));
+  }
+
+  private Instant endOfTimeRange(Gap gap) {
+    return until == null ? gap.since().plus(DEFAULT_UNTIL_AFTER_DETECTION) : until.instant();
+  }
+
+  private Outcome resendTimeRange(
+      OutboxRepair repair, Gap gap, Instant from, Supplier<Optional<Outcome>> otherOutbox) {
+    Instant end = endOfTimeRange(gap);
     Resent<String> result =
         repair.resendCandidates(
             gap,
@@ -167,8 +227,7 @@ public final class GapResendCommand extends GapCommand {
             changeOptions.operator());
     int resent = result.resent().size();
     long lost = gap.cause() == Gap.Cause.UNKNOWN ? gap.to() - gap.from() + 1 : 1;
-    return new Outcome(
-        resent >= lost,
+    String detail =
         "%s of %s until %s %s sent again. %s"
             .formatted(
                 Plural.of(resent, "message"),
@@ -179,7 +238,15 @@ public final class GapResendCommand extends GapCommand {
                     ? "Whether they include all lost ones cannot be known"
                     : "More were lost: they were sent at another time, or are not kept. Try an"
                         + " earlier --since. If that finds no more, the others cannot be resent. "
-                        + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE));
+                        + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
+    return resent >= lost ? new Outcome(true, detail) : incomplete(result, detail, otherOutbox);
+  }
+
+  private Outcome incomplete(
+      Resent<?> result, String detail, Supplier<Optional<Outcome>> otherOutbox) {
+    return GapEvidence.hasAny(result)
+        ? new Outcome(false, detail)
+        : otherOutbox.get().orElseGet(() -> failure(detail));
   }
 
   private List<String> findProcessedIds(Gap gap, List<String> ids) {
@@ -193,7 +260,8 @@ public final class GapResendCommand extends GapCommand {
         : List.of();
   }
 
-  private Outcome resendByKeyNumbers(OutboxRepair repair, Gap gap) {
+  private Outcome resendByKeyNumbers(
+      OutboxRepair repair, Gap gap, Supplier<Optional<Outcome>> otherOutbox) {
     Resent<KeyNumbers> result = repair.resend(gap, sourceOf(gap), changeOptions.operator());
     int resent = result.resent().size();
     String detail =
@@ -202,16 +270,16 @@ public final class GapResendCommand extends GapCommand {
                 Plural.of(resent, "message"),
                 changeOptions.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
                 Plural.of(result.waiting().size(), "still waits", "still wait"));
-    boolean complete = result.missing().isEmpty();
-    return new Outcome(
-        complete,
-        complete
-            ? detail
-            : detail
+    return result.missing().isEmpty()
+        ? new Outcome(true, detail)
+        : incomplete(
+            result,
+            detail
                 + "; not kept: "
                 + result.missing()
                 + ". Those cannot be resent. "
-                + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
+                + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE,
+            otherOutbox);
   }
 
   private String sourceOf(Gap gap) {

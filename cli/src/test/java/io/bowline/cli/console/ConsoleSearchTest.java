@@ -515,7 +515,7 @@ final class ConsoleSearchTest {
     outbox.beat("crashed", Duration.ofMillis(1));
     Answer page = console.open("/outbox", "No relay is running", "crashed silent none about");
     assertFalse(page.body().replaceFirst("(?s).*<main", "").contains("good"), page::body);
-    console.open("/", "Outbox No relay 1 unsent");
+    console.open("/", "Outbox No relay for outbox trades; 1 unsent");
     String line = new Shell().onTerminal().execute("outbox", "list", orders.store, "trades").out();
     assertTrue(line.startsWith("\u001b[31m") && line.contains("no relay is running"), line);
   }
@@ -536,7 +536,7 @@ final class ConsoleSearchTest {
     Instant due = Instant.parse("2100-01-01T00:00:00Z");
     outbox.inTransaction(one -> outbox.schedule(one, Message.to(orders.topic).text("1"), due));
     console.open("/outbox", "trades", "No relay is running");
-    console.open("/", "Outbox 0 unsent no relay");
+    console.open("/", "Outbox 0 unsent no relay in outbox trades");
     String line =
         new Shell().onTerminal().execute("outbox", "scheduled", orders.store, "trades").out();
     assertTrue(line.contains("\u001b[33m") && line.contains("no relay is running"), line);

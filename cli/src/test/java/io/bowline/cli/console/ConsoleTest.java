@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -350,9 +351,60 @@ final class ConsoleTest {
     Stores.parkOne(outbox);
     Stores.missWithoutKeys(JdbcGapStore.in(database), "beans", "service");
     try (ConsoleVisit console = changing(broker.address())) {
+      Answer refusal =
+          console
+              .submit(console.open("/gaps").target("/gaps/resend"), "outbox=0:trades")
+              .says("has kept no sent messages", "apply the missing effects by hand");
+      assertFalse(refusal.text().contains("Gap["), refusal::text);
+    }
+  }
+
+  @Test
+  void theOutboxThatHasTheMessagesOfAGapIsPreselected() throws Exception {
+    send(letter("a", "why"));
+    JdbcSchema.of(database).create();
+    Stores.parkOne(JdbcOutbox.in(database, "other"));
+    Message message = Message.to("beans").key("user-7").text("1");
+    outbox.inTransaction(connection -> outbox.append(connection, Collections.nCopies(7, message)));
+    outbox.beat("relay", Patience.limit());
+    for (LaneLease lease : outbox.take("relay", outbox.lanes(), Patience.limit())) {
+      outbox.finish(lease, outbox.read(lease, 100, 1_000).stream().map(OutboxRow::id).toList());
+    }
+    Stores.miss(JdbcGapStore.in(database), "beans", "service", true, 6);
+    try (ConsoleVisit console = changing(broker.address())) {
+      Answer page = console.open("/gaps");
+      assertTrue(page.body().contains("\"0:trades\" selected>"), page::body);
+      assertTrue(page.body().contains("\"0:other\">"), page::body);
+
+      String refusal =
+          console
+              .submit(page.target("/gaps/resend"), "outbox=0:other")
+              .says("Outbox other does not have", "choose trades in")
+              .text();
+      assertFalse(refusal.contains("by hand") || refusal.contains("Gap["), refusal);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 120})
+  void aListOfLettersAndItsButtonsSayHowManyTheyCover(int letters) {
+    send(
+        Stream.concat(
+                IntStream.range(0, letters).mapToObj(i -> letter("m" + i, "why").key("anna")),
+                Stream.of(letter("of another key", "why").key("ben")))
+            .toArray(Message[]::new));
+    try (ConsoleVisit console = changing(broker.address())) {
+      String path = "/dead-letters/list?topic=dead&group=service&key=anna";
+      if (letters > 50) { // it is not known yet whether reading them counts as their delivery
+        console.open(path).says("1 to 50 of at least 51", "Discard all (at least 51)");
+      }
+      console.open("/dead-letters").says(letters + 1 + " dead letters");
+      Answer list = console.open(path);
+      list.says("1 to %d of %d".formatted(Math.min(50, letters), letters));
+      list.says("Replay all " + letters, "Discard all " + letters);
       console
-          .submit(console.open("/gaps").target("/gaps/resend"), "outbox=0:trades")
-          .says("has kept no sent messages", "apply the missing effects by hand");
+          .submit(list.target("/dead-letters/discard"), "")
+          .says("Discard " + letters + " messages?");
     }
   }
 

@@ -255,6 +255,31 @@ final class RepairCommandsTest {
     assertFalse(refused.out().contains("--since"), refused::toString);
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, ''", "false, --since=1h"})
+  void aResendFromTheWrongOutboxNamesTheRightOne(boolean namesKeys, String option)
+      throws Exception {
+    JdbcOutbox.in(database, "other").beat("relay", LEASE);
+    Message message = Message.to("beans").key("user-7").text("1");
+    outbox.inTransaction(connection -> outbox.append(connection, Collections.nCopies(7, message)));
+    outbox.beat("relay", LEASE);
+    assertEquals(7, relay().size());
+    if (namesKeys) {
+      Stores.miss(gaps, "beans", "service", true, 6);
+    } else {
+      Stores.missWithoutKeys(gaps, "beans", "service");
+    }
+
+    Result refused = run("gap resend", "beans service --all --outbox other " + option);
+
+    assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status());
+    assertTrue(refused.out().contains("--outbox trades"), refused::toString);
+    assertFalse(refused.out().contains("by hand"), refused::toString);
+    assertEquals(List.of(), relay());
+    assertEquals(
+        ExitStatus.OK, run("gap resend", "beans service --all --outbox trades " + option).status());
+  }
+
   /** Parks a key of outbox saas, as the database of the tenant north has it. */
   private JdbcOutbox parkForNorth() throws Exception {
     JdbcOutbox north = JdbcOutbox.in(database, "saas").keySequences("saas-north").scheduling();

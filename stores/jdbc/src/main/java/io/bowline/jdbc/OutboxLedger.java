@@ -3,6 +3,7 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Internal;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
@@ -175,7 +176,8 @@ public final class OutboxLedger {
 
   private IllegalArgumentException cannotResendError(Gap gap, String reason) {
     return new IllegalArgumentException(
-        "Nothing of " + gap + " was resent from outbox " + outboxName + ": " + reason);
+        "Nothing was resent from outbox %s for the gap in lane %d of topic %s: %s"
+            .formatted(outboxName, gap.lane(), LogSafeText.formatName(gap.topic()), reason));
   }
 
   /**

@@ -19,6 +19,7 @@ import io.bowline.outbox.Parked;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import javax.sql.DataSource;
@@ -138,6 +139,24 @@ final class JdbcOutboxTest {
     assertTrue(reported.contains("update the relay"), reported);
     byte[] cut = java.util.Arrays.copyOf(OutboxCodec.encode(Message.to("t").id("i")), 9);
     assertThrows(IllegalStateException.class, () -> OutboxCodec.decode(cut));
+  }
+
+  @Test
+  void aReasonIsCutOnlyIfItsColumnIsFullAndThenSaysSo() throws Exception {
+    String fitting = "grant the right ".repeat(62);
+    String twoCharacters = Character.toString(0x1F6A2);
+    OutboxKeys keys = OutboxKeys.in(database, "trades");
+    append(outbox, message("a", "1"));
+    keys.park("beans", "a", fitting);
+    keys.park("beans", "b", fitting + "to write to the topic");
+    keys.park("beans", "c", twoCharacters.repeat(600));
+
+    assertEquals(
+        List.of(fitting, fitting + "to...", twoCharacters.repeat(498) + "..."),
+        outbox.parked(9).stream()
+            .sorted(Comparator.comparing(Parked::key))
+            .map(Parked::reason)
+            .toList());
   }
 
   @Test

@@ -26,8 +26,14 @@ import org.jspecify.annotations.Nullable;
 public final class ParkedKeyRows {
   private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(JdbcOutbox.class);
 
-  /** The length of column {@code reason}. Half as many code points fit, as each may count twice. */
+  /** The length of column {@code reason}. H2 counts it in UTF-16 units, as Java does. */
   private static final int REASON_COLUMN_LENGTH = 1_000;
+
+  /** Ends a reason that was cut. It is ASCII, so that a database of any encoding takes it. */
+  private static final String CUT_MARK = "...";
+
+  /** A reason is cut before its last word, unless that has more characters than this. */
+  private static final int MAX_WORD_LENGTH = 50;
 
   private static final String INSERT_PARKED_KEY =
       "insert into bowline_outbox_parked (outbox, line_key, lane, topic, key_name, message_id,"
@@ -185,10 +191,18 @@ public final class ParkedKeyRows {
   }
 
   private static String truncateReason(String reason) {
-    int end =
-        reason.offsetByCodePoints(
-            0, Math.min(REASON_COLUMN_LENGTH / 2, reason.codePointCount(0, reason.length())));
-    return reason.substring(0, end).replace('\0', '?');
+    String text = reason.replace('\0', '?');
+    if (text.length() <= REASON_COLUMN_LENGTH) {
+      return text;
+    }
+    int end = REASON_COLUMN_LENGTH - CUT_MARK.length();
+    int space = text.lastIndexOf(' ', end);
+    if (space > end - MAX_WORD_LENGTH) {
+      end = space;
+    } else if (Character.isLowSurrogate(text.charAt(end))) {
+      end--;
+    }
+    return text.substring(0, end) + CUT_MARK;
   }
 
   private void abortUnparkingAndParkAgain(byte[] keyDigest, DisplayColumns message, String reason)
