@@ -10,6 +10,7 @@ import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcMiddlewareDetector;
 import io.bowline.jdbc.engine.sql.SchemaScript;
 import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.TablesInOtherSchemas;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -141,7 +142,9 @@ public final class JdbcSchema {
   /**
    * Creates missing tables, for development and tests. In production use a migration, with rights
    * that the service itself does not need. Several instances of a service may call this at the same
-   * time; on H2 only if they run in one JVM. If nothing is missing, no table is locked.
+   * time; on H2 only if they run in one JVM. If nothing is missing, no table is locked. On
+   * PostgreSQL, they are created in the first schema of the search path, with a warning if they
+   * hide others.
    *
    * @throws JdbcStoreException if a table cannot be created; earlier ones may exist then
    * @throws IllegalArgumentException if the database is not supported
@@ -160,6 +163,7 @@ public final class JdbcSchema {
         for (String sql : splitStatements(ddlOfChosenFeatures(dialect))) {
           dialect.createIfMissing(statement, sql);
         }
+        TablesInOtherSchemas.warnOfHiddenTables(connection, dialect);
       } finally {
         connection.setAutoCommit(autoCommit);
       }

@@ -180,12 +180,18 @@ public final class RoutedDatabase {
   private void recordMissingTables(Set<String> requiredTables) {
     List<String> unchecked =
         requiredTables.stream().filter(table -> !existingTables.contains(table)).toList();
-    Map<String, String> missing = new MissingTableFinder(pool).findScriptsByMissingTable(unchecked);
+    MissingTableFinder finder = new MissingTableFinder(pool);
+    Map<String, String> missing = finder.findScriptsByMissingTable(unchecked);
+    if (missing.isEmpty()) {
+      finder.warnOfHiddenTables();
+    }
     unchecked.stream().filter(table -> !missing.containsKey(table)).forEach(existingTables::add);
     missingTablesProblem =
         missing.isEmpty()
             ? Optional.empty()
-            : Optional.of(RequiredTablesCheck.describeMissing(missing));
+            : Optional.of(
+                RequiredTablesCheck.describeMissing(
+                    missing, finder.describeWhereTableIs(missing.keySet().iterator().next())));
   }
 
   private void warnAndRequestRecheck(String problem) {

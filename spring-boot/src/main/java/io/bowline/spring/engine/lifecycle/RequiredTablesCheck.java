@@ -67,6 +67,8 @@ public final class RequiredTablesCheck
   private boolean databaseDidNotAnswer;
   private boolean applicationStarted;
   private volatile boolean databaseUnsupported;
+  private volatile boolean hasLookedForHiddenTables;
+  private volatile String otherSchemasAdvice = "";
 
   /** Whether the application has asked to be ready, and is not for lack of tables. */
   private boolean refusingTraffic;
@@ -141,6 +143,13 @@ public final class RequiredTablesCheck
       Collection<String> tables, boolean isEssential) {
     try {
       Map<String, String> found = tableLookup.findScriptsByMissingTable(tables);
+      if (!found.isEmpty()) {
+        otherSchemasAdvice = tableLookup.describeWhereTableIs(found.keySet().iterator().next());
+      }
+      if (!hasLookedForHiddenTables) {
+        hasLookedForHiddenTables = true;
+        tableLookup.warnOfHiddenTables();
+      }
       return () -> found;
     } catch (UnsafeDatabase | UnsupportedDatabase refused) {
       if (refused instanceof UnsupportedDatabase && !isEssential) {
@@ -236,16 +245,22 @@ public final class RequiredTablesCheck
   }
 
   private String describeMissingTables() {
-    return describeMissing(scriptsByMissingTable);
+    return describeMissing(scriptsByMissingTable, otherSchemasAdvice);
   }
 
-  /** Says what to do about missing tables, which are given with the scripts that create them. */
-  public static String describeMissing(Map<String, String> scriptsByTable) {
-    return ("The database lacks Bowline's tables, such as %s. Run %s from the jar"
+  /**
+   * Says what to do about missing tables, which are given with the scripts that create them.
+   *
+   * @param otherSchemasAdvice from {@link MissingTableFinder#describeWhereTableIs}
+   */
+  public static String describeMissing(
+      Map<String, String> scriptsByTable, String otherSchemasAdvice) {
+    return ("The database lacks Bowline's tables, such as %s. %sRun %s from the jar"
             + " bowline-store-jdbc as a migration, or set bowline.create-tables=always. If they"
             + " exist, check the database and schema of the DataSource")
         .formatted(
             String.join(", ", scriptsByTable.keySet()),
+            otherSchemasAdvice,
             String.join(" and ", new TreeSet<>(scriptsByTable.values())));
   }
 

@@ -42,10 +42,18 @@ public record RequiredTable(String name, String columns, SchemaScript script) {
           denied
               ? "grant the rights that docs/operation/stores.md lists"
               : "run the statements of " + script.resourceName(dialect);
+      String elsewhere =
+          SqlFailureClassifier.isMissingTable(failure) && connection.getAutoCommit()
+              ? TablesInOtherSchemas.describeWhereTableIs(connection, dialect, name)
+              : "";
       String message =
           "Table %s with columns %s cannot be read at %s (%s): %s"
               .formatted(
-                  name, columns, JdbcUrlRedactor.of(connection), failure.getMessage(), advice);
+                  name,
+                  columns,
+                  JdbcUrlRedactor.of(connection),
+                  failure.getMessage(),
+                  elsewhere + advice);
       throw new UnreadableTable(
           denied ? message : message + SCRIPT_LOCATION_ADVICE,
           name,

@@ -3,17 +3,28 @@ package io.bowline.jdbc.engine.tables;
 
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.SchemaScript;
 import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.TablesInOtherSchemas;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Finds the tables that a database lacks, before a store needs them. Thread-safe. */
 public final class MissingTableFinder {
+  private static final Logger log = LoggerFactory.getLogger(MissingTableFinder.class);
+
   private final JdbcTransactionRunner transactions;
 
   public MissingTableFinder(DataSource database) {
@@ -48,5 +59,47 @@ public final class MissingTableFinder {
       }
     }
     return missing;
+  }
+
+  /**
+   * Names the other schemas that have a table which {@link #findScriptsByMissingTable} has found
+   * missing; see {@link TablesInOtherSchemas#describeWhereTableIs}.
+   */
+  public String describeWhereTableIs(String table) {
+    return queryCatalog(
+        (connection, dialect) ->
+            TablesInOtherSchemas.describeWhereTableIs(connection, dialect, table));
+  }
+
+  /** Warns of hidden tables, if {@link #findScriptsByMissingTable} has reached PostgreSQL. */
+  public void warnOfHiddenTables() {
+    JdbcTransactionRunner.DatabaseInfo database = transactions.cachedDatabaseInfo();
+    if (database != null && database.dialect().equals(Dialects.POSTGRESQL)) {
+      queryCatalog(
+          (connection, dialect) -> {
+            TablesInOtherSchemas.warnOfHiddenTables(connection, dialect);
+            return "";
+          });
+    }
+  }
+
+  /** Runs a query outside a transaction. Returns an empty text if the database does not answer. */
+  private String queryCatalog(BiFunction<Connection, Dialect, String> query) {
+    Dialect dialect = Objects.requireNonNull(transactions.cachedDatabaseInfo()).dialect();
+    try (Connection connection = transactions.openConnection()) {
+      boolean autoCommit = connection.getAutoCommit();
+      if (!autoCommit) {
+        CallerTransactionGuard.requireNoOpenTransaction(connection, dialect);
+      }
+      connection.setAutoCommit(true);
+      try {
+        return query.apply(connection, dialect);
+      } finally {
+        connection.setAutoCommit(autoCommit);
+      }
+    } catch (SQLException | IllegalStateException failure) {
+      log.debug("The schemas of Bowline's tables cannot be read", failure);
+      return "";
+    }
   }
 }
