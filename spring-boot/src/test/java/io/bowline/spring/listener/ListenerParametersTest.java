@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.annotation.ReflectiveRuntimeHintsRegistrar;
 import org.springframework.core.MethodParameter;
@@ -332,6 +333,43 @@ final class ListenerParametersTest {
     Billing billing = new Billing(WithValidElement.class, LocalValidatorFactoryBean.class);
     billing.run(
         context -> assertEquals(List.of(), billing.handle(Billing.order("{\"beans\":-1}"))));
+  }
+
+  static class WithValidArray extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(@Valid Order[] orders) {
+      seen().add(orders.length);
+    }
+  }
+
+  static class WithValidArrayInMessage extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(org.springframework.messaging.Message<@Valid Order[]> orders) {
+      seen().add(orders.getPayload().length);
+    }
+  }
+
+  static class WithValidSet extends Billing.Noting {
+    @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
+    void on(java.util.Set<@Valid Order> orders) {
+      seen().add(orders.size());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {WithValidArray.class, WithValidArrayInMessage.class, WithValidSet.class})
+  void eachElementOfAValueIsValidated(Class<?> listener) {
+    Billing billing = new Billing(listener, LocalValidatorFactoryBean.class);
+    billing.run(
+        context -> {
+          assertEquals(
+              List.of(2),
+              billing.handle(
+                  Billing.order("[{\"beans\":1},{\"beans\":-1},{\"beans\":2}]"),
+                  Billing.order("[{\"beans\":1},null]")));
+          String reasons = billing.deadLetters().toString();
+          assertTrue(reasons.contains("].beans violates Positive]"), reasons);
+        });
   }
 
   static class Final extends WithAsyncFuture {

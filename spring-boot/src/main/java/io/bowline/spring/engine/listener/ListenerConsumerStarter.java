@@ -73,6 +73,7 @@ public record ListenerConsumerStarter(
           .flatMap(one -> one.methods().stream())
           .forEach(RetryAnnotationCheck::warnIfFailedCallsCommit);
     }
+    startContext.deadLetterTopicCheck.registerAndWarn(listeners);
     poolCheck.registerListeners(listeners);
     listeners.stream()
         .filter(one -> one.settings().retryStore().isUsed())

@@ -13,6 +13,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -384,10 +385,14 @@ public final class ListenerSettings {
     }
   }
 
-  /** Checks that each class is a Throwable, which Spring's binding does not do. */
+  /**
+   * Checks that each class is a Throwable, which Spring's binding does not do. It binds a stray
+   * comma as null.
+   */
   private List<Class<? extends Throwable>> resolveExceptionClasses(
       Function<ListenerProperties.Settings, @Nullable List<Class<? extends Throwable>>> setting) {
-    List<Class<? extends Throwable>> types = resolveSetting(setting).orElse(List.of());
+    List<Class<? extends Throwable>> types =
+        resolveSetting(setting).orElse(List.of()).stream().filter(Objects::nonNull).toList();
     for (Class<?> type : types) {
       if (!Throwable.class.isAssignableFrom(type)) {
         throw new IllegalArgumentException(type.getName() + " is no exception");

@@ -16,6 +16,8 @@ public final class ListenerStartContext {
   /** The groups of all listeners, running or not. */
   final Set<String> declaredGroups = ConcurrentHashMap.newKeySet();
 
+  final SharedDeadLetterTopicCheck deadLetterTopicCheck = new SharedDeadLetterTopicCheck();
+
   /** Whether the service has an outbox, a sent log, or a listener with a store. */
   volatile boolean usesStores;
 

@@ -13,10 +13,12 @@ import io.bowline.spring.engine.codec.TextConvertingCodecs;
 import io.bowline.spring.engine.ported.JsonStringUnquoter;
 import io.bowline.spring.engine.ported.PortedServiceCodecs;
 import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedArrayType;
 import java.lang.reflect.AnnotatedParameterizedType;
 import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,7 +61,7 @@ public record ListenerValueDecoderFactory(
     for (Annotation annotation : annotations) {
       Object[] groups = ValidationAnnotationUtils.determineValidationHints(annotation);
       if (groups != null) {
-        Validator validator = requireValidator(method, ResolvableType.forType(type).toClass());
+        Validator validator = requireValidator(method, ResolvableType.forType(type));
         return message -> requireValid(message, decoder.apply(message), validator, groups);
       }
     }
@@ -67,13 +69,19 @@ public record ListenerValueDecoderFactory(
   }
 
   /**
-   * Adds the annotations of the value in a {@code List<@Valid T>} or a {@code Message<@Valid T>}.
+   * Adds the annotations of the value in a {@code Collection<@Valid T>}, a {@code Message<@Valid
+   * T>} or an array.
    */
   private static void addElementAnnotations(AnnotatedType type, List<Annotation> annotations) {
     Class<?> raw = ResolvableType.forType(type.getType()).toClass();
-    if ((raw == List.class || raw == Message.class)
+    AnnotatedType element = null;
+    if (type instanceof AnnotatedArrayType array) {
+      element = array.getAnnotatedGenericComponentType();
+    } else if ((Collection.class.isAssignableFrom(raw) || raw == Message.class)
         && type instanceof AnnotatedParameterizedType generic) {
-      AnnotatedType element = generic.getAnnotatedActualTypeArguments()[0];
+      element = generic.getAnnotatedActualTypeArguments()[0];
+    }
+    if (element != null) {
       annotations.addAll(List.of(element.getAnnotations()));
       addElementAnnotations(element, annotations);
     }
@@ -162,9 +170,14 @@ public record ListenerValueDecoderFactory(
     return classes;
   }
 
-  private Validator requireValidator(ListenerMethod method, Class<?> type) {
+  private Validator requireValidator(ListenerMethod method, ResolvableType valueType) {
     Validator validator = validators.getIfUnique();
-    if (validator == null || !validator.supports(type)) {
+    Class<?> type = valueType.toClass();
+    ResolvableType element =
+        valueType.isArray() ? valueType.getComponentType() : valueType.asCollection().getGeneric();
+    if (validator == null
+        || !(validator.supports(type)
+            || (element.resolve() != null && validator.supports(element.toClass())))) {
       throw method.declarationError(
           "it has @Valid or @Validated, and there is no single or primary bean of Spring's type Validator for %s: add spring-boot-starter-validation"
               .formatted(type.getName()));
@@ -174,33 +187,55 @@ public record ListenerValueDecoderFactory(
 
   private static Object requireValid(
       Received message, Object value, Validator validator, Object[] validationGroups) {
-    Errors errors = new BeanPropertyBindingResult(value, "value");
-    if (validator instanceof SmartValidator smart) {
-      smart.validate(value, errors, validationGroups);
-    } else {
-      validator.validate(value, errors);
-    }
-    if (errors.hasErrors()) {
+    List<String> violations = findViolations("", value, validator, validationGroups);
+    if (!violations.isEmpty()) {
       throw new Unprocessable(
           "Message %s of %s is no valid %s: %s"
-              .formatted(
-                  message.id(),
-                  message.topic(),
-                  value.getClass().getName(),
-                  errors.getAllErrors().stream()
-                      .map(ListenerValueDecoderFactory::describeViolation)
-                      .sorted()
-                      .toList()));
+              .formatted(message.id(), message.topic(), value.getClass().getName(), violations));
     }
     return value;
+  }
+
+  /**
+   * The violations of a value, or else those of its first invalid element, since a validator does
+   * not look into an array or a collection.
+   *
+   * @param path the value's place in the message, such as {@code [2]}; empty for the whole
+   */
+  private static List<String> findViolations(
+      String path, Object value, Validator validator, Object[] validationGroups) {
+    Errors errors = new BeanPropertyBindingResult(value, "value");
+    Object[] elements =
+        value instanceof Collection<?> collection
+            ? collection.toArray()
+            : value instanceof Object[] array ? array : null;
+    boolean isContainerOrElement = elements != null || !path.isEmpty();
+    if (!isContainerOrElement || validator.supports(value.getClass())) {
+      if (validator instanceof SmartValidator smart) {
+        smart.validate(value, errors, validationGroups);
+      } else {
+        validator.validate(value, errors);
+      }
+    }
+    List<String> violations =
+        errors.getAllErrors().stream().map(one -> describeViolation(path, one)).sorted().toList();
+    for (int i = 0; elements != null && i < elements.length && violations.isEmpty(); i++) {
+      if (elements[i] != null) {
+        violations = findViolations(path + "[" + i + "]", elements[i], validator, validationGroups);
+      }
+    }
+    return violations;
   }
 
   /**
    * Describes a violation without the value, and without the constraint's message, which may quote
    * it.
    */
-  private static String describeViolation(ObjectError error) {
-    String where = error instanceof FieldError field ? field.getField() : "the value";
+  private static String describeViolation(String path, ObjectError error) {
+    String where =
+        error instanceof FieldError field
+            ? (path.isEmpty() ? "" : path + ".") + field.getField()
+            : "the value" + path;
     return where.replaceAll("\\[[^]]*[^]0-9][^]]*]", "[…]") + " violates " + error.getCode();
   }
 }

@@ -128,7 +128,7 @@ public final class SpringMongoDatabase {
           throw new UnexpectedRollbackException(
               "The listener returned normally, but its transaction is marked for rollback. That"
                   + " happens when the exception of a @Transactional method is caught: let it"
-                  + " propagate");
+                  + " propagate, or name it in that method's noRollbackFor");
         }
         ReflectionUtils.invokeMethod(
             setSessionMethod, TransactionSynchronizationManager.getResource(factory), committing);

@@ -20,6 +20,7 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.ResourceTransactionManager;
@@ -29,6 +30,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** The transactions of an inbox or outbox, run by Spring's transaction manager. Thread-safe. */
 public final class PlatformTransactionRunner implements ManagedTransactions {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.spring.SpringTransactions");
+
+  /** The cause and the cure of an inbox's transaction that cannot commit after a normal return. */
+  static final String ROLLBACK_ONLY_MESSAGE =
+      "The listener returned normally, but the inbox's transaction is marked as rollback-only."
+          + " That happens when the exception of a @Transactional method is caught: name it in that"
+          + " method's noRollbackFor, or check before the call. A timeout of the transaction, and a"
+          + " caught exception of JPA, mark it too";
 
   private static final String INBOX_TRANSACTION_NAME = "Bowline inbox";
 
@@ -186,10 +194,15 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
       rollBack(status, failure);
       throw failure;
     }
+    boolean isMarkedByListener = servesInbox() && status.isRollbackOnly();
     try {
       manager.commit(status);
     } catch (CheckFailed failed) {
       throw failed.failure;
+    } catch (UnexpectedRollbackException rolledBack) {
+      throw isMarkedByListener
+          ? new UnexpectedRollbackException(ROLLBACK_ONLY_MESSAGE, rolledBack)
+          : rolledBack;
     } catch (TransactionSystemException failed) {
       throw servesInbox() && SpringTransactionConnections.HAS_JPA
           ? JpaCommitHook.unwrapFlushFailure(failed)

@@ -106,7 +106,7 @@ public final class SharedInboxTransaction {
   private void requireCommittable(Received message) {
     if (status.isRollbackOnly()) {
       throw new UnexpectedRollbackException(
-          "The transaction was marked as rollback-only while the listener handled " + message);
+          PlatformTransactionRunner.ROLLBACK_ONLY_MESSAGE + ". The listener handled " + message);
     }
   }
 
