@@ -33,6 +33,7 @@ import io.bowline.transport.engine.BrokerMeters;
 import io.bowline.transport.engine.LazyTransport;
 import io.bowline.transport.engine.RefusedConnectRetrier;
 import io.bowline.transport.engine.TopicAuditor;
+import io.bowline.transport.engine.TopicTask;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Clock;
@@ -253,10 +254,20 @@ public final class Bowline implements AutoCloseable {
     if (topicUses.isEmpty()) {
       return new AuditReport(displayAddress(), List.of()); // a lazy connection stays unopened
     }
-    BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(admin(), topicUses);
-    List<TopicAudit> topics = topicUses.stream().map(use -> auditor.apply(batch, use)).toList();
+    List<TopicAudit> topics = new ArrayList<>();
+    List<TopicTask> tasks = new ArrayList<>();
+    for (Audited use : topicUses) {
+      tasks.add(
+          new TopicTask(
+              Set.of(),
+              (batch, inOrder) -> {
+                TopicAudit audit = auditor.apply(batch, use);
+                inOrder.execute(() -> topics.add(audit));
+              }));
+    }
+    BatchingAdmin.runTasksWith(admin(), topicUses, tasks);
     topics.forEach(broker.retentions()::read);
-    return new AuditReport(displayAddress(), topics);
+    return new AuditReport(displayAddress(), List.copyOf(topics));
   }
 
   /**

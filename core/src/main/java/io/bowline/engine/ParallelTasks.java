@@ -2,9 +2,10 @@
 package io.bowline.engine;
 
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -18,11 +19,35 @@ public final class ParallelTasks {
   private static final int MAX_REQUEST_THREADS = 8;
   private static final int MAX_CLOSING_THREADS = 256;
 
+  /** How many requests the step on this thread may make at a time. */
+  private static final ThreadLocal<Integer> REQUEST_SHARE = new ThreadLocal<>();
+
   private ParallelTasks() {}
 
-  /** Makes a request for each item, at most eight at a time. */
+  /**
+   * Makes a request for each item, at most eight at a time. Steps that call this method in turn
+   * share that limit, since on RabbitMQ each request takes a channel.
+   */
   public static <T> void runConcurrently(List<T> items, Consumer<T> request) {
-    runConcurrently("bowline-request", MAX_REQUEST_THREADS, items, request);
+    runConcurrently(
+        items, Objects.requireNonNullElse(REQUEST_SHARE.get(), MAX_REQUEST_THREADS), request);
+  }
+
+  /** As {@link #runConcurrently(List, Consumer)}, with another limit. */
+  public static <T> void runConcurrently(List<T> items, int maxThreads, Consumer<T> request) {
+    int threads = Math.min(maxThreads, items.size());
+    if (threads <= 1) {
+      items.forEach(request);
+      return;
+    }
+    runConcurrently(
+        "bowline-request",
+        threads,
+        items,
+        one -> {
+          REQUEST_SHARE.set(maxThreads / threads);
+          request.accept(one);
+        });
   }
 
   /**
@@ -44,8 +69,8 @@ public final class ParallelTasks {
   }
 
   /**
-   * Returns when no step runs any more. After a failure no further step begins, and the first
-   * failure is thrown. An interrupt is passed on to the steps.
+   * Returns when no step runs any more. After a failure no further step begins, and the failure of
+   * the earliest item is thrown. An interrupt is passed on to the steps.
    */
   private static <T> void runConcurrently(
       String threadName, int maxThreads, List<T> items, Consumer<T> step) {
@@ -53,27 +78,31 @@ public final class ParallelTasks {
       items.forEach(step);
       return;
     }
-    Queue<T> left = new ConcurrentLinkedQueue<>(items);
-    AtomicReference<Throwable> failure = new AtomicReference<>();
+    List<T> all = List.copyOf(items);
+    AtomicInteger nextIndex = new AtomicInteger();
+    NavigableMap<Integer, Throwable> failuresByIndex = new ConcurrentSkipListMap<>();
     Runnable work =
         () -> {
-          try {
-            for (T next = left.poll(); next != null; next = left.poll()) {
-              step.accept(next);
+          for (int i = nextIndex.getAndIncrement();
+              i < all.size();
+              i = nextIndex.getAndIncrement()) {
+            try {
+              step.accept(all.get(i));
+            } catch (RuntimeException | Error e) {
+              nextIndex.set(all.size());
+              failuresByIndex.put(i, e);
             }
-          } catch (RuntimeException | Error e) {
-            left.clear();
-            failure.compareAndSet(null, e);
           }
         };
     joinAll(
         Stream.generate(() -> Threads.start(threadName, work))
             .limit(Math.min(maxThreads, items.size()))
             .toList());
-    if (failure.get() instanceof RuntimeException thrown) {
+    Throwable failure = failuresByIndex.isEmpty() ? null : failuresByIndex.firstEntry().getValue();
+    if (failure instanceof RuntimeException thrown) {
       throw thrown;
     }
-    if (failure.get() instanceof Error thrown) {
+    if (failure instanceof Error thrown) {
       throw thrown;
     }
   }

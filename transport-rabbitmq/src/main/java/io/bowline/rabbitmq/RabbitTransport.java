@@ -110,7 +110,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public int lanes(String topic) {
-    return topics.reloadTopic(topic).lanes();
+    return topics.reloadUnlessReadAhead(topic).lanes();
   }
 
   @Override
@@ -165,7 +165,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
     if (named.isPresent()) {
       return joinNamedQueue(spec, new UserNamedQueue(named.get()), listener);
     }
-    TopicLayout topic = topics.reloadTopic(spec.topic());
+    TopicLayout topic = topics.reloadUnlessReadAhead(spec.topic());
     if (topic.queue() != null) {
       throw new TransportException(
           Verdict.REFUSED,

@@ -2,18 +2,26 @@
 package io.bowline.rabbitmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.rabbitmq.RabbitManagement.Rights;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
 import io.bowline.testkit.Patience;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicTask;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -68,6 +76,34 @@ final class RabbitPermissionsIT {
                     && first.lanes("revoking").size() == 1);
       }
     }
+  }
+
+  @Test
+  void aForbiddenTopicFailsAStartWithItsOwnErrorAfterTheTopicsBeforeIt() {
+    String allowed = env.topic() + ".allowed";
+    String rights = "^" + allowed;
+    BrokerAdmin admin = openAs("partly", new Rights(rights, rights, rights)).admin();
+    List<String> topics =
+        List.of(allowed + 1, allowed + 2, env.topic() + ".a", allowed + 3, env.topic() + ".b");
+    List<String> ensured = new ArrayList<>();
+    List<TopicTask> tasks = new ArrayList<>();
+    for (String topic : topics) {
+      tasks.add(
+          new TopicTask(
+              Set.of(topic),
+              (batch, inOrder) -> {
+                Provisioning made = batch.ensure(TopicSpec.of(topic).lanes(1).groups("g"));
+                inOrder.execute(() -> ensured.add(made.isAsAsked() ? topic : made.toString()));
+              }));
+    }
+    TransportException together =
+        assertThrows(
+            TransportException.class, () -> BatchingAdmin.runTasksWith(admin, List.of(), tasks));
+    TransportException alone =
+        assertThrows(
+            TransportException.class, () -> admin.ensure(TopicSpec.of(topics.get(2)).lanes(1)));
+    assertEquals(alone.getMessage(), together.getMessage());
+    assertEquals(topics.subList(0, 2), ensured.subList(0, 2));
   }
 
   @Test

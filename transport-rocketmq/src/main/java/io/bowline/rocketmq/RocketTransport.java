@@ -50,6 +50,7 @@ import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.QueueLocking;
 import io.bowline.transport.engine.ReadAheadMemoryBudget;
 import io.bowline.transport.engine.ReleasingSubscription;
+import io.bowline.transport.engine.TopicTask;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -337,6 +338,17 @@ final class RocketTransport
     @Override
     public BrokerAdmin openBatch(List<Audited> topicUses) {
       return new CachingBrokerAdmin(BatchingAdmin.openBatchIfOffered(admin, topicUses));
+    }
+
+    @Override
+    public void runTasks(List<Audited> topicUses, List<TopicTask> tasks) {
+      BatchingAdmin.runTasksWith(admin, topicUses, tasks.stream().map(this::withCaching).toList());
+    }
+
+    private TopicTask withCaching(TopicTask task) {
+      return new TopicTask(
+          task.changedTopics(),
+          (batch, inOrder) -> task.work().accept(new CachingBrokerAdmin(batch), inOrder));
     }
 
     @Override

@@ -16,6 +16,11 @@ public interface BatchingAdmin {
    */
   BrokerAdmin openBatch(List<Audited> topicUses);
 
+  /** Runs the tasks of these topics with batches; by default in turn, and on this thread. */
+  default void runTasks(List<Audited> topicUses, List<TopicTask> tasks) {
+    runInTurn(openBatch(topicUses), tasks);
+  }
+
   /**
    * Runs a task that starts consumers one after the other. Before that, it may read together the
    * numbers of lanes and the settings that each of them would ask for. The answers that they have
@@ -30,5 +35,18 @@ public interface BatchingAdmin {
   /** Opens a batch if the admin offers that, and otherwise returns the admin itself. */
   static BrokerAdmin openBatchIfOffered(BrokerAdmin admin, List<Audited> topicUses) {
     return admin instanceof BatchingAdmin batching ? batching.openBatch(topicUses) : admin;
+  }
+
+  /** Runs tasks as the admin offers, and otherwise in turn with the admin itself. */
+  static void runTasksWith(BrokerAdmin admin, List<Audited> topicUses, List<TopicTask> tasks) {
+    if (admin instanceof BatchingAdmin batching) {
+      batching.runTasks(topicUses, tasks);
+    } else {
+      runInTurn(admin, tasks);
+    }
+  }
+
+  private static void runInTurn(BrokerAdmin admin, List<TopicTask> tasks) {
+    tasks.forEach(task -> task.work().accept(admin, Runnable::run));
   }
 }

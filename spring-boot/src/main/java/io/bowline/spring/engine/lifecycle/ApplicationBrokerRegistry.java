@@ -4,6 +4,7 @@ package io.bowline.spring.engine.lifecycle;
 import io.bowline.Bowline;
 import io.bowline.audit.Audited;
 import io.bowline.engine.LateStart;
+import io.bowline.engine.StartAnswers;
 import io.bowline.engine.Threads;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -133,15 +134,16 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
 
   /**
    * Runs the starts of listeners, after the broker of the properties was asked about all their
-   * topics together.
+   * topics together. Their stores share the inspection of each database.
    */
   public void startListeners(Set<String> topicsOnPrimaryBroker, Runnable starts) {
+    Runnable sharingAnswers = () -> StartAnswers.shareDuring(starts);
     if (!connection.brokerKind().isEmpty()
         && connection.hasEverConnected()
         && connection.get().admin() instanceof BatchingAdmin batching) {
-      batching.startConsumers(topicsOnPrimaryBroker, starts);
+      batching.startConsumers(topicsOnPrimaryBroker, sharingAnswers);
     } else {
-      starts.run();
+      sharingAnswers.run();
     }
   }
 

@@ -13,6 +13,7 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicTask;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -173,8 +175,8 @@ public final class ServiceTopicCreator {
     List<TopicSpec> specs = settings.topics().stream().map(this::withListenerGroups).toList();
     List<Audited> uses = specs.stream().map(ServiceTopicCreator::toUse).toList();
     if (!specs.isEmpty()) {
-      BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(broker.admin(), uses);
-      specs.forEach(spec -> createConfiguredTopic(batch, spec));
+      BatchingAdmin.runTasksWith(
+          broker.admin(), uses, specs.stream().map(this::toConfiguredTopicTask).toList());
     }
     auditor.auditConfigured(broker, uses);
   }
@@ -184,7 +186,18 @@ public final class ServiceTopicCreator {
     return spec.deadLetters().map(use::deadLetters).orElse(use);
   }
 
-  private void createConfiguredTopic(BrokerAdmin admin, TopicSpec configured) {
+  private static Set<String> topicsOf(Stream<TopicSpec> specs) {
+    return specs
+        .flatMap(spec -> Stream.concat(Stream.of(spec.topic()), spec.deadLetters().stream()))
+        .collect(Collectors.toSet());
+  }
+
+  private TopicTask toConfiguredTopicTask(TopicSpec spec) {
+    return new TopicTask(
+        topicsOf(Stream.of(spec)), (batch, inOrder) -> createConfiguredTopic(batch, spec, inOrder));
+  }
+
+  private void createConfiguredTopic(BrokerAdmin admin, TopicSpec configured, Executor inOrder) {
     String topic = configured.topic();
     TopicSpec spec =
         properties.acceptsAnyLaneCount(topic)
@@ -192,15 +205,20 @@ public final class ServiceTopicCreator {
             : configured;
     boolean withDeadLetters = spec.deadLetters().isPresent() || !createsTopicsNamedInCode();
     Provisioning found =
-        ensureWithExistingLanes(admin, spec, properties.storage(topic, withDeadLetters));
+        ensureWithExistingLanes(admin, spec, properties.storage(topic, withDeadLetters), inOrder);
     if (!found.isAsAsked()) {
-      log.warn("Topic {} is not as bowline.topics says, and was not changed:\n{}", topic, found);
+      inOrder.execute(
+          () ->
+              log.warn(
+                  "Topic {} is not as bowline.topics says, and was not changed:\n{}",
+                  topic,
+                  found));
     }
   }
 
   /** Accepts the lanes of a topic that another service has created first, with a warning. */
   private static Provisioning ensureWithExistingLanes(
-      BrokerAdmin admin, TopicSpec spec, TopicStorage storage) {
+      BrokerAdmin admin, TopicSpec spec, TopicStorage storage, Executor inOrder) {
     try {
       return admin.ensure(spec, storage);
     } catch (TransportException failure) {
@@ -208,15 +226,19 @@ public final class ServiceTopicCreator {
       if (lanes == spec.lanes()) {
         throw failure;
       }
-      log.warn(
-          "Topic {} exists with {} lanes, so this service uses those instead of {}. The first"
-              + " service that creates a topic decides its lanes. {}",
-          spec.topic(),
-          lanes,
-          spec.lanes(),
+      String cure =
           admin.growable().isPresent()
               ? "For more lanes, see bowline grow"
-              : "Another number needs a new topic");
+              : "Another number needs a new topic";
+      inOrder.execute(
+          () ->
+              log.warn(
+                  "Topic {} exists with {} lanes, so this service uses those instead of {}. The"
+                      + " first service that creates a topic decides its lanes. {}",
+                  spec.topic(),
+                  lanes,
+                  spec.lanes(),
+                  cure));
       return admin.ensure(spec.lanes(lanes), storage);
     }
   }
@@ -269,25 +291,32 @@ public final class ServiceTopicCreator {
       if (pending.isEmpty()) {
         return;
       }
-      BrokerAdmin batch =
-          BatchingAdmin.openBatchIfOffered(
-              broker.admin(), pending.stream().map(one -> toUse(one.spec())).toList());
       Map<String, List<TopicRequirement>> byTopic =
           pending.stream()
               .collect(
                   Collectors.groupingBy(
                       one -> one.spec().topic(), LinkedHashMap::new, Collectors.toList()));
-      for (List<TopicRequirement> ofTopic : byTopic.values()) {
-        createTopic(batch, ofTopic);
-        createdTopicUses.addAll(ofTopic);
-      }
+      BatchingAdmin.runTasksWith(
+          broker.admin(),
+          pending.stream().map(one -> toUse(one.spec())).toList(),
+          byTopic.values().stream().map(this::toPendingTopicTask).toList());
     }
+  }
+
+  private TopicTask toPendingTopicTask(List<TopicRequirement> usesOfTopic) {
+    return new TopicTask(
+        topicsOf(usesOfTopic.stream().map(TopicRequirement::spec)),
+        (batch, inOrder) -> {
+          createTopic(batch, usesOfTopic, inOrder);
+          createdTopicUses.addAll(usesOfTopic);
+        });
   }
 
   /**
    * Creates a topic together with all its groups, so that none is late, and then its dead letters.
    */
-  private void createTopic(BrokerAdmin admin, List<TopicRequirement> usesOfTopic) {
+  private void createTopic(
+      BrokerAdmin admin, List<TopicRequirement> usesOfTopic, Executor inOrder) {
     TopicRequirement first = usesOfTopic.get(0);
     String topic = first.spec().topic();
     Provisioning found = admin.plan(TopicSpec.of(topic).lanes(first.spec().lanes()));
@@ -307,23 +336,29 @@ public final class ServiceTopicCreator {
                 new TopicSpec(topic, found.lanes(), List.copyOf(groups), dead),
                 first.brokerBeanName().isEmpty()
                     ? properties.storage(topic, dead.isPresent())
-                    : TopicStorage.defaults()));
+                    : TopicStorage.defaults(),
+                inOrder));
   }
 
-  private static void createMissing(BrokerAdmin admin, TopicSpec spec, TopicStorage storage) {
+  private static void createMissing(
+      BrokerAdmin admin, TopicSpec spec, TopicStorage storage, Executor inOrder) {
     // Unlike a plan, ensure waits until every lane of an existing topic is online.
     if (!admin.plan(spec).parts(State.MISSING).isEmpty()) {
-      Provisioning result = ensureWithExistingLanes(admin, spec, storage);
-      log.info(
-          "Topic {} is set up for the groups {} (bowline.create-topics)",
-          spec.deadLetters().orElse(spec.topic()),
-          spec.groups());
-      if (!result.isAsAsked()) {
-        log.warn(
-            "Topic {} is not as Bowline would create it, and was not changed:\n{}",
-            spec.topic(),
-            result);
-      }
+      Provisioning result = ensureWithExistingLanes(admin, spec, storage, inOrder);
+      inOrder.execute(() -> logCreation(spec, result));
+    }
+  }
+
+  private static void logCreation(TopicSpec spec, Provisioning result) {
+    log.info(
+        "Topic {} is set up for the groups {} (bowline.create-topics)",
+        spec.deadLetters().orElse(spec.topic()),
+        spec.groups());
+    if (!result.isAsAsked()) {
+      log.warn(
+          "Topic {} is not as Bowline would create it, and was not changed:\n{}",
+          spec.topic(),
+          result);
     }
   }
 }

@@ -33,8 +33,10 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.ConcurrentTopicTasks;
 import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.GroupRoutingCheck;
+import io.bowline.transport.engine.TopicTask;
 import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -58,6 +60,9 @@ public final class RabbitAdmin
     implements BrokerAdmin, BatchingAdmin, GroupRoutingCheck, UnroutedMessageCheck {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
 
+  /** Each takes a channel. That many are also used for the lanes of a single topic. */
+  private static final int MAX_CONCURRENT_TOPICS = 8;
+
   private final EnsuredGroups ensuredGroups = new EnsuredGroups();
   private final RabbitTopicLookup topics;
   private final GroupQueueProvisioner groups;
@@ -78,6 +83,24 @@ public final class RabbitAdmin
   @Override
   public BrokerAdmin openBatch(List<Audited> topicUses) {
     return new RabbitAdminBatch(this, topics, audit.withSharedDocuments());
+  }
+
+  @Override
+  public void runTasks(List<Audited> topicUses, List<TopicTask> tasks) {
+    RabbitAudit shared = audit.withSharedDocuments();
+    ConcurrentTopicTasks.run(
+        tasks,
+        MAX_CONCURRENT_TOPICS,
+        () -> new RabbitAdminBatch(this, topics, shared.forAnotherThread()));
+  }
+
+  @Override
+  public void startConsumers(Set<String> consumedTopics, Runnable starts) {
+    try {
+      topics.readAheadDuring(consumedTopics, starts);
+    } finally {
+      groups.forgetEnsuredReplayQueues();
+    }
   }
 
   @Override
@@ -274,6 +297,9 @@ public final class RabbitAdmin
         hasWantedLanes
             ? new TopicLayout(spec.lanes(), true)
             : topics.readTopic(channels, spec.topic());
+    if (mode == Mode.MAKE) {
+      topics.expectLayout(spec.topic(), kind);
+    }
     if (there) {
       knownLayouts.put(spec.topic(), kind);
       return compareLanes(spec, kind);

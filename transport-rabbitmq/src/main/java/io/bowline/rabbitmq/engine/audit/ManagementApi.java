@@ -38,8 +38,13 @@ final class ManagementApi {
   private final String vhost;
   private final QueueMapping mapping;
 
-  /** The names in the list of queues that the client has; null until it has one. */
-  private @Nullable Set<String> listedQueueNames;
+  private final QueueListing listing;
+
+  /** What the clients of one audit have listed. Its lock keeps that in step with their list. */
+  private static final class QueueListing {
+    /** Null until there is a list. */
+    @Nullable Set<String> names;
+  }
 
   /**
    * A queue whose policies have not been worked out yet.
@@ -57,9 +62,20 @@ final class ManagementApi {
   }
 
   ManagementApi(ManagementClient client, RabbitSettings settings) {
+    this(client, settings.vhost(), settings.queueMapping(), new QueueListing());
+  }
+
+  private ManagementApi(
+      ManagementClient client, String vhost, QueueMapping mapping, QueueListing listing) {
     this.client = client;
-    this.vhost = settings.vhost();
-    this.mapping = settings.queueMapping();
+    this.vhost = vhost;
+    this.mapping = mapping;
+    this.listing = listing;
+  }
+
+  /** A copy for another thread of the same audit: see {@link ManagementClient#forAnotherThread}. */
+  ManagementApi forAnotherThread() {
+    return new ManagementApi(client.forAnotherThread(), vhost, mapping, listing);
   }
 
   /** The queues to which a topic routes, and those that the address names for it. */
@@ -84,27 +100,31 @@ final class ManagementApi {
 
   private List<ListedQueue> fetchQueueList(Set<String> wanted)
       throws IOException, InterruptedException {
-    forgetListsThatLack(wanted);
-    List<ListedQueue> all =
-        client
-            .fetch("queues", vhost)
-            .elements()
-            .map(queue -> new ListedQueue(nameOf(queue), wanted.contains(nameOf(queue)), queue))
-            .toList();
-    listedQueueNames = all.stream().map(ListedQueue::name).collect(Collectors.toSet());
-    return all;
+    synchronized (listing) {
+      forgetListsThatLack(wanted);
+      List<ListedQueue> all =
+          client
+              .fetch("queues", vhost)
+              .elements()
+              .map(queue -> new ListedQueue(nameOf(queue), wanted.contains(nameOf(queue)), queue))
+              .toList();
+      listing.names = all.stream().map(ListedQueue::name).collect(Collectors.toSet());
+      return all;
+    }
   }
 
   /** A queue that an earlier list lacks may have been created since, and its policy too. */
   private void forgetListsThatLack(Set<String> queues) {
-    if (listedQueueNames != null && !listedQueueNames.containsAll(queues)) {
-      client.forgetDocuments("queues", "policies", "operator-policies");
+    synchronized (listing) {
+      if (listing.names != null && !listing.names.containsAll(queues)) {
+        client.forgetDocuments("queues", "policies", "operator-policies");
+      }
     }
   }
 
   /** Makes exchanges and their bindings be read again, since groups may have been added. */
   void forgetExchanges() {
-    client.forgetDocuments("exchanges");
+    client.forgetExchanges();
   }
 
   /** The settings of these queues; unknown if the policies of one of them are. */

@@ -36,7 +36,10 @@ final class ManagementClient {
   private final String apiBaseUrl;
   private final HttpClient http;
   private final HttpRequest.Builder requestTemplate;
-  private final Map<String, ParsedJsonValue> documentsByPath = new HashMap<>();
+  private final Map<String, ParsedJsonValue> exchangesByPath = new HashMap<>();
+
+  /** All other documents. Guarded by itself, also during a download, so that one is enough. */
+  private final Map<String, ParsedJsonValue> sharedDocumentsByPath;
 
   /** The API answered with a status other than 200. */
   static final class Refused extends IOException {
@@ -57,6 +60,7 @@ final class ManagementClient {
    * @throws IllegalArgumentException if the address is invalid
    */
   ManagementClient(String address, RabbitSettings settings, RabbitTlsContexts tls) {
+    sharedDocumentsByPath = new HashMap<>();
     apiBaseUrl = address.replaceFirst("/?$", "/api/");
     try {
       requestTemplate = HttpRequest.newBuilder(URI.create(apiBaseUrl));
@@ -84,6 +88,18 @@ final class ManagementClient {
     http = client.build();
   }
 
+  private ManagementClient(ManagementClient original) {
+    apiBaseUrl = original.apiBaseUrl;
+    http = original.http;
+    requestTemplate = original.requestTemplate.copy();
+    sharedDocumentsByPath = original.sharedDocumentsByPath;
+  }
+
+  /** A copy for another thread of the same audit, which shares all documents but the exchanges. */
+  ManagementClient forAnotherThread() {
+    return new ManagementClient(this);
+  }
+
   /** Fetches the document at the path with these segments, which are not yet encoded. */
   ParsedJsonValue fetch(String... segments) throws IOException, InterruptedException {
     return fetchPath(toPath(segments));
@@ -101,12 +117,31 @@ final class ManagementClient {
         .collect(Collectors.joining("/"));
   }
 
-  /** Makes the next fetch of each document below these paths ask the API again. */
+  /** Makes the next fetch of each exchange and of its bindings ask the API again. */
+  void forgetExchanges() {
+    exchangesByPath.clear();
+  }
+
+  /** Makes the next fetch of each shared document below these paths ask the API again. */
   void forgetDocuments(String... firstSegments) {
-    documentsByPath.keySet().removeIf(path -> Stream.of(firstSegments).anyMatch(path::startsWith));
+    synchronized (sharedDocumentsByPath) {
+      sharedDocumentsByPath
+          .keySet()
+          .removeIf(path -> Stream.of(firstSegments).anyMatch(path::startsWith));
+    }
   }
 
   private ParsedJsonValue fetchPath(String path) throws IOException, InterruptedException {
+    if (path.startsWith("exchanges")) {
+      return fetchOnce(exchangesByPath, path);
+    }
+    synchronized (sharedDocumentsByPath) {
+      return fetchOnce(sharedDocumentsByPath, path);
+    }
+  }
+
+  private ParsedJsonValue fetchOnce(Map<String, ParsedJsonValue> documentsByPath, String path)
+      throws IOException, InterruptedException {
     ParsedJsonValue document = documentsByPath.get(path);
     if (document == null) {
       document = download(path);

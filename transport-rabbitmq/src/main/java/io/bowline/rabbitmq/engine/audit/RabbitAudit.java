@@ -26,17 +26,20 @@ public final class RabbitAudit {
   private final RabbitSettings settings;
   private final RabbitTlsContexts tls;
   private final boolean sharesDocuments;
+  private final @Nullable RabbitAudit sourceOfLists;
   private @Nullable ManagementApi sharedApi;
 
   public RabbitAudit(RabbitTopicLookup topics, RabbitSettings settings) {
-    this(topics, settings, RabbitTlsContexts.forManagement(settings), false);
+    this(topics, settings, RabbitTlsContexts.forManagement(settings), false, null);
   }
 
   private RabbitAudit(
       RabbitTopicLookup topics,
       RabbitSettings settings,
       RabbitTlsContexts tls,
-      boolean sharesDocuments) {
+      boolean sharesDocuments,
+      @Nullable RabbitAudit sourceOfLists) {
+    this.sourceOfLists = sourceOfLists;
     this.topics = topics;
     this.settings = settings;
     this.tls = tls;
@@ -48,7 +51,15 @@ public final class RabbitAudit {
    * virtual host and the facts of the cluster once.
    */
   public RabbitAudit withSharedDocuments() {
-    return new RabbitAudit(topics, settings, tls, true);
+    return new RabbitAudit(topics, settings, tls, true, null);
+  }
+
+  /**
+   * Returns a copy of the result of {@link #withSharedDocuments} for one of several threads. All
+   * copies share the lists and the facts of the cluster. Any thread may call this method.
+   */
+  public RabbitAudit forAnotherThread() {
+    return new RabbitAudit(topics, settings, tls, true, this);
   }
 
   /** Audits an existing topic for a service with these groups, if any. */
@@ -141,11 +152,20 @@ public final class RabbitAudit {
           "AMQP does not report it",
           "add the management API to the address: ?management=http://host:15672");
     }
-    ManagementApi api = sharedApi;
-    if (api == null) {
-      api = new ManagementApi(new ManagementClient(address.get(), settings, tls), settings);
-      sharedApi = sharesDocuments ? api : null;
+    return Fact.of(sharesDocuments ? openSharedApi(address.get()) : newApi(address.get()));
+  }
+
+  private synchronized ManagementApi openSharedApi(String address) {
+    if (sharedApi == null) {
+      sharedApi =
+          sourceOfLists == null
+              ? newApi(address)
+              : sourceOfLists.openSharedApi(address).forAnotherThread();
     }
-    return Fact.of(api);
+    return sharedApi;
+  }
+
+  private ManagementApi newApi(String address) {
+    return new ManagementApi(new ManagementClient(address, settings, tls), settings);
   }
 }

@@ -119,9 +119,16 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
     boolean missing = false;
     boolean found = false;
     try {
-      missing = !groups.findMissingLanes(owner.topic(), reader, topic.lanes()).isEmpty();
+      // The check before a send keeps to one channel.
+      missing =
+          bindExistingQueues
+              ? !groups.hasAllQueues(owner.topic(), reader, topic.lanes())
+              : !groups.findMissingLanes(owner.topic(), reader, topic.lanes()).isEmpty();
       found = !missing;
-      if (missing || (bindExistingQueues && !lastReplayQueueChecks.containsKey(owner))) {
+      boolean boundHere =
+          lastReplayQueueChecks.containsKey(owner)
+              || groups.wereEnsuredForStart(owner.topic(), reader);
+      if (missing || (bindExistingQueues && !boundHere)) {
         groups.ensureQueues(owner.topic(), reader, topic, GroupQueueProvisioner.BindingKeys.LANE);
         // The queues are recorded also if an earlier version made them.
         groups.recordReplayQueuesExist(owner.topic(), reader);

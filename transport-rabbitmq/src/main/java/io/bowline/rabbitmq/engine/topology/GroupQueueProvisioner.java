@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -84,6 +85,9 @@ public final class GroupQueueProvisioner {
   /** New queues whose bindings are not complete, so that a repeated attempt adds them. */
   private final Set<String> unboundQueues = ConcurrentHashMap.newKeySet();
 
+  /** The replay groups whose queues an ensure has bound, by their first queue. */
+  private final Set<String> ensuredReplayQueues = ConcurrentHashMap.newKeySet();
+
   /** The replicas of new queues, for the topics that were ensured with a number of them. */
   private final Map<String, Integer> replicasByTopic = new ConcurrentHashMap<>();
 
@@ -132,6 +136,32 @@ public final class GroupQueueProvisioner {
           }
           return missing;
         });
+  }
+
+  /** Whether no queue of a group is missing. Takes a channel for each of up to eight lanes. */
+  public boolean hasAllQueues(String topic, String group, int lanes) {
+    AtomicBoolean missing = new AtomicBoolean();
+    ParallelTasks.runConcurrently(
+        IntStream.range(0, lanes).mapToObj(lane -> RabbitNames.queue(topic, group, lane)).toList(),
+        queue -> {
+          if (topics.withChannel(
+              "look for the queues of group " + group,
+              channels -> channels.isQueueDeleted(queue))) {
+            missing.set(true);
+          }
+        });
+    return !missing.get();
+  }
+
+  /** Whether the running start of consumers has itself bound and recorded a replay's queues. */
+  public boolean wereEnsuredForStart(String topic, String replayGroup) {
+    return topics.isReadAhead(topic)
+        && ensuredReplayQueues.contains(RabbitNames.queue(topic, replayGroup, 0));
+  }
+
+  /** Makes later consumers bind the queues of their replays again. */
+  public void forgetEnsuredReplayQueues() {
+    ensuredReplayQueues.clear();
   }
 
   /** The routing keys by which a new queue is bound to a foreign exchange. */
@@ -194,6 +224,9 @@ public final class GroupQueueProvisioner {
             : provideQueues(topic, group, topicInfo, mode, BindingKeys.ALL);
     if (mode == Mode.MAKE) {
       recordReplayQueuesExist(topic, group);
+      if (ReplayGroups.isReplayGroup(group) && topicInfo.createdByBowline()) {
+        ensuredReplayQueues.add(RabbitNames.queue(topic, group, 0));
+      }
     }
     return provided;
   }
@@ -240,7 +273,7 @@ public final class GroupQueueProvisioner {
       }
       return provided;
     }
-    if (findMissingLanes(topic, group, topicInfo.lanes()).isEmpty()) {
+    if (hasAllQueues(topic, group, topicInfo.lanes())) {
       return provideQueues(topic, group, topicInfo, Mode.MAKE, keys);
     }
     // The queues are looked for again, since another process may just have created them.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.topology;
 
+import io.bowline.engine.ParallelTasks;
 import io.bowline.rabbitmq.engine.connect.AmqpChannels;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
 import io.bowline.rabbitmq.engine.connect.RequestChannelPool;
@@ -9,6 +10,7 @@ import io.bowline.transport.Cluster;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads from the broker which topics exist and how many lanes they have: lane {@code i} exists if
@@ -25,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class RabbitTopicLookup {
+  private static final Logger log = LoggerFactory.getLogger(RabbitTopicLookup.class);
   private static final int MAX_CACHED_TOPICS = 10_000;
 
   private final RequestChannelPool requests;
@@ -36,6 +41,12 @@ public final class RabbitTopicLookup {
    * request as an error.
    */
   private final Map<String, ExchangeType> cachedExchangeTypes = new ConcurrentHashMap<>();
+
+  /** The number of lanes that each topic had last. It only says which markers to ask for first. */
+  private final Map<String, Integer> expectedLaneCounts = new ConcurrentHashMap<>();
+
+  /** The topics that were read for the consumers of a running start. */
+  private final Map<String, TopicLayout> layoutsForStart = new ConcurrentHashMap<>();
 
   /**
    * An existing topic.
@@ -75,6 +86,62 @@ public final class RabbitTopicLookup {
     return withChannel("find topic " + topic, channels -> loadAndCache(topic, channels));
   }
 
+  /** As {@link #reloadTopic}, unless the topic was read for the start that is running. */
+  public TopicLayout reloadUnlessReadAhead(String topic) {
+    TopicLayout known = layoutsForStart.get(topic);
+    return known == null ? reloadTopic(topic) : cache(topic, known);
+  }
+
+  /** Whether the topic was read for the start that is running. */
+  public boolean isReadAhead(String topic) {
+    return layoutsForStart.containsKey(topic);
+  }
+
+  /**
+   * Reads together those of these topics that Bowline has created, and keeps the answers while the
+   * task runs. A consumer of any other topic asks by itself, and so gets its own error.
+   */
+  public void readAheadDuring(Set<String> topics, Runnable starts) {
+    try {
+      tryReadAhead(topics);
+      starts.run();
+    } finally {
+      layoutsForStart.keySet().removeAll(topics);
+    }
+  }
+
+  private void tryReadAhead(Set<String> topics) {
+    try {
+      ParallelTasks.runConcurrently(List.copyOf(topics), this::readAhead);
+    } catch (TransportException | IllegalArgumentException failure) {
+      log.debug("Each consumer asks for its own topic", failure);
+    }
+  }
+
+  private void readAhead(String topic) {
+    RabbitNames.requireValidNames(topic, "");
+    if (settings.queueMapping().queueOfTopic(topic).isEmpty()) {
+      withChannel(
+              "find topic " + topic,
+              channels ->
+                  exchangeExists(channels, topic)
+                      ? Optional.of(readTopic(channels, topic))
+                      : Optional.<TopicLayout>empty())
+          .filter(TopicLayout::createdByBowline)
+          .ifPresent(found -> layoutsForStart.put(topic, found));
+    }
+  }
+
+  /** Notes the lanes of a topic, so that the next look-up can confirm them with two requests. */
+  public void expectLayout(String topic, TopicLayout layout) {
+    if (expectedLaneCounts.size() >= MAX_CACHED_TOPICS) {
+      expectedLaneCounts.clear();
+    }
+    if (layout.createdByBowline()) {
+      expectedLaneCounts.put(topic, layout.lanes());
+    }
+  }
+
   /** Reads a topic from the broker on these channels, and updates the cache. */
   private TopicLayout loadAndCache(String topic, AmqpChannels channels) {
     TopicLayout found;
@@ -86,6 +153,10 @@ public final class RabbitTopicLookup {
       }
       throw e;
     }
+    return cache(topic, found);
+  }
+
+  private TopicLayout cache(String topic, TopicLayout found) {
     if (cachedTopics.size() >= MAX_CACHED_TOPICS) {
       cachedTopics.clear();
       cachedExchangeTypes.clear();
@@ -140,6 +211,7 @@ public final class RabbitTopicLookup {
   /** Removes a topic from the cache. */
   public void evictFromCache(String topic) {
     cachedTopics.remove(topic);
+    layoutsForStart.remove(topic);
     cachedExchangeTypes.remove(topic);
   }
 
@@ -177,9 +249,14 @@ public final class RabbitTopicLookup {
     if (!exchangeExists(channels, RabbitNames.laneCountGuardExchange(topic))) {
       return new TopicLayout(settings.foreignExchangeLanes(), false);
     }
-    return new TopicLayout(
-        countLanes(lane -> exchangeExists(channels, RabbitNames.laneMarkerExchange(topic, lane))),
-        true);
+    IntPredicate laneExists =
+        lane -> exchangeExists(channels, RabbitNames.laneMarkerExchange(topic, lane));
+    int expected = expectedLaneCounts.getOrDefault(topic, 0);
+    boolean isAsExpected =
+        expected > 0 && laneExists.test(expected - 1) && !laneExists.test(expected);
+    TopicLayout found = new TopicLayout(isAsExpected ? expected : countLanes(laneExists), true);
+    expectLayout(topic, found);
+    return found;
   }
 
   public boolean exchangeExists(AmqpChannels channels, String exchange) {

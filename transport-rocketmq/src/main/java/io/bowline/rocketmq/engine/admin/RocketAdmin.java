@@ -39,6 +39,8 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.ConcurrentTopicTasks;
+import io.bowline.transport.engine.TopicTask;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -56,6 +58,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.common.TopicConfig;
@@ -69,13 +72,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates topics, groups and start positions, by the name server and the brokers' own ports. Needs
- * {@code rocketmq-tools}. Thread-safe: changes run one at a time, look-ups beside them.
+ * {@code rocketmq-tools}. Thread-safe: the changes of a topic or of a group run one at a time, and
+ * look-ups beside them.
  */
 final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   private static final Logger log = LoggerFactory.getLogger(RocketAdmin.class);
 
   private static final Pattern CONNECT_FAILURE_PATTERN =
       Pattern.compile("connect to (\\S+:\\d+) failed");
+
+  /** As many as a broker has threads for admin requests by default. */
+  private static final int MAX_CONCURRENT_TOPICS = 16;
+
+  private static final int LOCK_STRIPES = 64;
 
   static {
     // Once in each JVM, RocketMQ's client redirects the log of all that uses Netty to its own.
@@ -88,7 +97,15 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   private final RocketClient client;
   private final DefaultMQAdminExt admin;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
-  private final Object changeLock = new Object();
+
+  /** A thread takes the lock of its topic first, and then at most one of the others. */
+  private final List<Object> topicLocks = newLocks();
+
+  private final List<Object> groupLocks = newLocks();
+
+  /** A broker creates one topic at a time, so further requests would wait within their timeout. */
+  private final Object topicCreationLock = new Object();
+
   private final BrokerCheckScheduler checkScheduler;
   private boolean started;
   private boolean closed;
@@ -112,12 +129,20 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
     T run(DefaultMQAdminExt admin) throws Exception;
   }
 
+  private static List<Object> newLocks() {
+    return Stream.generate(Object::new).limit(LOCK_STRIPES).toList();
+  }
+
+  private static Object lockOf(List<Object> locks, String name) {
+    return locks.get(Math.floorMod(name.hashCode(), LOCK_STRIPES));
+  }
+
   /**
-   * Runs one change at a time, with the latest credentials, since a broker has the same code for
-   * outdated ones and for a missing permission.
+   * Runs one change of a topic at a time, with the latest credentials, since a broker has the same
+   * code for outdated ones and for a missing permission.
    */
-  private <T> T runExclusiveChange(String operation, AdminCall<T> call) {
-    synchronized (changeLock) {
+  private <T> T runExclusiveChange(String topic, String operation, AdminCall<T> call) {
+    synchronized (lockOf(topicLocks, topic)) {
       client.login().renewAndWait();
       return runRequest(operation, call);
     }
@@ -293,7 +318,14 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
 
   @Override
   public BrokerAdmin openBatch(List<Audited> topicUses) {
-    return new RocketAdminBatch(this, admin);
+    return new RocketAdminBatch(this, admin, new BrokerDescriptions(admin));
+  }
+
+  @Override
+  public void runTasks(List<Audited> topicUses, List<TopicTask> tasks) {
+    BrokerDescriptions shared = new BrokerDescriptions(admin);
+    ConcurrentTopicTasks.run(
+        tasks, MAX_CONCURRENT_TOPICS, () -> new RocketAdminBatch(this, admin, shared));
   }
 
   @Override
@@ -307,7 +339,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
     String what = (mode == Mode.MAKE ? "Creating topic " : "Checking topic ") + topic;
     Provisioning found = runRequest(what, admin -> describeProvisioning(descriptions, spec, mode));
     if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
-      runExclusiveChange(what, admin -> ensureTopic(admin, topic, spec.lanes()));
+      runExclusiveChange(topic, what, admin -> ensureTopic(admin, topic, spec.lanes()));
       awaitTopicVisibleAtProxy(topic);
       spec.groups().forEach(group -> prepareGroup(topic, RocketNames.toBrokerGroup(group)));
     }
@@ -319,6 +351,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
     String topic = RocketNames.toBrokerTopic(spec.topic());
     List<String> groups = spec.groups().stream().map(RocketNames::toBrokerGroup).toList();
     runExclusiveChange(
+        topic,
         "Deleting topic " + topic,
         admin -> {
           RocketTopicDeleter.deleteWithGroups(admin, clusterMasters(admin), topic, groups);
@@ -361,7 +394,9 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
       }
     }
     if (brokers.isEmpty()) {
-      createTopic(admin, topic, lanes);
+      synchronized (topicCreationLock) {
+        createTopic(admin, topic, lanes);
+      }
     } else {
       QueueLayout recorded = QueueLayoutRecord.read(admin, topic);
       if (!recorded.queuesByMaster().isEmpty()) {
@@ -431,6 +466,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   @Override
   public Predicate<String> prepareGroup(String topic, String group) {
     return this.<Predicate<String>>runExclusiveChange(
+        topic,
         "Preparing group " + group + " for topic " + topic,
         admin -> {
           try {
@@ -459,9 +495,11 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
     if (brokers.isEmpty()) {
       return List.of();
     }
-    Map<String, SubscriptionGroupConfig> differing =
-        new OrderedGroupSetup(admin, group)
-            .ensureGroup(RocketBrokerLookup.mastersOfSameClusters(admin, brokers));
+    Set<String> masters = RocketBrokerLookup.mastersOfSameClusters(admin, brokers);
+    Map<String, SubscriptionGroupConfig> differing;
+    synchronized (lockOf(groupLocks, group)) {
+      differing = new OrderedGroupSetup(admin, group).ensureGroup(masters);
+    }
     boolean normal = false;
     for (String master : RocketBrokerLookup.availableMasters(brokers)) {
       new BrokerGroupClient(admin, master).ensureOldestStartPositions(topic, group);
@@ -490,10 +528,14 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   @Override
   public boolean storeGroupStart(String topic, String group, Optional<Instant> startTime) {
     return runExclusiveChange(
+        topic,
         "Storing the start of group " + group + " in topic " + topic,
-        admin ->
-            new StartPositionWriter(admin, topic, group)
-                .storeStartIfNewGroup(requireBrokers(topic), startTime));
+        admin -> {
+          synchronized (lockOf(groupLocks, group)) {
+            return new StartPositionWriter(admin, topic, group)
+                .storeStartIfNewGroup(requireBrokers(topic), startTime);
+          }
+        });
   }
 
   @Override

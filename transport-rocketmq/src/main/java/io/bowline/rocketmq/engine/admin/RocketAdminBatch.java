@@ -27,10 +27,10 @@ final class RocketAdminBatch implements BrokerAdmin {
   private final Map<List<String>, Backlog> backlogsByTopicAndGroup = new HashMap<>();
   private BrokerDescriptions descriptions;
 
-  RocketAdminBatch(RocketAdmin single, DefaultMQAdminExt client) {
+  RocketAdminBatch(RocketAdmin single, DefaultMQAdminExt client, BrokerDescriptions descriptions) {
     this.single = single;
     this.client = client;
-    descriptions = new BrokerDescriptions(client);
+    this.descriptions = descriptions;
     audit = new RocketAudit(client, descriptions);
   }
 

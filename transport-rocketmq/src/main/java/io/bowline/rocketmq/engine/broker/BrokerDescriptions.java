@@ -2,29 +2,37 @@
 package io.bowline.rocketmq.engine.broker;
 
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads descriptions and settings of topics and brokers, each only once. What is missing or has
- * failed is asked for again. An instance serves one call or one batch, on one thread.
+ * failed is asked for again. An instance serves one call, or the batches of one. Thread-safe.
  */
 public final class BrokerDescriptions {
   private record TopicAtMaster(String topic, String master) {}
 
+  /** An answer, whose lock is held while it is asked for. */
+  private static final class Answer<V> {
+    @Nullable V value;
+  }
+
   private final DefaultMQAdminExt admin;
-  private final Map<String, Collection<BrokerData>> brokersByTopic = new HashMap<>();
-  private final Map<String, OptionalInt> laneCountsByTopic = new HashMap<>();
-  private final Map<TopicAtMaster, TopicConfig> topicConfigs = new HashMap<>();
-  private final Map<String, Properties> settingsByMaster = new HashMap<>();
-  private final Map<String, Map<String, String>> statisticsByMaster = new HashMap<>();
+  private final Map<String, Answer<Collection<BrokerData>>> brokersByTopic =
+      new ConcurrentHashMap<>();
+  private final Map<String, Answer<OptionalInt>> laneCountsByTopic = new ConcurrentHashMap<>();
+  private final Map<TopicAtMaster, Answer<TopicConfig>> topicConfigs = new ConcurrentHashMap<>();
+  private final Map<String, Answer<Properties>> settingsByMaster = new ConcurrentHashMap<>();
+  private final Map<String, Answer<Map<String, String>>> statisticsByMaster =
+      new ConcurrentHashMap<>();
 
   public BrokerDescriptions(DefaultMQAdminExt admin) {
     this.admin = admin;
@@ -68,15 +76,16 @@ public final class BrokerDescriptions {
         any -> true);
   }
 
-  private static <K, V> V readOnce(Map<K, V> known, K key, Callable<V> request, Predicate<V> exists)
-      throws Exception {
-    V answer = known.get(key);
-    if (answer == null) {
-      answer = request.call();
-      if (exists.test(answer)) {
-        known.put(key, answer);
+  private static <K, V> V readOnce(
+      Map<K, Answer<V>> known, K key, Callable<V> request, Predicate<V> exists) throws Exception {
+    Answer<V> answer = known.computeIfAbsent(key, any -> new Answer<>());
+    synchronized (answer) {
+      V value = answer.value;
+      if (value == null) {
+        value = request.call();
+        answer.value = exists.test(value) ? value : null;
       }
+      return value;
     }
-    return answer;
   }
 }

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.broker;
 
+import io.bowline.engine.ParallelTasks;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.OffsetNotFoundException;
 import org.apache.rocketmq.common.message.MessageQueue;
@@ -56,6 +61,29 @@ public final class BrokerGroupClient {
     }
   }
 
+  /** The queues in which a group is seen to have a position, asked for together. */
+  private Set<MessageQueue> findStartedQueues(String group, Set<MessageQueue> queues) {
+    Set<MessageQueue> started = ConcurrentHashMap.newKeySet();
+    AtomicBoolean isWorthAsking = new AtomicBoolean(true);
+    ParallelTasks.runConcurrently(
+        List.copyOf(queues),
+        queue -> {
+          try {
+            if (isWorthAsking.get() && fetchPosition(group, queue).isPresent()) {
+              started.add(queue);
+            } else {
+              isWorthAsking.set(false);
+            }
+          } catch (Exception reportedByNextRequest) {
+            isWorthAsking.set(false);
+            if (reportedByNextRequest instanceof InterruptedException) {
+              Thread.currentThread().interrupt();
+            }
+          }
+        });
+    return started;
+  }
+
   /**
    * Gives a group the first offset in each queue of a topic where it has no position. A proxy would
    * start it near the end of such a queue, and so skip existing messages.
@@ -63,8 +91,10 @@ public final class BrokerGroupClient {
   public void ensureOldestStartPositions(String topic, String group) throws Exception {
     Map<MessageQueue, TopicOffset> queues =
         admin.examineTopicStats(brokerAddress, topic).getOffsetTable();
+    Set<MessageQueue> started = findStartedQueues(group, queues.keySet());
     for (Map.Entry<MessageQueue, TopicOffset> queue : queues.entrySet()) {
-      if (fetchPosition(group, queue.getKey()).isEmpty()) {
+      // A missing position is read again just before it is written, since another member may start.
+      if (!started.contains(queue.getKey()) && fetchPosition(group, queue.getKey()).isEmpty()) {
         long first = Math.max(0, queue.getValue().getMinOffset());
         admin.updateConsumeOffset(brokerAddress, group, queue.getKey(), first);
       }

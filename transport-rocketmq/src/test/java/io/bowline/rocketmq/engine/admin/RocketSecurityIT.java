@@ -19,6 +19,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.bowline.audit.Audited;
 import io.bowline.audit.Durability;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
@@ -34,6 +35,7 @@ import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Credentials;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
@@ -45,6 +47,9 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicAuditor;
+import io.bowline.transport.engine.TopicTask;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -55,6 +60,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -389,6 +395,51 @@ final class RocketSecurityIT {
   }
 
   /** Sending to these topics and receiving from them in these groups, and nothing else. */
+  @Test
+  @Order(1)
+  void aForbiddenTopicChangesNoFindingAboutTheOthers() throws Exception {
+    List<String> topics = List.of(topic + ".a", topic + ".forbidden", topic + ".b");
+    try (Transport boss = secured.open()) {
+      topics.forEach(one -> boss.admin().ensure(TopicSpec.of(one).groups("g")));
+    }
+    String user = "auditor" + UUID.randomUUID().toString().substring(0, 8);
+    allow(
+        user,
+        List.of("All"),
+        "Topic:" + RocketNames.toBrokerTopic(topics.get(0)),
+        "Topic:" + RocketNames.toBrokerTopic(topics.get(2)),
+        "Cluster:*",
+        ALL_GROUPS);
+    try (Transport auditor =
+        secured.open(user + ":" + PASSWORD + "@", trusting(CERTIFICATES.trustStore()))) {
+      List<List<String>> together = new ArrayList<>();
+      List<TopicTask> tasks = new ArrayList<>();
+      for (String one : topics) {
+        tasks.add(
+            new TopicTask(
+                Set.of(),
+                (batch, inOrder) -> {
+                  List<String> found = auditStatuses(batch, one);
+                  inOrder.execute(() -> together.add(found));
+                }));
+      }
+      BatchingAdmin.runTasksWith(auditor.admin(), List.of(), tasks);
+      assertEquals(
+          topics.stream().map(one -> auditStatuses(auditor.admin(), one)).toList(), together);
+      assertEquals(together.get(0), together.get(2));
+      assertTrue(together.get(0).contains("group PASS"), together::toString);
+      assertFalse(together.get(1).contains("group PASS"), together::toString);
+    }
+  }
+
+  private static List<String> auditStatuses(BrokerAdmin admin, String topic) {
+    return TopicAuditor.auditDespiteFailures(admin, Audited.topic(topic).groups("g"))
+        .findings()
+        .stream()
+        .map(finding -> finding.check().name() + " " + finding.status())
+        .toList();
+  }
+
   private static void allow(String user, String... resources) throws Exception {
     allow(user, List.of("Pub", "Sub"), resources);
   }

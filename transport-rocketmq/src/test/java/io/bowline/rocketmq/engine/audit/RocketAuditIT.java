@@ -262,11 +262,13 @@ final class RocketAuditIT {
         .registerRPCHook(hook);
   }
 
-  /** Gives one request of a thread a code that the server refuses as unsupported. */
+  /** Gives one request of a call a code that the server refuses as unsupported. */
   private record RequestSpoiler(Thread caller, AtomicInteger untilRefusal) implements RPCHook {
     @Override
     public void doBeforeRequest(String address, RemotingCommand request) {
-      if (Thread.currentThread().equals(caller) && untilRefusal.decrementAndGet() == 0) {
+      Thread sender = Thread.currentThread();
+      boolean isOfCall = sender.equals(caller) || sender.getName().startsWith("bowline-request");
+      if (isOfCall && untilRefusal.decrementAndGet() == 0) {
         request.setCode(Short.MAX_VALUE);
       }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
+import io.bowline.engine.StartAnswers;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.ManagedTransactions;
 import java.sql.Connection;
@@ -58,6 +59,7 @@ public final class JdbcTransactionRunner {
   private final DataSource dataSource;
   private final List<RequiredTable> requiredTables;
   private final AtomicLong nextConnectionDiscardNanos = new AtomicLong(System.nanoTime());
+  private final StartAnswers startAnswers = StartAnswers.current();
   private volatile @Nullable Dialect checkedDialect;
   private volatile List<String> unsafeSettingWarnings = List.of();
   private volatile @Nullable DatabaseInfo databaseInfo;
@@ -68,6 +70,18 @@ public final class JdbcTransactionRunner {
    * @param defaultIsolation the default level of its connections
    */
   public record DatabaseInfo(Dialect dialect, int defaultIsolation, String redactedAddress) {}
+
+  /**
+   * What an inspection depends on. It names the database, since a data source may route to several.
+   */
+  private record InspectedTables(
+      DataSource dataSource,
+      @Nullable String url,
+      @Nullable String catalog,
+      List<RequiredTable> tables) {}
+
+  /** An inspection that has found nothing to refuse. */
+  private record Inspection(DatabaseInfo info, List<String> unsafeSettingWarnings) {}
 
   /** The work of one transaction, which may be repeated. */
   public interface TransactionWork<T> {
@@ -333,6 +347,25 @@ public final class JdbcTransactionRunner {
 
   /** Reads the properties of the database and checks the tables. */
   private DatabaseInfo inspectDatabase(Connection connection) throws SQLException {
+    if (!startAnswers.isStarting()) {
+      return inspectOutsideTransaction(connection);
+    }
+    InspectedTables question =
+        new InspectedTables(
+            dataSource, connection.getMetaData().getURL(), connection.getCatalog(), requiredTables);
+    Inspection earlier = startAnswers.find(question, Inspection.class).orElse(null);
+    if (earlier == null) {
+      DatabaseInfo found = inspectOutsideTransaction(connection);
+      startAnswers.keep(question, new Inspection(found, unsafeSettingWarnings));
+      return found;
+    }
+    unsafeSettingWarnings = earlier.unsafeSettingWarnings;
+    checkedDialect = earlier.info.dialect;
+    databaseInfo = earlier.info;
+    return earlier.info;
+  }
+
+  private DatabaseInfo inspectOutsideTransaction(Connection connection) throws SQLException {
     boolean autoCommit = connection.getAutoCommit();
     connection.setAutoCommit(true); // a transaction would keep the tables locked without a limit
     try {
