@@ -49,10 +49,10 @@ final class BacklogAdviceFormatter {
         + switch (limit) {
           case NONE -> "It drains within " + Durations.format(drainWithin) + " as it goes.";
           case WORKERS ->
-              "All workers are busy. " + describeScalingOptions(workers, members, lanes);
+              "All workers are busy. " + describeScalingOptions(workers, members, lanes) + describeSharedTransactions();
           case LANES ->
               "Workers wait for messages. " + describeScalingOptions(workers, members, lanes);
-          case KEYS -> describeKeyBottleneck();
+          case KEYS -> describeKeyBottleneck() + describeSharedTransactions();
           case HELD_BACK -> describeWhyMessagesAreHeldBack();
           case STANDSTILL ->
               rates.held() == 0
@@ -107,6 +107,14 @@ final class BacklogAdviceFormatter {
             : "")
         + ", besides those of the application. Keep it below the size of the pool: workers that"
         + " wait for a connection look busy, and block the application's own requests.";
+  }
+
+  private String describeSharedTransactions() {
+    return constraints.couldShareTransactions()
+        ? " If the listener is quick and changes only its database, let messages share a"
+            + " transaction: messages-per-transaction=16. After a failure the others are handled"
+            + " again, so it must send no mail and make no remote call."
+        : "";
   }
 
   private String describeMemberCeiling() {

@@ -13,12 +13,14 @@ import java.util.OptionalInt;
  *     such a limit
  * @param busyDatabases how many databases have running calls, if the concurrency counts for each;
  *     otherwise 1
+ * @param couldShareTransactions whether each message has a transaction that several could share
  */
 public record ScalingConstraints(
     Optional<String> growableTopic,
     boolean callsHoldConnections,
     OptionalInt maxBusyMembers,
-    int busyDatabases) {
+    int busyDatabases,
+ boolean couldShareTransactions) {
   public static final ScalingConstraints NONE =
-      new ScalingConstraints(Optional.empty(), false, OptionalInt.empty(), 1);
+      new ScalingConstraints(Optional.empty(), false, OptionalInt.empty(), 1, false);
 }

@@ -179,7 +179,7 @@ public final class ConsumerAssembler {
     meters.registerFencedLanesGauge(healthMonitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parkedKeys == null ? 0 : parkedKeys.size());
     LoadShedder shedder = createLoadShedder(threads);
-    BacklogMonitor backlogMonitor = createBacklogMonitor(gate, shedder);
+    BacklogMonitor backlogMonitor = createBacklogMonitor(gate, shedder, handler.maxBatchSize() > 1);
     meters.registerLagGauge(backlogMonitor::backlogMessages);
     registerReplayGauges(meters, backlogMonitor);
     meters.registerStoreUnreachableGauge(() -> outageDetector.healthReason().isPresent());
@@ -476,7 +476,7 @@ public final class ConsumerAssembler {
   }
 
   private BacklogMonitor createBacklogMonitor(
-      CallAdmissionGate gate, @Nullable LoadShedder shedder) {
+      CallAdmissionGate gate, @Nullable LoadShedder shedder, boolean handlesBatches) {
     Supplier<Backlog> backlogReader =
         () -> broker.transport().admin().backlog(settings.topic(), settings.group());
     BacklogMonitor.BacklogQuery query =
@@ -502,7 +502,8 @@ public final class ConsumerAssembler {
                     broker.transport().capability(Growable.class).map(any -> settings.topic()),
                     compatibility.holdsConnectionDuringCalls(),
                     maxBusyMembers,
-                    Math.max(1, busyResourceCount.getAsInt())));
+                    Math.max(1, busyResourceCount.getAsInt()),
+ !handlesBatches && compatibility.canShareTransactions()));
     return new BacklogMonitor(query, broker.machine(), backlogAlarm, shedder);
   }
 

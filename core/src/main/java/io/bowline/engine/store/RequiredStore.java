@@ -38,6 +38,11 @@ public interface RequiredStore {
   record StalledConsumerState(
       boolean handlerRunning, boolean awaitingGapSave, IntPredicate isLaneFull) {}
 
+  /** Whether a listener's messages could share its transactions. It must not wait. */
+  default boolean canShareTransactions() {
+    return false;
+  }
+
   /** Whether a transaction manager begins the handlers' transactions, so that others can join. */
   default boolean hasTransactionManager() {
     return false;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.LogSafeText;
+import io.bowline.sequence.SequenceKey;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.LastMeasurement;
 import io.bowline.engine.Plural;
@@ -67,6 +69,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** The most keys that health names as the reason of an old outbox. */
+  private static final int MAX_HOT_KEYS = 3;
+
 
   /**
    * The most threads that may block in sends, one for each lane of a topic; further lanes wait for
@@ -413,6 +419,9 @@ public final class RelayEngine implements AutoCloseable {
             .toList();
     List<String> stalled =
         new ArrayList<>(RelaySendStall.healthProblems(stalls, warnAfter, clock.nanos()));
+    if (stalls.isEmpty() && pending.oldest().compareTo(warnAfter) > 0) {
+      stalled.addAll(describeHotKeys());
+    }
     stalled.addAll(scheduledMessageReleaser.healthProblems(warnAfter));
     backlogCounter.healthProblem().ifPresent(stalled::add);
     leases.healthProblem().ifPresent(stalled::add);
@@ -425,6 +434,21 @@ public final class RelayEngine implements AutoCloseable {
     }
     return health(
         pending, warnAfter, leases.isRenewalHealthy(), relayLog.recentFailureClassName(), stalled);
+  }
+
+  /** Names the keys whose messages wait for each other. Many of them are an ordinary backlog. */
+  private List<String> describeHotKeys() {
+    List<SequenceKey> busy = lanes.stream().flatMap(lane -> lane.busyKeys().stream()).toList();
+    if (busy.isEmpty() || busy.size() > MAX_HOT_KEYS || producer.canPipelineSendsOfKey()) {
+      return List.of();
+    }
+    return busy.stream()
+        .map(
+            key ->
+                "Key '%s' of topic %s has many waiting messages, which this broker takes one at a time. More relays or threads do not send them sooner: wait, or use finer keys"
+                    .formatted(
+                        LogSafeText.formatName(key.key()), LogSafeText.formatName(key.topic())))
+        .toList();
   }
 
   /** The health of a relay that is not closed. */

@@ -44,7 +44,7 @@ class BacklogAdvisorTest {
         rates,
         team,
         TARGET,
-        new ScalingConstraints(Optional.of("orders"), false, OptionalInt.empty(), 1));
+        new ScalingConstraints(Optional.of("orders"), false, OptionalInt.empty(), 1, false));
   }
 
   private static void assertNoWay(BacklogAdvice advice) {
@@ -241,7 +241,7 @@ class BacklogAdvisorTest {
         BUSY,
         team,
         TARGET,
-        new ScalingConstraints(Optional.empty(), hasInbox, maxMembers, 1));
+        new ScalingConstraints(Optional.empty(), hasInbox, maxMembers, 1, false));
   }
 
   @Test
@@ -252,6 +252,23 @@ class BacklogAdvisorTest {
         "513 connections in each member",
         "below the size of the pool");
     assertFalse(adviceUnder(ALONE, false, OptionalInt.empty()).text().contains("connection"));
+  }
+
+  @Test
+  void sharedTransactionsAreAdvisedWithTheirConditionWhereTheyArePossible() {
+    BacklogView view =
+        BacklogView.joined(
+            Backlog.ofAll("orders", "billing", 600_000, Quality.EXACT), Map.of(), Instant.EPOCH);
+    ScalingConstraints couldShare =
+        new ScalingConstraints(Optional.empty(), true, OptionalInt.empty(), 1, true);
+    BacklogRates.Rates hotKey = new BacklogRates.Rates(5, 20, 1, 1, 1_000, 0.9);
+    for (BacklogRates.Rates rates : new BacklogRates.Rates[] {BUSY, hotKey}) {
+      assertSays(
+          BacklogAdvisor.advise(view, rates, ALONE, TARGET, couldShare),
+          "changes only its database",
+          "messages-per-transaction=16");
+    }
+    assertFalse(adviceUnder(ALONE, true, OptionalInt.empty()).text().contains("transaction"));
   }
 
   @Test
@@ -275,7 +292,7 @@ class BacklogAdvisorTest {
         BacklogView.joined(
             Backlog.ofAll("orders", "billing", 6_000, Quality.EXACT), Map.of(), Instant.EPOCH);
     ScalingConstraints twoDatabases =
-        new ScalingConstraints(Optional.empty(), true, OptionalInt.empty(), 2);
+        new ScalingConstraints(Optional.empty(), true, OptionalInt.empty(), 2, false);
     assertSays(
         BacklogAdvisor.advise(view, BUSY, new Team(5, 1, 4, NO_LIMIT, ""), TARGET, twoDatabases),
         "concurrency 9 instead of 5",

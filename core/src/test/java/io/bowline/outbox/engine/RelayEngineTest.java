@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.transport.Receipt;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -208,6 +213,40 @@ final class RelayEngineTest {
     Await.until("it is parked", () -> !reasons.isEmpty());
     assertTrue(reasons.get(0).contains("it has no sequence number"), reasons::toString);
     assertEquals(0, broker.sendsWaiting());
+  }
+
+  @Test
+  void healthNamesAKeyWhoseMessagesMakeTheOutboxOld() {
+    AtomicLong lastId = new AtomicLong(1);
+    ScheduledExecutorService confirms = Executors.newSingleThreadScheduledExecutor();
+    broker.sending(
+        sent -> {
+          long id = lastId.incrementAndGet();
+          rows.add(new OutboxRow(id, 0, MESSAGE.id("m" + id))); // the key never catches up
+          Receipt receipt = ScriptedTransport.receipt(sent.message());
+          var unused =
+              confirms.schedule(() -> sent.answer().complete(receipt), 10, TimeUnit.MILLISECONDS);
+          return sent.answer();
+        });
+    for (long id = lastId.incrementAndGet(); id < 50; id = lastId.incrementAndGet()) {
+      rows.add(new OutboxRow(id, 0, MESSAGE.id("m" + id)));
+    }
+    try {
+      OutboxRelay relay =
+          start(
+              new OneRow() {
+                @Override
+                public Pending pending() {
+                  return new Pending(rows.size(), Duration.ofHours(1), 0);
+                }
+              });
+      Await.until(
+          "the key is named",
+          () -> relay.health().reasons().toString().contains("Key 'k' of topic orders has many"));
+      relay.close(Duration.ZERO);
+    } finally {
+      confirms.shutdownNow();
+    }
   }
 
   @Test

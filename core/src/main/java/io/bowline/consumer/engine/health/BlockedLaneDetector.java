@@ -33,6 +33,9 @@ final class BlockedLaneDetector {
   /** Under a prefetch, a key with fewer messages in memory is not taken to fill its lane. */
   private static final int MIN_MESSAGES_UNDER_PREFETCH = 10;
 
+  /** A key that fills batches must have many messages in memory at least this often: 5 s. */
+  private static final long MAX_NANOS_BETWEEN_FULL_BATCHES = Duration.ofSeconds(5).toNanos();
+
   private static final String PREFETCH_LIMIT_TEXT =
       "the broker sends the lane's messages only as fast as they are handled";
 
@@ -41,6 +44,24 @@ final class BlockedLaneDetector {
 
   /** The lanes that one key filled at the last check. */
   private Map<AssignedLaneState, LaneSaturation> lanesFilledByOneKey = new HashMap<>();
+
+  /** The lanes whose batches one key filled at the last check. */
+  private Map<AssignedLaneState, BatchFillingKey> lanesWithFilledBatches = new HashMap<>();
+
+  /**
+   * A key that keeps a lane at a limit of its transport. On RocketMQ that limit is one batch, so
+   * the key's messages in memory run out before the next batch arrives.
+   *
+   * @param hadManyAtNanos when many of its messages were last seen to wait
+   * @param wasSeen false if the last check fell between two batches
+   * @param report what the last check has returned for it
+   */
+  private record BatchFillingKey(
+      String key,
+      LaneSaturation saturation,
+      long hadManyAtNanos,
+      boolean wasSeen,
+      Optional<BlockedLane> report) {}
 
   /**
    * Since when one key has filled a lane.
@@ -111,6 +132,8 @@ final class BlockedLaneDetector {
       long nowNanos) {
     Map<AssignedLaneState, LaneSaturation> before = lanesFilledByOneKey;
     lanesFilledByOneKey = new HashMap<>();
+    Map<AssignedLaneState, BatchFillingKey> batchesBefore = lanesWithFilledBatches;
+    lanesWithFilledBatches = new HashMap<>();
     boolean hasIdleHandlers =
         AssignedLaneState.runningCount(held.allLanes()) < concurrency.getAsInt();
     List<BlockedLane> blocked = new ArrayList<>();
@@ -119,6 +142,7 @@ final class BlockedLaneDetector {
           findCongestion(lane, reachedLimitOfLane, prefetches && hasIdleHandlers);
       lane.wasFullSinceHealthCheck = false;
       if (congestion == null) {
+        skipOneCheck(lane, batchesBefore.get(lane)).ifPresent(blocked::add);
         continue;
       }
       lane.lastCongestedNanos = nowNanos;
@@ -130,8 +154,13 @@ final class BlockedLaneDetector {
         lanesFilledByOneKey.put(
             lane, updateFilledByOneKey(before.get(lane), largest.firstMessage, nowNanos));
       }
+      Optional<BlockedLane> fillingBatches =
+          hasIdleHandlers && !congestion.full && !congestion.paced
+              ? followBatches(lane, batchesBefore.get(lane), largest, congestion, nowNanos)
+              : Optional.empty();
       findBlockingKey(lane, keys, congestion, hasIdleHandlers, nowNanos)
           .or(() -> findFillingKey(lane, largest, congestion, nowNanos))
+          .or(() -> fillingBatches)
           .ifPresent(blocked::add);
     }
     blocked.sort(Comparator.comparingInt(BlockedLane::lane));
@@ -181,13 +210,61 @@ final class BlockedLaneDetector {
     if (!congestion.isAtLimit() && lane.arrivalCount() <= filled.arrivalsAtStart) {
       return Optional.empty(); // nothing shows that the broker has more for this lane
     }
+    return Optional.of(diagnoseFillingKey(largest, filled, congestion, nowNanos));
+  }
+
+  /** Reports a key that has for long had most of each batch, while more batches have arrived. */
+  private Optional<BlockedLane> followBatches(
+      AssignedLaneState lane,
+      @Nullable BatchFillingKey before,
+      KeyMessageCount largest,
+      Congestion congestion,
+      long nowNanos) {
+    String key = largest.firstMessage.delivery.orderKey();
+    int waiting = largest.messageCount - largest.finishedCount;
+    BatchFillingKey same = before != null && before.key.equals(key) ? before : null;
+    boolean hasMany = waiting >= MIN_MESSAGES_UNDER_PREFETCH;
+    if (key == null
+        || waiting == 0
+        || 2 * largest.messageCount <= lane.messageCount
+        || (same == null && !hasMany)) {
+      return skipOneCheck(lane, before);
+    }
+    long hadManyAtNanos = hasMany || same == null ? nowNanos : same.hadManyAtNanos;
+    if (nowNanos - hadManyAtNanos > MAX_NANOS_BETWEEN_FULL_BATCHES) {
+      return Optional.empty();
+    }
+    LaneSaturation filled =
+        updateFilledByOneKey(same == null ? null : same.saturation, largest.firstMessage, nowNanos);
+    Optional<BlockedLane> report =
+        nowNanos - filled.sinceNanos >= SLOW_THRESHOLD_NANOS
+                && lane.arrivalCount() > filled.arrivalsAtStart
+            ? Optional.of(diagnoseFillingKey(largest, filled, congestion, nowNanos))
+            : Optional.empty();
+    lanesWithFilledBatches.put(lane, new BatchFillingKey(key, filled, hadManyAtNanos, true, report));
+    return report;
+  }
+
+  /** Keeps following a key that one check has missed, and forgets it at the second. */
+  private Optional<BlockedLane> skipOneCheck(
+      AssignedLaneState lane, @Nullable BatchFillingKey before) {
+    if (before == null || !before.wasSeen) {
+      return Optional.empty();
+    }
+    lanesWithFilledBatches.put(
+        lane,
+        new BatchFillingKey(before.key, before.saturation, before.hadManyAtNanos, false, before.report));
+    return before.report;
+  }
+
+  private static BlockedLane diagnoseFillingKey(
+      KeyMessageCount largest, LaneSaturation filled, Congestion congestion, long nowNanos) {
     boolean fails =
         filled.lastFailureClass != null
             && nowNanos - filled.failedAtNanos < FAILING_THRESHOLD_NANOS;
     BlockedLane.Cause cause = fails ? BlockedLane.Cause.ALL_FAILING : BlockedLane.Cause.BUSY;
-    return Optional.of(
-        newBlockedLane(
-            largest, congestion.limitText(), cause, filled.lastFailureClass, filled.sinceNanos));
+    return newBlockedLane(
+            largest, congestion.limitText(), cause, filled.lastFailureClass, filled.sinceNanos);
   }
 
   private static LaneSaturation updateFilledByOneKey(

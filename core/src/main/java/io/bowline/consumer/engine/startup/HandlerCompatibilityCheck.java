@@ -210,6 +210,12 @@ public final class HandlerCompatibilityCheck {
     return !deregistrations.isEmpty();
   }
 
+  /** Whether the handler has an inbox whose messages could share transactions. */
+  public boolean canShareTransactions() {
+    HandlerStores.Database database = settings.invocation().handlerStores().database();
+    return database != null && database.store().canShareTransactions();
+  }
+
   /** What may stop keys or lose data although the consumer runs, for its health. */
   public List<String> healthRisks() {
     return Stream.concat(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.lane;
 
+import io.bowline.sequence.SequenceKey;
+import java.util.Set;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
@@ -60,6 +62,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   private volatile boolean relayClosing;
   private volatile boolean hasUnfinishedRows;
   private volatile boolean hasOverdueKeys;
+  private volatile Set<SequenceKey> busyKeys = Set.of();
   private volatile List<RelaySendStall> stalls = List.of();
 
   public RelayLane(int lane, RelayLaneContext relay) {
@@ -95,6 +98,11 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
   /** The stalled destinations and keys that the last check found. */
   public List<RelaySendStall> stalls() {
     return stalls;
+  }
+
+  /** The keys of which the last check found many rows in memory. */
+  public Set<SequenceKey> busyKeys() {
+    return hasUnfinishedRows ? busyKeys : Set.of();
   }
 
   /** How many messages of the lane were confirmed so far. */
@@ -288,6 +296,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
     stallsCheckedAtNanos = now;
     StallSummary found = queue.findStalls(now);
     stalls = List.copyOf(found.groups().values());
+    busyKeys = queue.findKeysWithManyRows().keys();
     for (RelaySendStall stall : stalls) {
       if (stall.messageId() == null) {
         stall.destination().sendQueue().returnCancelledSends();

@@ -44,7 +44,7 @@ final class BacklogAlarmTest {
           BacklogPolicy.above(2_000),
           new BacklogNotifier(alert -> {}, Machine.REAL),
           (owned, lanes) -> new Team(concurrency, 4, 4, Double.POSITIVE_INFINITY, ""),
-          members -> new ScalingConstraints(Optional.of("orders"), false, members, 1));
+          members -> new ScalingConstraints(Optional.of("orders"), false, members, 1, false));
 
   /**
    * Checks after 30 s in which so many handlers ran, and returns the bottleneck of a high backlog.

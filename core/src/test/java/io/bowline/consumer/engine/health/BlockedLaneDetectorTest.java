@@ -165,6 +165,40 @@ class BlockedLaneDetectorTest {
         at(11));
   }
 
+  /** Checks once a second, with a new batch of each size, and returns the last reasons. */
+  private String afterBatches(int firstSecond, int... sizes) {
+    limit = Optional.of("its queue waits for its batch");
+    String said = "";
+    for (int i = 0; i < sizes.length; i++) {
+      for (InFlightMessage old = held.getOrCreateLane(0).oldest();
+          old != null;
+          old = held.getOrCreateLane(0).oldest()) {
+        held.removeSettled(old);
+      }
+      if (sizes[i] > 0) {
+        arrive(0, "hot", sizes[i]);
+      }
+      said = at(firstSecond + i);
+    }
+    return said;
+  }
+
+  @Test
+  void aKeyThatFillsBatchAfterBatchIsReportedAlsoBetweenTwoOfThem() {
+    assertEquals("", afterBatches(0, 30, 4, 21, 0, 17, 1, 9, 28, 12, 3));
+    assertSays(
+        "lane 0 waits for key 'hot', of which 25 messages are in memory: its queue waits for its",
+        afterBatches(10, 25));
+    assertTrue(afterBatches(11, 0).contains("more messages than one handler finishes"));
+    assertEquals("", afterBatches(12, 0));
+  }
+
+  @Test
+  void aKeyWithSmallBatchesOrWithRestsIsNotReported() {
+    assertEquals("", afterBatches(0, 30, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3));
+    assertEquals("", afterBatches(12, 30, 20, 0, 0, 30, 20, 0, 0, 30, 20, 0, 0, 30));
+  }
+
   @Test
   void keysStayShortTextAndLanesFew() {
     for (int lane = 0; lane < 8; lane++) {
