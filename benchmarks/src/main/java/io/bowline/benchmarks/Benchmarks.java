@@ -67,7 +67,9 @@ public final class Benchmarks {
         new HighLatencyBurstScenario(options, out).run(broker);
         if (broker.equals("kafka")) {
           new IdleConsumerScenario(options, out).run();
-          ServiceStartScenario.run(options, out);
+        }
+        if (!broker.equals("none")) {
+          ServiceStartScenario.run(options, out, broker);
         }
       }
     }

@@ -73,8 +73,22 @@ final class BenchmarksIT {
             "Bowline's starter, 20 ms away",
             "Spring Kafka",
             "Bowline's starter"),
-        ways(printed.substring(printed.indexOf("### The start"))),
+        waysOfStart(printed, "Kafka"),
         printed);
+    for (String broker : List.of("RabbitMQ", "RocketMQ")) {
+      assertEquals(
+          List.of(
+              "Bowline's starter, on loopback",
+              "Bowline's starter, 20 ms away",
+              "Bowline's starter"),
+          waysOfStart(printed, broker),
+          printed);
+    }
+  }
+
+  private static List<String> waysOfStart(String printed, String broker) {
+    String tables = printed.substring(printed.indexOf("listeners on " + broker));
+    return ways(tables.split("\n### ", 2)[0]);
   }
 
   @Test
@@ -126,9 +140,16 @@ final class BenchmarksIT {
     List<String> backlogs =
         List.of(
             "hand-written", "Bowline's starter", "Bowline's starter, 16 messages in a transaction");
+    List<String> maria =
+        List.of(
+            "hand-written",
+            "Bowline's starter",
+            "Bowline's starter, tuned",
+            "hand-written, tuned",
+            "hand-written, again");
     // Each table of rates is followed by one of requests, and one of the first minute.
     assertEquals(
-        Stream.of(orders, orders, orders, backlogs, backlogs, backlogs)
+        Stream.of(orders, orders, orders, backlogs, backlogs, backlogs, maria, maria, maria)
             .flatMap(List::stream)
             .toList(),
         ways(printed),

@@ -19,14 +19,15 @@ public final class RecommendedSettings {
   }
 
   /**
-   * Writes the configuration for Kafka to a file, with this name for both the topic and the group.
+   * Writes the configuration for a broker to a file, with this name for both the topic and the
+   * group.
    *
    * @return the property that makes Spring read the file, as {@code name=value}
    */
-  public static String installForKafka(String name) throws IOException {
+  public static String install(String broker, String name) throws IOException {
     Path root = Path.of(System.getProperty("bowline.root", "."));
     Path file = root.resolve("benchmarks/target/recommended.yaml");
-    Files.writeString(file, readYaml(root, "kafka").replaceAll("orders|billing", name));
+    Files.writeString(file, readYaml(root, broker).replaceAll("orders|billing", name));
     return "spring.config.location=file:" + file;
   }
 

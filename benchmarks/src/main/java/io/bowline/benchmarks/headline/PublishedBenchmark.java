@@ -36,6 +36,11 @@ record PublishedBenchmark(
                       "Bowline's starter",
                       List.of("gruelbox", "Spring Modulith")))),
           new PublishedBenchmark(
+              "spring-mariadb",
+              "spring none --seconds 5 --rounds 7 --warm-ups 6",
+              "^MariaDB",
+              List.of()),
+          new PublishedBenchmark(
               "spring-backlog",
               "spring none --seconds 2 --rounds 5 --warm-ups 10",
               "^A backlog",
@@ -131,8 +136,15 @@ record PublishedBenchmark(
               "^(A burst|20 quiet)",
               List.of()),
           new PublishedBenchmark(
-              "start",
-              "quiet kafka --seconds 15 --rounds 3 --warm-ups 0",
+              "start", "quiet kafka --seconds 15 --rounds 3 --warm-ups 0", "^The start", List.of()),
+          new PublishedBenchmark(
+              "start-rabbitmq",
+              "quiet rabbitmq --seconds 15 --rounds 3 --warm-ups 0",
+              "^The start",
+              List.of()),
+          new PublishedBenchmark(
+              "start-rocketmq",
+              "quiet rocketmq --seconds 15 --rounds 3 --warm-ups 0",
               "^The start",
               List.of()));
 

@@ -37,16 +37,23 @@ record ReadmePerformanceTable(String resultsMarkdown) {
 
   private static final List<Row> ROWS =
       List.of(
-          Row.ofOrders("Orders with plain Java", "Bowline in plain Java"),
+          Row.ofOrders("Orders on PostgreSQL with plain Java", "Bowline in plain Java"),
           Row.ofOrders(
-              "Orders with the starter and [immediate"
+              "Orders on PostgreSQL with the starter and [immediate"
                   + " appends](docs/guides/backlog.md#immediate-appends)",
               STARTER + ", immediate appends"),
-          Row.ofOrders("Orders with the starter's defaults", STARTER),
+          Row.ofOrders("Orders on PostgreSQL with the starter's defaults", STARTER),
           Row.ofOrders(
-              "Orders with the [recommended"
+              "Orders on PostgreSQL with the [recommended"
                   + " settings](docs/guides/choosing.md#the-recommended-production-configuration)",
               STARTER + ", recommended"),
+          new Row(
+              "Orders on MariaDB with the starter's defaults",
+              "hand-written code",
+              "waiting for the database",
+              "spring-mariadb",
+              "MariaDB",
+              STARTER),
           new Row(
               "Messages of 100 bytes to Kafka",
               "Kafka's bare client",

@@ -8,7 +8,9 @@ import io.bowline.benchmarks.measure.IsolatedModuleLoader;
 import io.bowline.benchmarks.measure.PreciseWaiter;
 import io.bowline.benchmarks.measure.ResourceUsageMeter;
 import io.bowline.testkit.Patience;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +80,15 @@ final class ListeningProcess {
 
   private static AutoCloseable startService(ListenerClass listeners, List<String> properties)
       throws IOException, ReflectiveOperationException {
-    IsolatedModuleLoader module = new IsolatedModuleLoader("spring", listeners.folder());
+    List<Path> furtherClasses = new ArrayList<>(List.of(listeners.folder()));
+    if (properties.stream().anyMatch(one -> one.matches("bowline.address=(rabbit|rocket)mq.*"))) {
+      // The Spring services have only Kafka's transport, and this JVM has the other two.
+      Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+          .map(Path::of)
+          .forEach(furtherClasses::add);
+    }
+    IsolatedModuleLoader module =
+        new IsolatedModuleLoader("spring", furtherClasses.toArray(Path[]::new));
     Class<?> type = module.load(SERVICE_CLASS);
     Thread.currentThread().setContextClassLoader(type.getClassLoader());
     return (AutoCloseable)

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.quiet;
 
+import io.bowline.Bowline;
 import io.bowline.benchmarks.harness.RecommendedSettings;
 import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.measure.BenchmarkRoundRunner;
 import io.bowline.benchmarks.measure.MedianCalculator;
 import io.bowline.benchmarks.quiet.ListeningProcess.Result;
 import io.bowline.benchmarks.servers.BenchmarkDatabase;
+import io.bowline.benchmarks.servers.DistantBroker;
 import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
-import io.bowline.benchmarks.servers.LatencyProxy;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -23,12 +27,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Measures how long a Spring Boot service with many listeners takes to restart, near Kafka and far
- * from it, and the processor time that it uses while it is idle.
+ * Measures how long a Spring Boot service with many listeners takes to restart, near its broker and
+ * far from it, and the processor time that it uses while it is idle.
  */
 public final class ServiceStartScenario {
-  private static final String TITLE =
-      "The start of a Spring Boot service with " + ListenerClass.LISTENERS + " listeners on Kafka";
+  private static final String TITLE_START =
+      "The start of a Spring Boot service with " + ListenerClass.LISTENERS + " listeners on ";
   private static final String START_HEADER =
       """
       | who | started after s | all listeners work after s |
@@ -47,10 +51,12 @@ public final class ServiceStartScenario {
       IntStream.range(0, ListenerClass.LISTENERS).mapToObj(i -> group + "-" + i).toList();
   private final BenchmarkOptions options;
   private final BenchmarkDatabase database;
-  private final KafkaBenchmarkBroker kafka;
+  private final String broker;
+  private final String address;
+  private final Bowline bowline;
   private final ReliableProducer producer;
 
-  /** A service, and the address by which it reaches Kafka. */
+  /** A service, and the address by which it reaches the broker. */
   private record Contestant(ListenerClass listeners, String distance, String address) {
     String name() {
       return listeners.label() + ", " + distance;
@@ -60,41 +66,65 @@ public final class ServiceStartScenario {
   private ServiceStartScenario(
       BenchmarkOptions options,
       BenchmarkDatabase database,
-      KafkaBenchmarkBroker kafka,
+      String broker,
+      String address,
+      Bowline bowline,
       ReliableProducer producer) {
     this.options = options;
     this.database = database;
-    this.kafka = kafka;
+    this.broker = broker;
+    this.address = address;
+    this.bowline = bowline;
     this.producer = producer;
   }
 
   /** Measures the selected services, and prints their tables. */
-  public static void run(BenchmarkOptions options, PrintStream out) throws Exception {
+  public static void run(BenchmarkOptions options, PrintStream out, String broker)
+      throws Exception {
+    String title = TITLE_START + nameOf(broker);
     List<ListenerClass> services =
         Stream.of(ListenerClass.values())
-            .filter(service -> options.isSelected(TITLE, service.label()))
+            .filter(service -> service == ListenerClass.STARTER || broker.equals("kafka"))
+            .filter(service -> options.isSelected(title, service.label()))
             .toList();
     if (services.isEmpty()) {
       return;
     }
+    String address = serverOf(broker).address();
     try (BenchmarkDatabase database = BenchmarkDatabase.startDurablePostgres(1);
-        KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
-        ReliableProducer producer = kafka.bowline.producer("benchmark").open()) {
-      ServiceStartScenario scenario = new ServiceStartScenario(options, database, kafka, producer);
+        Bowline bowline = Patience.connect(address);
+        ReliableProducer producer = bowline.producer("benchmark").open()) {
+      ServiceStartScenario scenario =
+          new ServiceStartScenario(options, database, broker, address, bowline, producer);
       scenario.createTopics();
       // Idleness comes first, so that each measured start finds its group and its positions.
       String idleRows = scenario.measureIdleness(services);
       String startRows = scenario.measureStarts(services);
-      out.printf("%n### %s%n%n%s%s", TITLE, START_HEADER, startRows);
+      out.printf("%n### %s%n%n%s%s", title, START_HEADER, startRows);
       out.printf("%n#### The same service without messages%n%n%s%s", IDLE_HEADER, idleRows);
       out.flush();
     }
   }
 
+  private static String nameOf(String broker) {
+    return switch (broker) {
+      case "rabbitmq" -> "RabbitMQ";
+      case "rocketmq" -> "RocketMQ";
+      default -> "Kafka";
+    };
+  }
+
+  private static BrokerServer serverOf(String broker) {
+    return switch (broker) {
+      case "rabbitmq" -> Servers.rabbitmq();
+      case "rocketmq" -> Servers.rocketmq();
+      default -> Servers.kafka();
+    };
+  }
+
   private void createTopics() {
     for (String topic : topics) {
-      kafka
-          .bowline
+      bowline
           .admin()
           .ensure(TopicSpec.of(topic).lanes(LANES).groups(group).deadLetters(topic + ".dead"));
     }
@@ -104,7 +134,7 @@ public final class ServiceStartScenario {
     StringBuilder rows = new StringBuilder();
     for (ListenerClass service : services) {
       service.compile(topics);
-      Contestant contestant = new Contestant(service, "idle", kafka.address);
+      Contestant contestant = new Contestant(service, "idle", address);
       double millis = runService(contestant, options.measurementDuration()).idleCpuMillis();
       rows.append(
           "| %s | %.0f | %.1f |%n".formatted(service.label(), millis, millis / topics.size()));
@@ -113,10 +143,10 @@ public final class ServiceStartScenario {
   }
 
   private String measureStarts(List<ListenerClass> services) throws Exception {
-    try (LatencyProxy link = new LatencyProxy(kafka.address, ROUND_TRIP)) {
+    try (DistantBroker link = new DistantBroker(address, bowline, ROUND_TRIP)) {
       List<Contestant> contestants = new ArrayList<>();
       for (ListenerClass service : services) {
-        contestants.add(new Contestant(service, "on loopback", kafka.address));
+        contestants.add(new Contestant(service, "on loopback", address));
         contestants.add(
             new Contestant(service, ROUND_TRIP.toMillis() + " ms away", link.address()));
       }
@@ -164,7 +194,7 @@ public final class ServiceStartScenario {
     }
     properties.add("group=" + group);
     properties.add("bowline.address=" + contestant.address);
-    properties.add(RecommendedSettings.installForKafka(group));
+    properties.add(RecommendedSettings.install(broker, group));
     // This list replaces the one topic of the manual.
     for (int i = 0; i < topics.size(); i++) {
       String entry = "bowline.topics[" + i + "].";

@@ -5,6 +5,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.testkit.servers.BrokerServer;
+import io.bowline.testkit.servers.LocalMariaDb;
 import io.bowline.testkit.servers.LocalPostgres;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -37,6 +38,18 @@ public final class BenchmarkDatabase implements AutoCloseable {
     return new BenchmarkDatabase(
         LocalPostgres.startNew("fsync=on", "shared_buffers=128MB", "max_wal_size=4GB"),
         connections);
+  }
+
+  /** A MariaDB that waits for its disk at each commit. */
+  public static BenchmarkDatabase startDurableMariaDb(int connections) {
+    return new BenchmarkDatabase(
+        LocalMariaDb.startNew(
+            "--innodb-flush-log-at-trx-commit=1", "--innodb-buffer-pool-size=128M"),
+        connections);
+  }
+
+  public boolean isMariaDb() {
+    return address().startsWith("jdbc:mariadb");
   }
 
   public String address() {

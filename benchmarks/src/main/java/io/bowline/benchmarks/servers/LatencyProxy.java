@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.servers;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
@@ -49,9 +50,11 @@ public final class LatencyProxy implements AutoCloseable {
   private final AtomicLong statements = new AtomicLong();
   private final String proxyAddress;
   private final boolean isPostgres;
+  private final boolean isMariaDb;
   private final boolean isKafka;
   private final int serverPort;
   private final long oneWayNanos;
+  private volatile Consumer<byte[]> responseEditor = response -> {};
 
   /**
    * Starts a proxy.
@@ -68,6 +71,7 @@ public final class LatencyProxy implements AutoCloseable {
     proxyAddress = host.replaceFirst("$1:" + listener.getLocalPort());
     isKafka = server.startsWith("kafka");
     isPostgres = server.startsWith("jdbc:postgresql");
+    isMariaDb = server.startsWith("jdbc:mariadb");
     oneWayNanos = roundTrip.toNanos() / 2;
     startDaemonThread(this::acceptAll);
   }
@@ -82,12 +86,31 @@ public final class LatencyProxy implements AutoCloseable {
     return proxyAddress;
   }
 
+  /**
+   * Replaces a text in the server's responses, such as the address of a broker that a name server
+   * announces.
+   *
+   * @throws IllegalArgumentException unless both have the same length
+   */
+  public void replaceInResponses(String text, String replacement) {
+    if (text.length() != replacement.length()) {
+      throw new IllegalArgumentException(
+          "%s cannot be replaced by %s, which has another length: repeat the run"
+              .formatted(text, replacement));
+    }
+    responseEditor =
+        response -> {
+          String edited = new String(response, ISO_8859_1).replace(text, replacement);
+          System.arraycopy(edited.getBytes(ISO_8859_1), 0, response, 0, response.length);
+        };
+  }
+
   /** How often a client has written after a response; pipelined requests count once. */
   public long roundTrips() {
     return roundTrips.get();
   }
 
-  /** How many SQL statements clients have sent to PostgreSQL, with each begin and commit. */
+  /** How many SQL statements clients have sent to the database, with each begin and commit. */
   public long statements() {
     return statements.get();
   }
@@ -98,6 +121,7 @@ public final class LatencyProxy implements AutoCloseable {
       Socket server = new Socket(InetAddress.getLoopbackAddress(), serverPort);
       AtomicBoolean answered = new AtomicBoolean(true);
       PostgresStatementCounter statementCounter = new PostgresStatementCounter(statements);
+      MariaDbCommandCounter commandCounter = new MariaDbCommandCounter(statements);
       startForwarding(
           client,
           server,
@@ -105,6 +129,8 @@ public final class LatencyProxy implements AutoCloseable {
             roundTrips.addAndGet(answered.getAndSet(false) ? 1 : 0);
             if (isPostgres) {
               statementCounter.countIn(request);
+            } else if (isMariaDb) {
+              commandCounter.countIn(request);
             }
           });
       startForwarding(
@@ -115,6 +141,7 @@ public final class LatencyProxy implements AutoCloseable {
             if (isKafka) {
               advertiseProxy(response);
             }
+            responseEditor.accept(response);
           });
     }
   }

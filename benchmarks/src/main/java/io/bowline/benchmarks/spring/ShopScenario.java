@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
 
 /**
  * Compares Spring Boot services under the same workload. Each is started in a new JVM, warmed,
@@ -55,6 +56,50 @@ public final class ShopScenario {
               "starter",
               "bowline.listener.messages-per-transaction=16"));
 
+  private static final String READ_COMMITTED_POOL =
+      "spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED";
+  private static final String POOL_WITHOUT_AUTO_COMMIT =
+      "spring.datasource.hikari.auto-commit=false";
+
+  private static final List<Variant> SERVICES_ON_MARIADB =
+      List.of(
+          HAND_WRITTEN,
+          STARTER,
+          new Variant(
+              "Bowline's starter, tuned",
+              "starter",
+              READ_COMMITTED_POOL,
+              POOL_WITHOUT_AUTO_COMMIT,
+              "bowline.outbox.immediate-appends=true"),
+          new Variant(
+              "hand-written, tuned", "hand-written", READ_COMMITTED_POOL, POOL_WITHOUT_AUTO_COMMIT),
+          new Variant("hand-written, again", "hand-written"));
+
+  private static final List<Comparison> ON_POSTGRESQL =
+      List.of(
+          new Comparison(
+              "An order through a Spring Boot service, PostgreSQL 2 ms away",
+              WHOLE_SERVICES,
+              Workload.ORDERS),
+          new Comparison(
+              "A backlog through a listener with an inbox, PostgreSQL 2 ms away",
+              LISTENERS,
+              Workload.BACKLOG));
+
+  private static final List<Comparison> ON_MARIADB =
+      List.of(
+          new Comparison(
+              "MariaDB 2 ms away: an order through a Spring Boot service",
+              SERVICES_ON_MARIADB,
+              Workload.ORDERS));
+
+  /** The services of one table. */
+  private record Comparison(String title, List<Variant> services, Workload workload) {
+    boolean isSelectedBy(BenchmarkOptions options) {
+      return services.stream().anyMatch(service -> options.isSelected(title, service.name()));
+    }
+  }
+
   private final BenchmarkOptions options;
   private final PrintStream out;
   private final BenchmarkDatabase database;
@@ -74,18 +119,26 @@ public final class ShopScenario {
   /** Measures the whole path of an order, and a backlog. */
   public static void run(BenchmarkOptions options, PrintStream out) throws Exception {
     out.printf("%n## A Spring Boot service%n");
-    try (BenchmarkDatabase database = BenchmarkDatabase.startDurablePostgres(2);
+    runOn(options, out, BenchmarkDatabase::startDurablePostgres, ON_POSTGRESQL);
+    runOn(options, out, BenchmarkDatabase::startDurableMariaDb, ON_MARIADB);
+  }
+
+  private static void runOn(
+      BenchmarkOptions options,
+      PrintStream out,
+      IntFunction<BenchmarkDatabase> startWithConnections,
+      List<Comparison> comparisons)
+      throws Exception {
+    if (comparisons.stream().noneMatch(one -> one.isSelectedBy(options))) {
+      return;
+    }
+    try (BenchmarkDatabase database = startWithConnections.apply(2);
         KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker()) {
       ShopScenario scenario = new ShopScenario(options, out, database, kafka);
       scenario.warmServers();
-      scenario.compareServices(
-          "An order through a Spring Boot service, PostgreSQL 2 ms away",
-          WHOLE_SERVICES,
-          Workload.ORDERS);
-      scenario.compareServices(
-          "A backlog through a listener with an inbox, PostgreSQL 2 ms away",
-          LISTENERS,
-          Workload.BACKLOG);
+      for (Comparison one : comparisons) {
+        scenario.compareServices(one.title, one.services, one.workload);
+      }
     }
   }
 

@@ -36,6 +36,16 @@ final class ShopServiceInstance implements AutoCloseable {
       create index on %1$s.seen (at)
       """;
 
+  /** MariaDB takes one statement at a time. */
+  private static final String CREATE_TABLES_ON_MARIADB_SQL =
+      """
+      create schema %1$s;
+      create table %1$s.orders (id char(36) primary key, customer text, cents bigint);
+      create table %1$s.invoices (order_id char(36), cents bigint);
+      create table %1$s.unsent (id serial, key_name text not null, body blob not null);
+      create table %1$s.seen (id char(36) primary key, at timestamp(6) default now(6), index (at))
+      """;
+
   private final String schemaAndTopicName = "shop" + Long.toString(System.nanoTime(), 36);
   private final BenchmarkDatabase database;
   private final LatencyProxy databaseProxy;
@@ -77,7 +87,10 @@ final class ShopServiceInstance implements AutoCloseable {
       BenchmarkOptions options)
       throws Exception {
     this.database = database;
-    database.execute(CREATE_TABLES_SQL.formatted(schemaAndTopicName));
+    String tables = database.isMariaDb() ? CREATE_TABLES_ON_MARIADB_SQL : CREATE_TABLES_SQL;
+    for (String statement : tables.formatted(schemaAndTopicName).split(";", -1)) {
+      database.execute(statement);
+    }
     if (!variant.equals(Variant.RECOMMENDED)) { // whose configuration creates the topic
       kafka
           .bowline
@@ -108,14 +121,10 @@ final class ShopServiceInstance implements AutoCloseable {
       throws IOException {
     List<String> properties = new ArrayList<>(variant.properties);
     if (variant.equals(Variant.RECOMMENDED)) {
-      properties.add(RecommendedSettings.installForKafka(schemaAndTopicName));
+      properties.add(RecommendedSettings.install("kafka", schemaAndTopicName));
     }
     properties.add("spring.application.name=shop");
-    properties.add(
-        "spring.datasource.url="
-            + databaseProxy.address()
-            + "&currentSchema="
-            + schemaAndTopicName);
+    properties.add("spring.datasource.url=" + addressOfSchema());
     properties.add("shop.topic=" + schemaAndTopicName);
     properties.add("shop.handlers=" + HANDLERS);
     if (variant.usesStarter()) {
@@ -128,6 +137,12 @@ final class ShopServiceInstance implements AutoCloseable {
       properties.add("spring.kafka.bootstrap-servers=" + kafka.bootstrapServers);
     }
     return properties;
+  }
+
+  private String addressOfSchema() {
+    return database.isMariaDb()
+        ? databaseProxy.address().replace("/bowline?", "/" + schemaAndTopicName + "?")
+        : databaseProxy.address() + "&currentSchema=" + schemaAndTopicName;
   }
 
   private long countAssignedMembers(KafkaBenchmarkBroker kafka) {
@@ -190,7 +205,11 @@ final class ShopServiceInstance implements AutoCloseable {
     } finally {
       process.destroyForcibly();
     }
-    database.execute("drop schema " + schemaAndTopicName + " cascade");
-    database.vacuumAndCheckpoint();
+    if (database.isMariaDb()) {
+      database.execute("drop schema " + schemaAndTopicName);
+    } else {
+      database.execute("drop schema " + schemaAndTopicName + " cascade");
+      database.vacuumAndCheckpoint();
+    }
   }
 }

@@ -80,7 +80,7 @@ final class BenchmarkResultsUpdaterTest {
   }
 
   @Test
-  void theReadmeHasSixRowsAndNamesTheOtherOutboxes() throws Exception {
+  void theReadmeHasSevenRowsAndNamesTheOtherOutboxes() throws Exception {
     String printed =
         """
         ### An order through a Spring Boot service, PostgreSQL 2 ms away
@@ -98,17 +98,21 @@ final class BenchmarkResultsUpdaterTest {
         | who | round trips to the database | SQL statements | requests to Kafka |
         |---|--:|--:|--:|
         | Bowline's starter, recommended | 7.1 | 12.3 | 0.22 |
+
+        ### MariaDB 2 ms away: an order through a Spring Boot service
+        | Bowline's starter | 800 | 0.80 (0.79 to 0.81) | 180 | 1,000 | 1 |
         """;
 
     new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> printed)
-        .measureAndUpdateResults(List.of("spring"));
+        .measureAndUpdateResults(List.of("spring", "spring-mariadb"));
 
     String readme = Files.readString(copy.resolve("README.md"));
     String speed = readme.substring(readme.indexOf("## Speed"), readme.indexOf("<!-- end -->"));
-    assertEquals(6, speed.lines().filter(line -> line.matches(".*[|] \\d[.]\\d\\d [|].*")).count());
+    assertEquals(7, speed.lines().filter(line -> line.matches(".*[|] \\d[.]\\d\\d [|].*")).count());
     for (String expected :
         List.of(
             "defaults | 200 | hand-written code | 0.20 |",
+            "MariaDB with the starter's defaults | 800 | hand-written code | 0.80 |",
             "configuration) | 300 | hand-written code | 0.30 |",
             "appends) | 400 | hand-written code | 0.40 |",
             "plain Java | 700 | hand-written code | 0.70 |",

@@ -49,7 +49,9 @@ final class BacklogAdviceFormatter {
         + switch (limit) {
           case NONE -> "It drains within " + Durations.format(drainWithin) + " as it goes.";
           case WORKERS ->
-              "All workers are busy. " + describeScalingOptions(workers, members, lanes) + describeSharedTransactions();
+              "All workers are busy. "
+                  + describeScalingOptions(workers, members, lanes)
+                  + describeSharedTransactions();
           case LANES ->
               "Workers wait for messages. " + describeScalingOptions(workers, members, lanes);
           case KEYS -> describeKeyBottleneck() + describeSharedTransactions();

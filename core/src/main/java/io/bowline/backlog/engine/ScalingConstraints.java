@@ -20,7 +20,7 @@ public record ScalingConstraints(
     boolean callsHoldConnections,
     OptionalInt maxBusyMembers,
     int busyDatabases,
- boolean couldShareTransactions) {
+    boolean couldShareTransactions) {
   public static final ScalingConstraints NONE =
       new ScalingConstraints(Optional.empty(), false, OptionalInt.empty(), 1, false);
 }

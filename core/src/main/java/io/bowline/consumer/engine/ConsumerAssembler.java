@@ -503,7 +503,7 @@ public final class ConsumerAssembler {
                     compatibility.holdsConnectionDuringCalls(),
                     maxBusyMembers,
                     Math.max(1, busyResourceCount.getAsInt()),
- !handlesBatches && compatibility.canShareTransactions()));
+                    !handlesBatches && compatibility.canShareTransactions()));
     return new BacklogMonitor(query, broker.machine(), backlogAlarm, shedder);
   }
 

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
-import io.bowline.engine.LogSafeText;
-import io.bowline.sequence.SequenceKey;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.LastMeasurement;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Plural;
 import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
@@ -41,6 +40,7 @@ import io.bowline.outbox.engine.store.RelayStore;
 import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
+import io.bowline.sequence.SequenceKey;
 import io.bowline.transport.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,7 +72,6 @@ public final class RelayEngine implements AutoCloseable {
 
   /** The most keys that health names as the reason of an old outbox. */
   private static final int MAX_HOT_KEYS = 3;
-
 
   /**
    * The most threads that may block in sends, one for each lane of a topic; further lanes wait for

@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
-import io.bowline.transport.Receipt;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.atomic.AtomicLong;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,6 +22,7 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.transport.Await;
 import io.bowline.transport.Connected;
+import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.SendCallback;
 import io.bowline.transport.Transport;
@@ -42,9 +38,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.shop;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -8,6 +9,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
 import tools.jackson.databind.json.JsonMapper;
@@ -25,6 +27,11 @@ final class HandWrittenOutbox implements AutoCloseable {
           + BATCH_SIZE
           + " for update skip locked) returning key_name, body";
 
+  /** Locks nothing, since at REPEATABLE READ a lock of the table's end would hold up appends. */
+  private static final String READ_BATCH_SQL =
+      "select id, key_name, body from unsent order by id limit " + BATCH_SIZE;
+
+  private final boolean onMariaDb;
   private final JdbcTemplate jdbc;
   private final JsonMapper json;
   private final SpringKafkaOrderSender kafka;
@@ -36,7 +43,9 @@ final class HandWrittenOutbox implements AutoCloseable {
       JdbcTemplate jdbc,
       JsonMapper json,
       SpringKafkaOrderSender kafka,
-      TransactionTemplate transactions) {
+      TransactionTemplate transactions,
+      @Value("${shop.mariadb}") boolean onMariaDb) {
+    this.onMariaDb = onMariaDb;
     this.jdbc = jdbc;
     this.json = json;
     this.kafka = kafka;
@@ -54,7 +63,9 @@ final class HandWrittenOutbox implements AutoCloseable {
   private void drainOutbox() {
     int sent = BATCH_SIZE;
     while (sent == BATCH_SIZE) {
-      sent = Objects.requireNonNull(transactions.execute(status -> sendBatch()));
+      sent =
+          Objects.requireNonNull(
+              transactions.execute(status -> onMariaDb ? sendBatchOfMariaDb() : sendBatch()));
     }
   }
 
@@ -63,6 +74,21 @@ final class HandWrittenOutbox implements AutoCloseable {
         jdbc.query(TAKE_BATCH_SQL, (row, at) -> kafka.send(row.getString(1), row.getBytes(2)));
     sends.forEach(CompletableFuture::join);
     return sends.size();
+  }
+
+  private int sendBatchOfMariaDb() {
+    List<Object[]> ids = new ArrayList<>();
+    jdbc.query(
+            READ_BATCH_SQL,
+            (row, at) -> {
+              ids.add(new Object[] {row.getLong(1)});
+              return kafka.send(row.getString(2), row.getBytes(3));
+            })
+        .forEach(CompletableFuture::join);
+    if (!ids.isEmpty()) {
+      jdbc.batchUpdate("delete from unsent where id = ?", ids);
+    }
+    return ids.size();
   }
 
   @Override

@@ -87,7 +87,11 @@ public final class Shop implements AutoCloseable {
       SpringApplicationBuilder application, String kind, List<String> givenProperties) {
     List<String> properties = new ArrayList<>(givenProperties);
     properties.add("spring.autoconfigure.exclude=" + excludedAutoConfigurations(kind));
-    properties.add("spring.datasource.driver-class-name=org.postgresql.Driver");
+    boolean onMariaDb = properties.stream().anyMatch(one -> one.contains("=jdbc:mariadb:"));
+    properties.add("shop.mariadb=" + onMariaDb);
+    properties.add(
+        "spring.datasource.driver-class-name="
+            + (onMariaDb ? "org.mariadb.jdbc.Driver" : "org.postgresql.Driver"));
     properties.add("spring.main.banner-mode=off");
     StandardEnvironment environment = new StandardEnvironment();
     // System properties and environment variables are hidden from Spring, because the

@@ -241,7 +241,8 @@ final class BlockedLaneDetector {
                 && lane.arrivalCount() > filled.arrivalsAtStart
             ? Optional.of(diagnoseFillingKey(largest, filled, congestion, nowNanos))
             : Optional.empty();
-    lanesWithFilledBatches.put(lane, new BatchFillingKey(key, filled, hadManyAtNanos, true, report));
+    lanesWithFilledBatches.put(
+        lane, new BatchFillingKey(key, filled, hadManyAtNanos, true, report));
     return report;
   }
 
@@ -253,7 +254,8 @@ final class BlockedLaneDetector {
     }
     lanesWithFilledBatches.put(
         lane,
-        new BatchFillingKey(before.key, before.saturation, before.hadManyAtNanos, false, before.report));
+        new BatchFillingKey(
+            before.key, before.saturation, before.hadManyAtNanos, false, before.report));
     return before.report;
   }
 
@@ -264,7 +266,7 @@ final class BlockedLaneDetector {
             && nowNanos - filled.failedAtNanos < FAILING_THRESHOLD_NANOS;
     BlockedLane.Cause cause = fails ? BlockedLane.Cause.ALL_FAILING : BlockedLane.Cause.BUSY;
     return newBlockedLane(
-            largest, congestion.limitText(), cause, filled.lastFailureClass, filled.sinceNanos);
+        largest, congestion.limitText(), cause, filled.lastFailureClass, filled.sinceNanos);
   }
 
   private static LaneSaturation updateFilledByOneKey(

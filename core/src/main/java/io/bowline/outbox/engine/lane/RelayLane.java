@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.lane;
 
-import io.bowline.sequence.SequenceKey;
-import java.util.Set;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
@@ -15,9 +13,11 @@ import io.bowline.outbox.engine.sending.OutboxLaneQueue.RefusedRow;
 import io.bowline.outbox.engine.sending.OutboxLaneQueue.StallSummary;
 import io.bowline.outbox.engine.sending.RelayDestination;
 import io.bowline.outbox.engine.sending.RelaySendStall;
+import io.bowline.sequence.SequenceKey;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
