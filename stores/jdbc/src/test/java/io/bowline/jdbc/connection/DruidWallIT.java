@@ -12,7 +12,11 @@ import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.TransactionAlreadyOpen;
 import io.bowline.jdbc.versionguard.VersionFixture;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
@@ -21,6 +25,7 @@ import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -68,6 +73,33 @@ final class DruidWallIT {
       try (Connection next = pool.getConnection()) {
         assertEquals(Connection.TRANSACTION_REPEATABLE_READ, next.getTransactionIsolation());
       }
+    }
+  }
+
+  @Test
+  void aManagersTransactionIsLoweredUnlessItHasRunAStatement() throws SQLException {
+    VersionFixture other = new VersionFixture(TestDatabases.MARIADB.pooled());
+    String count = "select count(*) from " + other.table;
+    try (DruidDataSource pool =
+            TestDatabases.MARIADB.behindWall(TestDatabases.MARIADB.documentedWall());
+        Connection connection = pool.getConnection()) {
+      connection.setAutoCommit(false);
+      Dialect dialect = Dialects.of(connection.getMetaData());
+      Duration idle = Duration.ofSeconds(30);
+      Transaction lowered = Transaction.joinManagedAtReadCommitted(connection, dialect, idle);
+      long before = lowered.queryLong(count);
+      other.sql("insert into " + other.table + " values ('d', '')");
+      assertEquals(before + 1, lowered.queryLong(count));
+      connection.commit();
+      lowered.restoreSessionSettingsOrAbort();
+
+      lowered.update("insert into " + other.table + " values ('uncommitted', '')");
+      assertThrows(
+          TransactionAlreadyOpen.class,
+          () -> Transaction.joinManagedAtReadCommitted(connection, dialect, idle));
+      connection.rollback();
+      assertEquals(before + 1, lowered.queryLong(count));
+      assertEquals(Connection.TRANSACTION_REPEATABLE_READ, connection.getTransactionIsolation());
     }
   }
 

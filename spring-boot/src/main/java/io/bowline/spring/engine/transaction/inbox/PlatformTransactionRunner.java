@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction.inbox;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.SharedTransactionManager;
 import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.spring.engine.transaction.append.TrackedTransaction;
 import io.bowline.spring.engine.transaction.connection.JpaCommitHook;
@@ -28,7 +29,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The transactions of an inbox or outbox, run by Spring's transaction manager. Thread-safe. */
-public final class PlatformTransactionRunner implements ManagedTransactions {
+public final class PlatformTransactionRunner
+    implements ManagedTransactions, SharedTransactionManager {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.spring.SpringTransactions");
 
   /** The cause and the cure of an inbox's transaction that cannot commit after a normal return. */
@@ -169,7 +171,8 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
 
   @Override
   public void run(Duration networkTimeout, Work work) throws Exception {
-    TransactionStatus status = isolationSetter.begin(manager);
+    boolean workSetsLevel = isolationSetter.canLeaveLevelTo(work);
+    TransactionStatus status = isolationSetter.begin(manager, workSetsLevel);
     try {
       if (!status.isNewTransaction() && TrackedTransaction.hasCurrentEnded()) {
         throw new IllegalStateException(
@@ -186,7 +189,7 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
           TransactionSynchronizationManager.registerSynchronization(
               new InboxTransaction(connection, Math.toIntExact(networkTimeout.toMillis())));
         }
-        isolationSetter.runAtIsolationLevel(connection, work);
+        isolationSetter.runAtIsolationLevel(connection, work, workSetsLevel);
       } finally {
         connections.release(connection);
       }

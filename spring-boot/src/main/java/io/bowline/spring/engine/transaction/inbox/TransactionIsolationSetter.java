@@ -5,6 +5,7 @@ import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.IsolationSettingWork;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.TransactionAlreadyOpen;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -24,8 +25,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * transaction alone. A statement does so too where JPA keeps Spring from setting a level, as
  * Hibernate does if it releases connections after each transaction. Thread-safe.
  *
- * <p>On MariaDB and MySQL the statement would save a round trip or two. But it applies to the next
- * transaction that starts, which is the application's if ours ends before its first query.
+ * <p>On MariaDB and MySQL an inbox lowers the level of its own transaction, which saves switching
+ * the session's level twice. Spring still sets it for the first transaction, which shows whether
+ * JPA releases connections early, and for a manager that runs a statement at its begin.
  */
 final class TransactionIsolationSetter {
 
@@ -34,6 +36,8 @@ final class TransactionIsolationSetter {
   private final boolean choosesLevel;
   private volatile @Nullable PoolDefaults pool;
   private volatile boolean jpaRefusedIsolationLevel;
+  private volatile boolean managerAcceptedIsolationLevel;
+  private volatile boolean managerRunsStatementAtBegin;
 
   private record PoolDefaults(Dialect dialect, int isolation) {}
 
@@ -50,13 +54,27 @@ final class TransactionIsolationSetter {
     this.choosesLevel = choosesLevel;
   }
 
+  /** Whether the next transaction is begun without a level, which this work then sets. */
+  boolean canLeaveLevelTo(ManagedTransactions.Work work) throws SQLException {
+    return managerAcceptedIsolationLevel
+        && !jpaRefusedIsolationLevel
+        && !managerRunsStatementAtBegin
+        && work instanceof IsolationSettingWork own
+        && own.canLowerToReadCommitted()
+        && level() == TransactionDefinition.ISOLATION_READ_COMMITTED
+        && level() != readPoolDefaults().isolation;
+  }
+
   /** Begins a transaction, which {@link #runAtIsolationLevel} must follow. */
-  TransactionStatus begin(PlatformTransactionManager manager) throws SQLException {
+  TransactionStatus begin(PlatformTransactionManager manager, boolean workSetsLevel)
+      throws SQLException {
     DefaultTransactionDefinition definition = new DefaultTransactionDefinition(requestedDefinition);
-    if (choosesLevel && !needsIsolationStatement()) {
+    if (choosesLevel && !workSetsLevel && !needsIsolationStatement()) {
       try {
         definition.setIsolationLevel(level());
-        return manager.getTransaction(definition);
+        TransactionStatus status = manager.getTransaction(definition);
+        managerAcceptedIsolationLevel = true;
+        return status;
       } catch (InvalidIsolationLevelException refused) {
         jpaRefusedIsolationLevel = true;
       }
@@ -69,7 +87,9 @@ final class TransactionIsolationSetter {
    * Runs the work, and sets the isolation level before its first query if {@link #begin} has not
    * done so.
    */
-  void runAtIsolationLevel(Connection connection, ManagedTransactions.Work work) throws Exception {
+  void runAtIsolationLevel(
+      Connection connection, ManagedTransactions.Work work, boolean workSetsLevel)
+      throws Exception {
     if (choosesLevel) {
       // A manager may compare this level with that of a method that joins the transaction.
       TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(level());
@@ -77,13 +97,25 @@ final class TransactionIsolationSetter {
         own.recordIsolationLevel(level());
       }
     }
-    if (!needsIsolationStatement()) {
+    if (workSetsLevel) {
+      runAtReadCommitted(connection, (IsolationSettingWork) work);
+    } else if (!needsIsolationStatement()) {
       work.in(connection);
     } else if (isPostgresql() && work instanceof IsolationSettingWork own) {
       own.in(connection, Dialects.POSTGRESQL.isolationStatement(connection, isolationLevelSql()));
     } else {
       setIsolationByStatement(connection);
       work.in(connection);
+    }
+  }
+
+  private void runAtReadCommitted(Connection connection, IsolationSettingWork work)
+      throws Exception {
+    try {
+      work.inAtReadCommitted(connection);
+    } catch (TransactionAlreadyOpen repeated) {
+      managerRunsStatementAtBegin = true;
+      throw repeated;
     }
   }
 

@@ -14,9 +14,11 @@ import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.IsolationSettingWork;
+import io.bowline.jdbc.engine.deferred.SharedTransactionManager;
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.ConflictBackOff;
 import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.GuardedConnection;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner.DatabaseInfo;
@@ -155,6 +157,14 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   @Override
   public void probe() {
     transactions.run("Asking for the time", Transaction::queryNowMillis);
+  }
+
+  @Override
+  public boolean canShareTransactions() {
+    DatabaseInfo databaseInfo = transactions.cachedDatabaseInfo();
+    return manager instanceof SharedTransactionManager
+        && databaseInfo != null
+        && databaseInfo.dialect().equals(Dialects.POSTGRESQL);
   }
 
   @Override
@@ -557,6 +567,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     private @Nullable HandlerInvocation handlerCall;
     private @Nullable AttemptFailure failure;
     private @Nullable Integer isolationLevel;
+    private boolean lowersToReadCommitted;
 
     ManagedAttempt(ManagedTransactions transactionManager, ProcessingTask task) {
       this.transactionManager = transactionManager;
@@ -566,6 +577,18 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     @Override
     public void recordIsolationLevel(int level) {
       isolationLevel = level;
+    }
+
+    @Override
+    public boolean canLowerToReadCommitted() {
+      DatabaseInfo databaseInfo = transactions.cachedDatabaseInfo();
+      return databaseInfo != null && Dialects.isMysql(databaseInfo.dialect());
+    }
+
+    @Override
+    public void inAtReadCommitted(Connection connection) throws Exception {
+      lowersToReadCommitted = true;
+      recordAndHandle(connection, List.of());
     }
 
     @Override
@@ -594,8 +617,11 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       boolean checksTables = transactions.cachedDatabaseInfo() == null;
       DatabaseInfo databaseInfo = transactions.detectDatabaseInfo(connection);
       Transaction transaction =
-          Transaction.joinManaged(
-              connection, databaseInfo.dialect(), setupStatements, timeouts.idleTimeout());
+          lowersToReadCommitted
+              ? Transaction.joinManagedAtReadCommitted(
+                  connection, databaseInfo.dialect(), timeouts.idleTimeout())
+              : Transaction.joinManaged(
+                  connection, databaseInfo.dialect(), setupStatements, timeouts.idleTimeout());
       if (isolationLevel != null) {
         transaction.recordIsolationLevel(isolationLevel);
       }
@@ -613,11 +639,17 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         HandlerInvocation invocation =
             new HandlerInvocation(
                 connection, databaseInfo, newMessages, task, transactionAliveFlag);
+        if (lowersToReadCommitted) {
+          invocation.guardedConnection.reportReadCommitted();
+        }
         handlerCall = invocation;
         throwIfFailed(invocation.callHandler());
         transactionManager.beforeCommit(connection, same -> verifyBeforeCommit(invocation));
       } catch (Throwable thrown) {
-        if (!transactionManager.isConformant()) {
+        // A driver omits the rollback of a transaction that has not started, whose level the
+        // application's next one would then get.
+        boolean mayLeaveLevel = lowersToReadCommitted && phase == TransactionPhase.BEFORE_HANDLER;
+        if (mayLeaveLevel || !transactionManager.isConformant()) {
           rollBack(connection);
         }
         transactions.discardConnectionIfServerReadOnly(

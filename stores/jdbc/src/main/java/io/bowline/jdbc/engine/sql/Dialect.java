@@ -354,6 +354,17 @@ public abstract class Dialect {
     return TransactionSettings.NONE;
   }
 
+  /**
+   * As {@link #setIdleTimeout}, and gives a manager's transaction the level READ COMMITTED. That
+   * level stays on the connection until a statement starts the transaction, or a rollback is sent.
+   *
+   * @throws TransactionAlreadyOpen if that is too late; the session is then unchanged
+   */
+  TransactionSettings joinAtReadCommitted(Connection connection, Duration idleTimeout)
+      throws SQLException {
+    throw new UnsupportedOperationException("Only MariaDB and MySQL are joined in this way");
+  }
+
   /** The statement that gives only the next transaction a level, such as {@code READ COMMITTED}. */
   public String isolationStatement(Connection connection, String level) throws SQLException {
     return "SET TRANSACTION ISOLATION LEVEL " + level;

@@ -39,6 +39,8 @@ public final class GuardedConnection {
   private volatile boolean handlerReturned;
   private volatile @Nullable SQLException lastFailure;
 
+  private volatile boolean isReadCommitted;
+
   private GuardedConnection(
       Connection connection,
       Dialect dialect,
@@ -90,6 +92,11 @@ public final class GuardedConnection {
     return connectionProxy;
   }
 
+  /** The transaction runs at READ COMMITTED, though the driver reports the session's level. */
+  public void reportReadCommitted() {
+    isReadCommitted = true;
+  }
+
   /** The handler has returned: its connection, and everything obtained from it, stops working. */
   public void invalidate() {
     handlerReturned = true;
@@ -101,7 +108,7 @@ public final class GuardedConnection {
   }
 
   private int isolationLevel() throws SQLException {
-    return hasTransactionManager && !handlerReturned
+    return hasTransactionManager && !handlerReturned && !isReadCommitted
         ? connection.getTransactionIsolation()
         : Connection.TRANSACTION_READ_COMMITTED;
   }

@@ -630,6 +630,30 @@ final class MysqlDialect extends Dialect {
     return TransactionSettings.sessionScoped(() -> execute(connection, RESTORE_IDLE_TIMEOUTS));
   }
 
+  /** Sends no {@code start transaction}, which would commit what the manager has written. */
+  @Override
+  TransactionSettings joinAtReadCommitted(Connection connection, Duration idleTimeout)
+      throws SQLException {
+    String setLevel = isolationStatement(connection, "READ COMMITTED");
+    try (Statement statement = connection.createStatement()) {
+      if (isFromMysqlDriver(statement)) {
+        statement.execute(idleTimeoutSql(idleTimeout));
+        statement.execute(setLevel);
+      } else {
+        statement.addBatch(idleTimeoutSql(idleTimeout));
+        statement.addBatch(setLevel);
+        statement.executeBatch();
+      }
+    } catch (SQLException failure) {
+      if (!TRANSACTION_OPEN_SQL_STATE.equals(failure.getSQLState())) {
+        throw failure;
+      }
+      execute(connection, RESTORE_IDLE_TIMEOUTS);
+      throw new TransactionAlreadyOpen(failure);
+    }
+    return TransactionSettings.sessionScoped(() -> execute(connection, RESTORE_IDLE_TIMEOUTS));
+  }
+
   private static String idleTimeoutSql(Duration idleTimeout) {
     return SET_IDLE_TIMEOUTS.formatted(idleTimeout.plusMillis(999).toSeconds());
   }

@@ -88,6 +88,23 @@ public final class Transaction {
     return transaction;
   }
 
+  /** As {@link #joinManaged}, with {@link Dialect#joinAtReadCommitted}. */
+  public static Transaction joinManagedAtReadCommitted(
+      Connection connection, Dialect dialect, Duration idleTimeout) throws SQLException {
+    try {
+      return new Transaction(
+          connection,
+          dialect,
+          JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS,
+          dialect.joinAtReadCommitted(connection, idleTimeout));
+    } catch (TransactionAlreadyOpen unchanged) {
+      throw unchanged;
+    } catch (SQLException | RuntimeException failure) {
+      JdbcTransactionRunner.abort(connection); // some of the settings may be in force
+      throw failure;
+    }
+  }
+
   private static List<SetupStatement> withLast(List<SetupStatement> first, SetupStatement last) {
     List<SetupStatement> all = new ArrayList<>(first.size() + 1);
     all.addAll(first);

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.inbox;
+
+import java.io.FilterInputStream;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.SocketFactory;
+
+/**
+ * Sockets for MariaDB's driver that count the round trips of each thread. That driver flushes each
+ * statement of a batch, so a round trip is a read that follows a write.
+ */
+public final class AnswerCountingSockets extends SocketFactory {
+  private static final ThreadLocal<AtomicInteger> ROUND_TRIPS =
+      ThreadLocal.withInitial(AtomicInteger::new);
+
+  /** Those of this thread so far. */
+  static int roundTrips() {
+    return ROUND_TRIPS.get().get();
+  }
+
+  private static final class CountingSocket extends Socket {
+    private volatile boolean hasAsked;
+
+    @Override
+    public OutputStream getOutputStream() throws IOException {
+      return new FilterOutputStream(super.getOutputStream()) {
+        @Override
+        public void write(byte[] bytes, int from, int length) throws IOException {
+          hasAsked = true;
+          out.write(bytes, from, length);
+        }
+      };
+    }
+
+    @Override
+    public InputStream getInputStream() throws IOException {
+      return new FilterInputStream(super.getInputStream()) {
+        @Override
+        public int read(byte[] bytes, int from, int length) throws IOException {
+          ROUND_TRIPS.get().addAndGet(hasAsked ? 1 : 0);
+          hasAsked = false;
+          return in.read(bytes, from, length);
+        }
+      };
+    }
+  }
+
+  @Override
+  public Socket createSocket() {
+    return new CountingSocket();
+  }
+
+  @Override
+  public Socket createSocket(String host, int port) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public Socket createSocket(String host, int port, InetAddress local, int localPort) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public Socket createSocket(InetAddress host, int port) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public Socket createSocket(InetAddress host, int port, InetAddress local, int localPort) {
+    throw new UnsupportedOperationException();
+  }
+}
