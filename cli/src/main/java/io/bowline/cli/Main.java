@@ -18,6 +18,7 @@ import io.bowline.cli.move.MoveCommand;
 import io.bowline.cli.outbox.OutboxChangeCommand;
 import io.bowline.cli.outbox.OutboxListCommand;
 import io.bowline.cli.outbox.OutboxParkCommand;
+import io.bowline.cli.outbox.OutboxResendCommand;
 import io.bowline.cli.outbox.OutboxRetryCommand;
 import io.bowline.cli.outbox.OutboxShowCommand;
 import io.bowline.cli.outbox.ScheduledChangeCommand;
@@ -224,8 +225,7 @@ public final class Main implements Runnable {
   private static CommandLine outboxCommands(Terminal terminal) {
     return CommandGroup.of(
         "outbox",
-        "Lists what waits in an outbox, parks and retries keys, and changes refused or scheduled"
-            + " messages.",
+        "Lists what waits in an outbox, parks and retries keys, and changes or resends messages.",
         List.of(
             new OutboxListCommand(terminal),
             new OutboxShowCommand(terminal),
@@ -233,6 +233,7 @@ public final class Main implements Runnable {
             new OutboxChangeCommand.CorrectCommand(terminal),
             new OutboxChangeCommand.DropCommand(terminal),
             new OutboxParkCommand(terminal),
+            new OutboxResendCommand(terminal),
             new ScheduledListCommand(terminal),
             new ScheduledChangeCommand.RescheduleCommand(terminal),
             new ScheduledChangeCommand.CancelCommand(terminal)));

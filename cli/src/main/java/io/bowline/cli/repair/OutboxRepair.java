@@ -296,7 +296,7 @@ public final class OutboxRepair {
           "More than %d messages from %s until %s may be its own: narrow --since and --until"
               .formatted(OutboxLedger.MOST_AT_ONCE, from, until));
     }
-    Resent<String> result = ledger.resend(List.copyOf(ids));
+    Resent<String> result = ledger.resend(gap.topic(), List.copyOf(ids));
     if (!result.resent().isEmpty()) {
       operator.log(
           "resent %s of %s until %s for %s from outbox %s"

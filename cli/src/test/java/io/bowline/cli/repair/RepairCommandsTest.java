@@ -209,9 +209,10 @@ final class RepairCommandsTest {
     Message order = Message.to("beans").key("user-7").text("1");
     List<Message> all = new ArrayList<>(Stream.of("done", "a", "b", "c").map(order::id).toList());
     all.add(Message.to("other").key("user-7").id("of another topic"));
+    all.add(Message.to("other").key("user-7").id("a"));
     outbox.inTransaction(connection -> outbox.append(connection, all));
     outbox.beat("relay", LEASE);
-    assertEquals(5, relay().size());
+    assertEquals(6, relay().size());
     process(order.id("done"));
     Stores.missWithoutKeys(gaps, "beans", "service");
     assertTrue(Shell.run("gaps", address, "beans", "service").err().contains("--since"));
@@ -236,6 +237,57 @@ final class RepairCommandsTest {
     assertEquals(
         List.of("a", "b", "c"), relay().stream().map(sent -> sent.id().orElseThrow()).toList());
     assertEquals(1, log.all().size());
+  }
+
+  private void sendToTwoTopicsUnderTheSameIds() throws Exception {
+    List<Message> all = new ArrayList<>();
+    for (String topic : List.of("other", "beans")) {
+      Stream.of("c", "a", "b")
+          .map(Message.to(topic).key("user-7").text(topic)::id)
+          .forEach(all::add);
+    }
+    outbox.inTransaction(connection -> outbox.append(connection, all));
+    outbox.beat("relay", LEASE);
+    assertEquals(6, relay().size());
+  }
+
+  @Test
+  void anOutboxResendsTheKeptMessagesOfOneTopicInTheirOrder() throws Exception {
+    sendToTwoTopicsUnderTheSameIds();
+
+    Result dry = run("outbox resend", "trades beans --since 1h --dry-run");
+    assertTrue(dry.out().startsWith("3 messages would be resent"), dry::toString);
+    assertTrue(dry.err().contains("may be purged already"), dry::toString);
+    assertEquals(List.of(), relay());
+    assertEquals(List.of(), log.all());
+
+    Result done = run("outbox resend", "trades beans --since 1h --json");
+    assertEquals(ExitStatus.OK, done.status(), done::toString);
+    assertEquals(3, done.json().get("resent").asInt());
+    assertEquals(
+        List.of("beans c", "beans a", "beans b"),
+        relay().stream().map(sent -> sent.topic() + " " + sent.id().orElseThrow()).toList());
+    assertEquals(1, log.all().size());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "trade beans --since 1h, 1, There is no outbox trade",
+    "trades bean --since 1h, 1, has kept no message of topic bean",
+    "trades beans --since 2h --until 1h, 1, has kept no message of topic beans",
+    "trades beans --since 1h --until 2h, 2, --until must be later",
+    "trades beans --since 2020-01-01, 2, zone",
+    "trades beans, 2, --since"
+  })
+  void aResendOfAnOutboxWithWrongArgumentsChangesNothing(String arguments, int status, String error)
+      throws Exception {
+    sendToTwoTopicsUnderTheSameIds();
+
+    Result result = run("outbox resend", arguments);
+
+    assertEquals(status, result.status(), result::toString);
+    assertTrue(result.err().contains(error), result::toString);
+    assertEquals(List.of(), relay());
   }
 
   @ParameterizedTest

@@ -228,7 +228,8 @@ public final class OutboxLedger {
   }
 
   /**
-   * Resends messages by their ids, in the order in which they were sent.
+   * Resends messages by their ids, in the order in which they were sent. If an id was used in
+   * several topics, all those messages are resent; {@link #resend(String, List)} selects one topic.
    *
    * @return the result
    * @throws IllegalArgumentException if they are more than {@link #MOST_AT_ONCE}
@@ -236,6 +237,24 @@ public final class OutboxLedger {
    *     is safe
    */
   public Resent<String> resend(List<String> messageIds) {
+    return resendByIds(null, messageIds);
+  }
+
+  /**
+   * Resends messages of one topic by their ids, such as those from {@link #ids}, in the order in
+   * which they were sent.
+   *
+   * @return the result
+   * @throws IllegalArgumentException if the topic is blank, or the ids are more than {@link
+   *     #MOST_AT_ONCE}
+   * @throws JdbcStoreException if the database fails: some may have been resent. Repeating the call
+   *     is safe
+   */
+  public Resent<String> resend(String topic, List<String> messageIds) {
+    return resendByIds(Names.required("topic", topic), messageIds);
+  }
+
+  private Resent<String> resendByIds(@Nullable String topic, List<String> messageIds) {
     List<String> ids = List.copyOf(new LinkedHashSet<>(messageIds));
     if (ids.size() > MOST_AT_ONCE) {
       throw new IllegalArgumentException(
@@ -246,11 +265,11 @@ public final class OutboxLedger {
               + ": ask for them in parts");
     }
     List<Resent<String>> parts = new ArrayList<>();
-    for (List<String> some : SqlInClause.partition(sortBySendOrder(ids), ROWS_AT_ONCE)) {
+    for (List<String> some : SqlInClause.partition(sortBySendOrder(topic, ids), ROWS_AT_ONCE)) {
       parts.add(
           resendAndWakeRelays(
               some.size() + " messages",
-              t -> new SentMessageRows(t, outboxName, dryRun).resend(some)));
+              t -> new SentMessageRows(t, outboxName, dryRun).resend(topic, some)));
     }
     return mergeResults(parts);
   }
@@ -275,12 +294,12 @@ public final class OutboxLedger {
         t -> new SentMessageRows(t, outboxName).findIdsSentBetween(topic, from, until, maxIds));
   }
 
-  private List<String> sortBySendOrder(List<String> ids) {
+  private List<String> sortBySendOrder(@Nullable String topic, List<String> ids) {
     return ids.size() <= ROWS_AT_ONCE
         ? ids
         : transactions.run(
             "Looking for sent messages of outbox " + outboxName,
-            t -> new SentMessageRows(t, outboxName).sortBySendOrder(ids));
+            t -> new SentMessageRows(t, outboxName).sortBySendOrder(topic, ids));
   }
 
   private static <T> Resent<T> mergeResults(List<Resent<T>> parts) {

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The sent messages of an outbox, in one transaction. */
 public final class SentMessageRows {
@@ -118,25 +118,18 @@ public final class SentMessageRows {
     return new Resent<>(messageIdsOf(resent), messageIdsOf(waiting), List.copyOf(left));
   }
 
-  public Resent<String> resend(List<String> messageIds) throws SQLException {
-    return resendMatching(messageIds, row -> true);
-  }
-
-  /** Resends messages by id, except copies with the same ids that were sent to other topics. */
-  public Resent<String> resend(String topic, List<String> messageIds) throws SQLException {
-    return resendMatching(messageIds, row -> row.topic.equals(RowKey.truncateName(topic)));
-  }
-
-  private Resent<String> resendMatching(List<String> messageIds, Predicate<MessageRow> rowFilter)
+  /**
+   * Resends messages by id.
+   *
+   * @param topic null to include the messages with these ids of all topics
+   */
+  public Resent<String> resend(@Nullable String topic, List<String> messageIds)
       throws SQLException {
     Set<String> left = new LinkedHashSet<>(messageIds);
     List<MessageRow> resent = new ArrayList<>();
     List<MessageRow> waiting = new ArrayList<>();
     requeueSentAndCollectWaiting(
-        sent ->
-            readRowsOfIds(sent ? LOCK_SENT_BY_ID : SELECT_WAITING_BY_ID, messageIds).stream()
-                .filter(rowFilter)
-                .toList(),
+        sent -> readRowsOfIds(sent ? LOCK_SENT_BY_ID : SELECT_WAITING_BY_ID, topic, messageIds),
         resent,
         waiting);
     Set<String> found = new LinkedHashSet<>(messageIdsOf(resent));
@@ -162,9 +155,10 @@ public final class SentMessageRows {
   }
 
   /** Sorts ids by the order in which they were sent; those that are not kept come last. */
-  public List<String> sortBySendOrder(List<String> messageIds) throws SQLException {
+  public List<String> sortBySendOrder(@Nullable String topic, List<String> messageIds)
+      throws SQLException {
     Map<String, Long> sent = new HashMap<>();
-    for (MessageRow row : readRowsOfIds(SELECT_SENT_BY_ID, messageIds)) {
+    for (MessageRow row : readRowsOfIds(SELECT_SENT_BY_ID, topic, messageIds)) {
       sent.putIfAbsent(row.messageId, row.id);
     }
     return messageIds.stream()
@@ -215,13 +209,17 @@ public final class SentMessageRows {
   }
 
   /** Finds rows by exact message id, since some collations treat different letters as equal. */
-  private List<MessageRow> readRowsOfIds(String sql, List<String> messageIds) throws SQLException {
+  private List<MessageRow> readRowsOfIds(
+      String sql, @Nullable String topic, List<String> messageIds) throws SQLException {
     Set<String> shown = new LinkedHashSet<>();
     messageIds.forEach(id -> shown.add(RowKey.truncateName(id)));
     List<MessageRow> all =
         SqlInClause.queryInParts(
             transaction, sql, SentMessageRows::readRow, List.copyOf(shown), outboxName);
     all.removeIf(row -> !shown.contains(row.messageId));
+    if (topic != null) {
+      all.removeIf(row -> !row.topic.equals(RowKey.truncateName(topic)));
+    }
     return all;
   }
 
