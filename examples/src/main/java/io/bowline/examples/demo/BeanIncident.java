@@ -109,7 +109,7 @@ public final class BeanIncident {
         Bowline bowline = Patience.connect(address)) {
       JdbcSchema.of(database).create();
       BeanIncident incident = new BeanIncident(address, bowline, database);
-      incident.causeIncident();
+      incident.causeIncident(place.url());
       status = incident.placeOrdersUntilConsoleExits(startConsole(address, place.url()));
     }
     System.exit(status);
@@ -128,9 +128,12 @@ public final class BeanIncident {
    * Starts the services and causes the problems that the console shows. The relay and the consumers
    * are closed with the connection.
    */
-  private void causeIncident() throws Exception {
+  private void causeIncident(String storeAddress) throws Exception {
     TopicSpec spec =
-        TopicSpec.of(TOPIC).lanes(LANES).groups(BeanService.GROUP).deadLetters(DEAD_LETTER_TOPIC);
+        TopicSpec.of(TOPIC)
+            .lanes(LANES)
+            .groups(BeanService.GROUP, LOYALTY_GROUP)
+            .deadLetters(DEAD_LETTER_TOPIC);
     bowline.admin().ensure(spec);
     OutboxRelay.of(outbox, bowline.producer(SOURCE)).start();
     deleteUnreadOrdersAtBroker();
@@ -143,9 +146,7 @@ public final class BeanIncident {
         List.of(newMessage(3, "a hundred beans"), newMessage(18, "x".repeat(TOO_LARGE_BYTES))));
     placeOrderToSearchFor();
     ReliableConsumer beans = startBeanService();
-    bowline
-        .consumer(TOPIC, LOYALTY_GROUP)
-        .start(JdbcInbox.in(database, LOYALTY_GROUP).open().handler((order, connection) -> {}));
+    ReliableConsumer loyalty = startLoyaltyService();
     bowline.consumer(TOPIC, ANALYTICS_GROUP).rateLimit(2).start(order -> {});
     bowline
         .consumer(TOPIC, MAILER_GROUP)
@@ -156,6 +157,7 @@ public final class BeanIncident {
     StoredKeys keys = JdbcRetryStore.in(database).keys(TOPIC, BeanService.GROUP);
     Patience.until("a key is parked", () -> !keys.parked(1).isEmpty(), beans::health);
     Patience.until("a gap is found", () -> !beans.gaps().isEmpty(), beans::health);
+    Patience.until("loyalty finds it too", () -> !loyalty.gaps().isEmpty(), loyalty::health);
     Patience.until("a message is refused", () -> !outbox.parked(1).isEmpty());
     Patience.until("the mailer is done", () -> hasNoBacklog(MAILER_GROUP));
     mailServerIsDown = false;
@@ -167,8 +169,12 @@ public final class BeanIncident {
         An order of user-18 is too large for the broker, and analytics falls behind.
         The outbox of refunds has no relay. Search for müller to see where her order is,
         or for its number order-4711, or its header trace-4bf92f35.
+        Before you resend the gap, see in another terminal which orders loyalty lacks:
+          STORE='%s'
+          ./bowline reconcile %s "$STORE" %s %s --outbox trades --until now
         Ctrl-C ends everything.\
-        """);
+        """
+            .formatted(storeAddress, brokerAddress, TOPIC, LOYALTY_GROUP));
   }
 
   /**
@@ -187,11 +193,13 @@ public final class BeanIncident {
                 connection, order.type("order.repeated"), Instant.now().plus(Duration.ofDays(7))));
   }
 
-  /** Deletes orders while the bean service is stopped, as a short retention would. */
+  /** Deletes orders while the services are stopped, as a short retention would. */
   private void deleteUnreadOrdersAtBroker() throws Exception {
     placeOrderRounds(1);
-    try (ReliableConsumer beans = startBeanService()) {
+    try (ReliableConsumer beans = startBeanService();
+        ReliableConsumer loyalty = startLoyaltyService()) {
       Patience.until("the first are deducted", () -> deductedCount.get() >= USERS, beans::health);
+      Patience.until("loyalty has them", () -> hasNoBacklog(LOYALTY_GROUP), loyalty::health);
     }
     for (int i = 0; i < LOST_ORDERS; i++) {
       appendToOutbox(List.of(nextOrder(7)));
@@ -259,6 +267,14 @@ public final class BeanIncident {
         .deadLetters(DEAD_LETTER_TOPIC)
         .parkKey()
         .start(this::deductBeans);
+  }
+
+  /** With an inbox and a gap store, this group can be reconciled. */
+  private ReliableConsumer startLoyaltyService() {
+    return bowline
+        .consumer(TOPIC, LOYALTY_GROUP)
+        .gapStore(JdbcGapStore.in(database))
+        .start(JdbcInbox.in(database, LOYALTY_GROUP).open().handler((order, connection) -> {}));
   }
 
   private void deductBeans(Received message) {
