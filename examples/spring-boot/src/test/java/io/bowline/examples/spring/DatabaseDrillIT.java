@@ -9,16 +9,22 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.ConnectionFactory;
+import io.bowline.Bowline;
 import io.bowline.examples.spring.Operator.Runbook;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerClasspath;
+import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.JavaCommand;
+import io.bowline.testkit.servers.LocalMariaDb;
+import io.bowline.testkit.servers.LocalPostgres;
 import io.bowline.testkit.servers.LocalPostgresReplica;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,7 +33,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -53,6 +61,11 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 @Tag("long")
 final class DatabaseDrillIT {
   private static final String LIST_GAPS = "bowline gaps \"$STORE\" orders billing";
+  private static final String SHOW_BACKLOG = "bowline backlog \"$BROKER\" orders billing";
+
+  /** Saves the minute that an operator waits before each comparison. */
+  private static final String UNTIL_NOW = " --until now";
+
   private static final Pattern GAP_ID = Pattern.compile("\\b[0-9a-f]{8}\\b");
   private static final int LANES = 16;
   private static final int POOL_SIZE = 30;
@@ -69,39 +82,130 @@ final class DatabaseDrillIT {
   }
 
   private WatchedShop startServers(String story, String broker) throws IOException {
+    return startServers(story, broker, LocalPostgres::startNew);
+  }
+
+  private WatchedShop startServers(String story, String broker, Supplier<BrokerServer> database)
+      throws IOException {
     Path logs = Path.of("target", "database-drill", story + "-" + broker);
-    shops.add(new WatchedShop(logs, folder.resolve("metrics"), broker));
+    shops.add(new WatchedShop(logs, folder.resolve("metrics"), broker, database));
     return shops.get(shops.size() - 1);
+  }
+
+  /** The replica has the gap store's last save, and lacks the commit of Anna's second invoice. */
+  @ParameterizedTest
+  @ValueSource(strings = {"kafka", "rabbitmq", "rocketmq"})
+  void theServiceRecoversAloneFromAShortFailover(String broker) throws Exception {
+    WatchedShop shop = startServers("short-failover", broker);
+    shop.openWithSender();
+    shop.order("anna");
+    shop.awaitBilled();
+    LocalPostgresReplica replica = shop.startReplica();
+    String primary = shop.database().address();
+
+    // Two locks choose the moment: the handler waits for the first, and its save for the second.
+    try (Connection product = DriverManager.getConnection(primary);
+        Connection lanes = DriverManager.getConnection(primary)) {
+      lock(product, "product");
+      shop.order("anna");
+      awaitWaitersFor(shop, "product", 1);
+      lock(lanes, "bowline_gap_lane");
+      String written = shop.sql().queryForObject("select pg_current_wal_flush_lsn()", String.class);
+      WatchedShop.awaitRows(
+          replica.server().address(),
+          "select cast(pg_last_wal_replay_lsn() >= '" + written + "' as text)",
+          List.of("true"));
+      replica.replication().freeze();
+      product.rollback();
+      WatchedShop.awaitRows(primary, "select count(*) from invoice", List.of("2"));
+      shop.failOverTo(replica);
+    }
+
+    shop.awaitRecovery();
+    assertTrue(Files.readString(shop.service().log()).contains("has restarted or failed over"));
+    assertEquals(Set.of(), shop.prometheus().alerts("ALERTS{severity='page'}"));
+  }
+
+  private static void lock(Connection session, String table) throws SQLException {
+    session.setAutoCommit(false);
+    try (Statement statement = session.createStatement()) {
+      statement.execute("lock table " + table);
+    }
+  }
+
+  private static void awaitWaitersFor(WatchedShop shop, String table, int count) {
+    WatchedShop.awaitRows(
+        shop.database().address(),
+        "select count(*) from pg_locks where relation = '" + table + "'::regclass and not granted",
+        List.of(String.valueOf(count)));
+  }
+
+  /** Bills an order each of Anna and Ben, and starts a replica that gets no later commit. */
+  private static LocalPostgresReplica billAndLetReplicaLag(WatchedShop shop) throws IOException {
+    shop.openWithSender();
+    shop.order("anna", "ben");
+    shop.awaitBilled();
+    return shop.startLaggingReplica();
   }
 
   /** Ben's lane stays quiet after the failover, so no gap lists his lost order. */
   @ParameterizedTest
-  @ValueSource(strings = {"kafka", "rabbitmq"})
+  @ValueSource(strings = {"kafka", "rabbitmq", "rocketmq"})
   void aLossyFailoverPagesAndTheRunbookBringsTheEffectsBack(String broker) throws Exception {
     WatchedShop shop = startServers("failover", broker);
-    shop.openWithSender();
+    LocalPostgresReplica replica = billAndLetReplicaLag(shop);
     shop.order("anna", "ben");
     shop.awaitBilled();
-    Instant lastTimeUpToDate = Instant.now();
-    LocalPostgresReplica replica = shop.startLaggingReplica();
-    shop.order("anna", "ben");
-    shop.awaitBilled();
-    shop.prometheus().await("sum(bowline_consumer_acknowledged_total) >= 4");
 
     shop.failOverTo(replica);
     shop.order("anna");
 
-    Recovery recovery = followPageToRecovery(shop, lastTimeUpToDate);
-    if (broker.equals("kafka")) {
-      recovery.moveGroupBackOnKafka();
-      recovery.startService();
-      recovery.steps.run(LIST_GAPS, 0);
-    } else {
-      recovery.resend();
-      recovery.startService();
-      shop.prometheus().await("sum(bowline_consumer_gaps_open_numbers) == 2");
-      recovery.dismissGaps();
-    }
+    Recovery recovery = followAlertToRecovery(shop);
+    recovery.restartAndResend(2);
+    recovery.dismissSettledGaps(recovery.compare(0));
+    shop.awaitRecovery();
+  }
+
+  @Test
+  void theScheduledJobFindsALossAfterWhichNothingIsSent() throws Exception {
+    WatchedShop shop = startServers("quiet", "kafka");
+    LocalPostgresReplica replica = billAndLetReplicaLag(shop);
+    shop.order("anna", "ben");
+    shop.awaitBilled();
+    runScheduledJob(shop, 0);
+
+    shop.failOverTo(replica);
+
+    String findings = runScheduledJob(shop, 1);
+    assertTrue(findings.matches("(?s).*\n  missing +2\n.*"), findings);
+    new Recovery(shop).restartAndResend(2);
+    runScheduledJob(shop, 0);
+    shop.awaitRecovery();
+  }
+
+  private static String runScheduledJob(WatchedShop shop, int status) {
+    String sender = Operator.as("viewer", shop.outboxAddress());
+    return shop.operator()
+        .runScheduledJob(
+            shop.database().address(), " --outbox-store '" + sender + "'" + UNTIL_NOW, status);
+  }
+
+  /** No later number shows what the old run of the sender lacks, or the start of its new one. */
+  @Test
+  void aLossIsRepairedAlthoughTheSenderWasDeployedDuringIt() throws Exception {
+    WatchedShop shop = startServers("deployed", "kafka");
+    LocalPostgresReplica replica = billAndLetReplicaLag(shop);
+    shop.order("anna");
+    shop.deploySender();
+    shop.order("anna", "cleo");
+    shop.awaitBilled();
+
+    shop.failOverTo(replica);
+    shop.order("anna");
+
+    Recovery recovery = followAlertToRecovery(shop);
+    recovery.restartAndResend(3);
+    recovery.dismissSettledGaps(recovery.compare(0));
     shop.awaitRecovery();
   }
 
@@ -112,7 +216,6 @@ final class DatabaseDrillIT {
     shop.open();
     shop.order("anna", "ben");
     shop.awaitBilled();
-    Instant lastTimeUpToDate = Instant.now();
     shop.service().setPaused(true);
     shop.order("anna");
     LocalPostgresReplica replica = shop.startLaggingReplica();
@@ -127,22 +230,64 @@ final class DatabaseDrillIT {
     shop.service().setPaused(false);
     shop.order("anna");
 
-    Recovery recovery = followPageToRecovery(shop, lastTimeUpToDate);
-    recovery.steps.require("| 1, 2, 4, 5, 6, 7.");
-    recovery.raiseKeyNumbers();
-    recovery.resend();
-    recovery.startService();
-    List<String> found = recovery.findBilledMessagesOfVanishedOrders();
+    Recovery recovery = followAlertToRecovery(shop);
+    recovery.restartAndResend(1);
+    String findings = recovery.compare(1);
+    List<String> found = recovery.showMessagesOfVanishedOrders(findings);
     assertEquals(1, found.size(), found::toString);
     assertTrue(found.get(0).contains(stillAtBroker), found::toString);
-    recovery.dismissGaps();
+    recovery.dismissSettledGaps(findings);
     shop.order("ben", "cleo");
+    shop.awaitRecovery();
+    recovery.steps.runPrinted(findings, "--since", 0);
+  }
+
+  @Test
+  void theProcedureRepairsARestoreOfMariaDb() throws Exception {
+    WatchedShop shop = startServers("mariadb", "rabbitmq", LocalMariaDb::startNew);
+    shop.open();
+    shop.order("anna", "ben");
+    shop.awaitBilled();
+    shop.service().setPaused(true);
+    shop.order("anna", "ben", "cleo");
+    String dump = folder.resolve("dump.sql").toString();
+    String port =
+        "--port=" + URI.create(shop.database().address().substring("jdbc:".length())).getPort();
+    run(
+        "mariadb-dump",
+        "--no-defaults",
+        "--host=127.0.0.1",
+        port,
+        "--user=root",
+        "--hex-blob",
+        "--result-file=" + dump,
+        "bowline");
+    shop.service().setPaused(false);
+    shop.awaitBilled();
+
+    shop.stopService();
+    run(
+        "mariadb",
+        "--no-defaults",
+        "--host=127.0.0.1",
+        port,
+        "--user=root",
+        "--execute=source " + dump,
+        "bowline");
+    assertEquals(2, shop.sql().queryForList("select id from invoice").size());
+    shop.startService();
+
+    Recovery recovery = new Recovery(shop);
+    recovery.restartAndResend(3);
+    recovery.dismissSettledGaps(recovery.compare(0));
     shop.awaitRecovery();
   }
 
+  /** The recommended group stands in for one that the command refuses. */
   @ParameterizedTest
-  @ValueSource(strings = {"kafka", "rocketmq"})
-  void aRestoreWithTheGroupBehindLeavesNoOrderUnbilled(String broker) throws Exception {
+  @ValueSource(strings = {"kafka", "rabbitmq", "rocketmq"})
+  void withoutReconcileARestoreWithTheGroupBehindLeavesNoOrderUnbilled(String broker)
+      throws Exception {
     WatchedShop shop = startServers("restore", broker);
     shop.openWithSender();
     shop.order("anna", "ben");
@@ -157,17 +302,20 @@ final class DatabaseDrillIT {
     shop.order("anna", "dan");
     shop.awaitBilled();
 
-    Recovery recovery = new Recovery(shop, lastTimeUpToDate);
+    shop.stopService();
     run("psql", "--set=ON_ERROR_STOP=1", "--file=" + dump, database);
     assertEquals(2, shop.sql().queryForList("select id from invoice").size());
     shop.order("anna");
 
-    recovery.steps.require("| 1, 3, 5, 7.");
-    if (broker.equals("kafka")) {
-      recovery.moveGroupBackOnKafka();
-    } else {
-      recovery.moveGroupBackOnRocket();
+    RecoveryByTime recovery = new RecoveryByTime(shop, lastTimeUpToDate);
+    if (broker.equals("rabbitmq")) {
+      recovery.resend();
+      recovery.startService();
+      recovery.dismissGaps();
+      shop.awaitRecovery();
+      return;
     }
+    recovery.moveGroupBack(broker);
     recovery.startService();
     recovery.steps.run(LIST_GAPS, 0);
     shop.awaitRecovery();
@@ -188,15 +336,10 @@ final class DatabaseDrillIT {
     shop.awaitBilled();
 
     List<CompletableFuture<Integer>> requests;
-    try (Connection stall = DriverManager.getConnection(shop.database().address());
-        Statement statement = stall.createStatement()) {
-      stall.setAutoCommit(false);
-      statement.execute("lock table customer");
+    try (Connection stall = DriverManager.getConnection(shop.database().address())) {
+      lock(stall, "customer");
       requests = IntStream.rangeClosed(1, POOL_SIZE).mapToObj(n -> orderLater(shop, n)).toList();
-      WatchedShop.awaitRows(
-          shop.database().address(),
-          "select count(*) from pg_locks where relation = 'customer'::regclass and not granted",
-          List.of(String.valueOf(POOL_SIZE)));
+      awaitWaitersFor(shop, "customer", POOL_SIZE);
       shop.link().freezePresent();
     }
 
@@ -241,9 +384,10 @@ final class DatabaseDrillIT {
     WatchedShop.awaitRows(shop.database().address(), "show transaction_read_only", List.of(value));
   }
 
-  @Test
-  void messagesThatTheBrokerLosesPageAndAreResent() throws Exception {
-    WatchedShop shop = startServers("broker-loss", "rabbitmq");
+  @ParameterizedTest
+  @ValueSource(strings = {"reconcile", "gap resend"})
+  void messagesThatTheBrokerLosesPageAndAreResent(String command) throws Exception {
+    WatchedShop shop = startServers("broker-loss-" + command.replace(' ', '-'), "rabbitmq");
     shop.openWithSender();
     shop.order("anna", "ben");
     shop.awaitBilled();
@@ -260,7 +404,17 @@ final class DatabaseDrillIT {
     String gaps = runbook.run(LIST_GAPS, 1);
     String audit = runbook.run("bowline audit \"$BROKER\" orders", 1); // one node is too few
     assertFalse(audit.contains("tag monitoring"), audit);
-    runbook.require("add `--outbox-store`");
+    if (command.equals("reconcile")) {
+      reconcile(shop, runbook, " --resend", 0);
+      shop.awaitBilled();
+      runbook.runPrinted(reconcile(shop, runbook, "", 0), "gap dismiss", 0);
+    } else {
+      resendAndDismissGaps(shop, runbook, gaps);
+    }
+    shop.awaitRecovery();
+  }
+
+  private static void resendAndDismissGaps(WatchedShop shop, Runbook runbook, String gaps) {
     for (String mode : List.of(" --dry-run", "")) {
       runbook.run(
           "bowline gap resend \"$STORE\" orders billing --outbox shop --all",
@@ -274,7 +428,6 @@ final class DatabaseDrillIT {
           Map.of("ID", gap.group()),
           0);
     }
-    shop.awaitRecovery();
   }
 
   private static void purgeQueuesOfBilling(String address) throws Exception {
@@ -288,47 +441,110 @@ final class DatabaseDrillIT {
     }
   }
 
-  private static Recovery followPageToRecovery(WatchedShop shop, Instant lastTimeUpToDate) {
-    shop.awaitPage("BowlineMessagesMissing");
-    Runbook runbook = shop.operator().open("BowlineMessagesMissing");
-    runbook.run(LIST_GAPS, 1);
-    assertFalse(runbook.searchLogs("has lost commits").isBlank());
-    runbook.require("(database-failures.md#recover-lost-commits)");
-    return new Recovery(shop, lastTimeUpToDate);
+  private static Recovery followAlertToRecovery(WatchedShop shop) {
+    shop.awaitPage("BowlineCommitsLost");
+    shop.operator()
+        .open("BowlineCommitsLost")
+        .require("(database-failures.md#recover-lost-commits)");
+    return new Recovery(shop);
+  }
+
+  private static String reconcile(WatchedShop shop, Runbook steps, String option, int status) {
+    steps.require("add `--outbox-store`");
+    String sender = " --outbox-store '" + shop.outboxAddress() + "'";
+    return steps.run(
+        "bowline reconcile \"$BROKER\" \"$STORE\" orders billing --outbox shop" + option,
+        Map.of("--outbox shop", "--outbox shop" + (shop.hasSender() ? sender : "") + UNTIL_NOW),
+        status);
   }
 
   /** The steps of "Recover lost commits". */
   private static final class Recovery {
     private final WatchedShop shop;
     private final Runbook steps;
-    private final Instant since;
-    private final String millis;
 
-    /** Takes the first step, which stops the service and chooses the time. */
-    Recovery(WatchedShop shop, Instant lastTimeUpToDate) {
+    Recovery(WatchedShop shop) {
       this.shop = shop;
-      Operator operator = shop.operator();
-      steps = operator.open("database-failures.md", "Recover lost commits");
-      steps.require("Stop all instances");
-      shop.stopService();
-      steps.require("was behind, and subtract an hour");
-      since = lastTimeUpToDate.minus(Duration.ofHours(1));
-      var format = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSX").withZone(UTC);
-      operator.set("SINCE", format.format(since));
-      millis = steps.run("date -d \"$SINCE\" +%s000", 0).strip();
-      operator.set("MILLIS", millis);
+      steps = shop.operator().open("database-failures.md", "Recover lost commits");
     }
 
-    void raiseKeyNumbers() {
+    /** Takes the steps up to the resend, which must send exactly the lost messages. */
+    void restartAndResend(int lost) throws IOException {
+      steps.require("Stop all instances");
+      shop.stopService();
       steps.require("key-sequences.md#a-store-that-went-back");
       String raise = Manual.sql(Manual.page("guides/key-sequences.md"), "update");
-      var operator = new JdbcTemplate(new DriverManagerDataSource(shop.outboxAddress()));
-      assertTrue(operator.update(raise) > 0, raise);
+      String operator = Operator.as("operator", shop.database().address());
+      int raised = new JdbcTemplate(new DriverManagerDataSource(operator)).update(raise);
+      assertEquals(shop.hasSender(), raised == 0, raise);
+      shop.startService();
+      shop.awaitEmptyOutbox();
+      shop.awaitEmptyBacklog();
+      steps.run(SHOW_BACKLOG, 0);
+      String output = reconcile(shop, steps, " --resend", 0);
+      assertTrue(output.contains("Resent %d of %<d ".formatted(lost)), output);
+      shop.awaitBilled();
+    }
+
+    String compare(int status) {
+      return reconcile(shop, steps, "", status);
+    }
+
+    void dismissSettledGaps(String findings) {
+      if (findings.contains("gap dismiss")) {
+        steps.runPrinted(findings, "gap dismiss", 0);
+      }
+    }
+
+    List<String> showMessagesOfVanishedOrders(String findings) {
+      steps.require("\"unknown to sender\"");
+      String find = "bowline find \"$BROKER\" orders --id ID --bodies";
+      return Pattern.compile("(?m)^unknown to sender +(\\S+)")
+          .matcher(findings)
+          .results()
+          .map(
+              row ->
+                  steps.run(find, Map.of("--id ID", "--store \"$STORE\" --id " + row.group(1)), 0))
+          .toList();
+    }
+  }
+
+  /** The steps of "Recover without reconcile". */
+  private static final class RecoveryByTime {
+    private final WatchedShop shop;
+    private final Runbook steps;
+
+    /** Takes the first step, which chooses the time. */
+    RecoveryByTime(WatchedShop shop, Instant lastTimeUpToDate) {
+      this.shop = shop;
+      steps = shop.operator().open("database-failures.md", "Recover without reconcile");
+      steps.require("was behind, and subtract an hour");
+      var format = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss").withZone(UTC);
+      shop.operator().set("SINCE", format.format(lastTimeUpToDate.minus(Duration.ofHours(1))));
+    }
+
+    void moveGroupBack(String broker) throws Exception {
+      long before = readBacklog();
+      if (broker.equals("kafka")) {
+        moveGroupBackOnKafka();
+      } else {
+        moveGroupBackOnRocket();
+      }
+      assertTrue(readBacklog() > before);
+    }
+
+    private long readBacklog() {
+      steps.run(SHOW_BACKLOG, 0);
+      try (Bowline bowline = Patience.connect(shop.broker().address())) {
+        return bowline.admin().backlog("orders", "billing").messages();
+      }
     }
 
     /** The test's Kafka has no scripts, so this makes the requests of the script. */
-    void moveGroupBackOnKafka() throws Exception {
-      steps.require("--group billing --topic orders --reset-offsets --to-datetime \"$SINCE\"");
+    private void moveGroupBackOnKafka() throws Exception {
+      String date = "date -u -d \"$SINCE\" +%FT%T.000Z";
+      steps.require("--group billing --topic orders --reset-offsets --to-datetime \"$(" + date);
+      Instant since = Instant.parse(steps.run(date, 0).strip());
       String server = URI.create(shop.broker().address()).getAuthority();
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", server))) {
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
@@ -347,7 +563,7 @@ final class DatabaseDrillIT {
       return admin.listOffsets(Map.of(lane, which)).partitionResult(lane).get().offset();
     }
 
-    void moveGroupBackOnRocket() {
+    private void moveGroupBackOnRocket() {
       Path home = Path.of("target", "database-drill").toAbsolutePath();
       String mqadmin =
           JavaCommand.of(
@@ -360,7 +576,8 @@ final class DatabaseDrillIT {
               .collect(Collectors.joining("' '", "'", "'"));
       String nameServer = shop.broker().address().replaceFirst(".*namesrv=", "");
       steps.run(
-          "mqadmin resetOffsetByTime -n ns:9876 -g billing -t orders -s \"$MILLIS\"",
+          "mqadmin resetOffsetByTime -n ns:9876 -g billing -t orders -s \"$(date -u -d \"$SINCE\""
+              + " +%s000)\"",
           Map.of(
               "mqadmin resetOffsetByTime -n ns:9876",
               mqadmin + " resetOffsetByTime -n " + nameServer),
@@ -368,36 +585,21 @@ final class DatabaseDrillIT {
     }
 
     void resend() {
-      Path jar = Manual.ROOT.resolve("cli/target/bowline.jar");
-      Path program = Manual.ROOT.resolve("examples/src/main/java/ResendByTime.java");
-      steps.run(
-          "java -cp bowline.jar ResendByTime.java \"$STORE\" shop orders \"$SINCE\"",
-          Map.of(
-              "bowline.jar ResendByTime.java \"$STORE\"",
-              "'%s' '%s' '%s'".formatted(jar, program, shop.outboxAddress())),
-          0);
+      for (String mode : List.of(" --dry-run", "")) {
+        steps.run(
+            "bowline outbox resend \"$STORE\" shop orders --since \"$SINCE UTC\"",
+            Map.of("\"$STORE\"", "'" + shop.outboxAddress() + "'" + mode),
+            0);
+      }
     }
 
     void startService() throws IOException {
       shop.startService();
       shop.awaitBilled();
-      steps.run("bowline backlog \"$BROKER\" orders billing", 0);
-    }
-
-    /** Returns what the command line shows for each message that the manual's query lists. */
-    List<String> findBilledMessagesOfVanishedOrders() {
-      String query = Manual.sql(steps.text(), "select message_id").replace("MILLIS", millis);
-      String find = "bowline find \"$BROKER\" orders --id ID --bodies";
-      String viewer = Operator.as("viewer", shop.database().address());
-      return new JdbcTemplate(new DriverManagerDataSource(viewer))
-          .queryForList(query, String.class).stream()
-              .map(
-                  id ->
-                      steps.run(find, Map.of("--id ID", "--store '" + viewer + "' --id " + id), 0))
-              .toList();
     }
 
     void dismissGaps() {
+      shop.prometheus().await("sum(bowline_consumer_gaps_open_numbers) > 0");
       steps.run(LIST_GAPS, 1);
       steps.run(
           "bowline gap dismiss \"$STORE\" orders billing --all"

@@ -16,8 +16,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -47,8 +49,16 @@ final class Operator {
   /** Creates the manual's accounts for operators, after the service has created its tables. */
   static void createAccounts(String database) {
     JdbcTemplate owner = new JdbcTemplate(new DriverManagerDataSource(database));
-    owner.execute("create role viewer login; create role operator login");
-    owner.execute(Manual.sql(Manual.page("operation/stores.md"), "do $$"));
+    String page = Manual.page("operation/stores.md");
+    if (database.startsWith("jdbc:postgresql")) {
+      owner.execute("create role viewer login; create role operator login");
+      owner.execute(Manual.sql(page, "do $$"));
+      return;
+    }
+    owner.execute("create user viewer, operator");
+    for (String grants : owner.queryForList(Manual.sql(page, "select concat("), String.class)) {
+      Stream.of(grants.split(";", 0)).forEach(owner::execute);
+    }
   }
 
   /** On RabbitMQ, the operator gets only the rights that the manual grants. */
@@ -67,7 +77,7 @@ final class Operator {
 
   /** The address of a database with the login of one of those accounts. */
   static String as(String account, String database) {
-    return database.replace("user=postgres", "user=" + account);
+    return database.replaceFirst("user=\\w+", "user=" + account);
   }
 
   /** Sets a variable of the shell for all later commands. */
@@ -145,6 +155,17 @@ final class Operator {
       return type(typed, status);
     }
 
+    /** Runs the one command that an output has printed with these words. */
+    String runPrinted(String output, String words, int status) {
+      List<String> commands =
+          output
+              .lines()
+              .filter(line -> line.startsWith("  bowline ") && line.contains(words))
+              .toList();
+      assertEquals(1, commands.size(), output);
+      return type(commands.get(0), status);
+    }
+
     String runOnEachReplica(String command) {
       return replicas.stream().map(one -> runOn(one, command)).collect(Collectors.joining("\n"));
     }
@@ -165,6 +186,20 @@ final class Operator {
           replicas.stream().map(one -> "'" + one.log() + "'").collect(Collectors.joining(" "));
       return type("grep -hF -A 5 '" + words + "' " + files, 0);
     }
+  }
+
+  /** Runs the manual's CronJob as Kubernetes would, with further arguments. */
+  String runScheduledJob(String store, String moreArguments, int status) {
+    Matcher arguments =
+        Pattern.compile("args: \\[(.*)]").matcher(Manual.page("operation/kubernetes.md"));
+    assertTrue(arguments.find(), "kubernetes.md has no job");
+    String command =
+        arguments
+            .group(1)
+            .replace(",", "")
+            .replace("$(BROKER)", "\"$BROKER\"")
+            .replace("$(STORE)", "'" + as("viewer", store) + "'");
+    return type("bowline " + command + moreArguments, status);
   }
 
   private String type(String command, int status) {

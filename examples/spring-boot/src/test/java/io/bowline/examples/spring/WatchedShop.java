@@ -25,6 +25,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -32,13 +34,16 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
  * The recommended service with servers of its own, a Prometheus, an operator and a ledger. It
- * reaches PostgreSQL through an address that can move or go silent.
+ * reaches its database through an address that can move or go silent.
  *
  * <p>A restored shop gives out its order numbers again. So each order buys a product of its own,
  * whose name is the order's id, and whose count of sales says how often it was billed.
  */
 final class WatchedShop {
-  private static final String PAGES = "ALERTS{severity='page'}";
+  /** The alert for lost commits ends only with time. */
+  private static final String PAGES = "ALERTS{severity='page', alertname!='BowlineCommitsLost'}";
+
+  private static final String SENDER_ONLY = "--bowline.listeners.billing.auto-startup=false";
 
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
   private final List<Replica> running = new ArrayList<>();
@@ -57,18 +62,21 @@ final class WatchedShop {
   private int ordersPlaced;
 
   /** Starts the servers. The profile names the broker. */
-  WatchedShop(Path logs, Path metrics, String profile) throws IOException {
+  WatchedShop(Path logs, Path metrics, String profile, Supplier<BrokerServer> newDatabase)
+      throws IOException {
     this.logs = Files.createDirectories(logs);
     this.profile = profile;
     broker = closeLater(startBroker(profile));
-    primary = closeLater(LocalPostgres.startNew());
+    primary = closeLater(newDatabase.get());
     database = primary;
     link = closeLater(FaultProxy.to("127.0.0.1", portOf(primary)));
     prometheus = closeLater(new Prometheus(logs, metrics));
     operator = new Operator(broker.address(), movingAddress(), running);
     operator.createAccountOn(broker);
-    String limits = Manual.sql(Manual.page("operation/database-failures.md"), "alter role shop");
-    sql().execute(limits.replace("role shop", "role postgres"));
+    if (primary.address().startsWith("jdbc:postgresql")) {
+      String limits = Manual.sql(Manual.page("operation/database-failures.md"), "alter role shop");
+      sql().execute(limits.replace("role shop", "role postgres"));
+    }
   }
 
   static BrokerServer startBroker(String profile) {
@@ -96,16 +104,27 @@ final class WatchedShop {
   void open() throws IOException {
     startService();
     Operator.createAccounts(database.address());
-    sql().update("insert into product select 'order-' || n, 0, 0 from generate_series(1, 99) n");
+    sql()
+        .update(
+            IntStream.range(1, 100)
+                .mapToObj(n -> "('order-" + n + "', 0, 0)")
+                .collect(Collectors.joining(", ", "insert into product values ", "")));
   }
 
   /** Starts an instance that only bills, and one with another database that takes the orders. */
   void openWithSender() throws IOException {
     senderDatabase = closeLater(LocalPostgres.startNew());
-    sender = launch(senderDatabase.address(), "--bowline.listeners.billing.auto-startup=false");
+    sender = launch(senderDatabase.address(), SENDER_ONLY);
     open();
     sender.awaitHealthy();
     Operator.createAccounts(senderDatabase.address());
+  }
+
+  /** Replaces the instance that takes the orders, whose messages then have new numbers. */
+  void deploySender() throws IOException {
+    Objects.requireNonNull(sender).terminate();
+    sender = launch(Objects.requireNonNull(senderDatabase).address(), SENDER_ONLY);
+    sender.awaitHealthy();
   }
 
   /** Starts the instance that bills. */
@@ -129,6 +148,10 @@ final class WatchedShop {
 
   Replica service() {
     return running.get(0);
+  }
+
+  boolean hasSender() {
+    return sender != null;
   }
 
   BrokerServer broker() {
@@ -161,19 +184,25 @@ final class WatchedShop {
     return new JdbcTemplate(new DriverManagerDataSource(database.address()));
   }
 
+  LocalPostgresReplica startReplica() {
+    return closeLater(LocalPostgresReplica.startNew(primary));
+  }
+
   /** Starts a replica that has all commits so far, and gets no later one. */
   LocalPostgresReplica startLaggingReplica() {
-    LocalPostgresReplica replica = closeLater(LocalPostgresReplica.startNew(primary));
+    LocalPostgresReplica replica = startReplica();
     replica.replication().freeze();
     return replica;
   }
 
   void failOverTo(LocalPostgresReplica replica) {
+    link.refuseConnections();
+    link.cutAll();
     primary.kill();
     replica.promote();
     database = replica.server();
     link.leadTo("127.0.0.1", portOf(database));
-    link.cutAll();
+    link.acceptConnections();
     Patience.until("the pool has new connections", () -> service().passes("db"));
   }
 
@@ -204,15 +233,19 @@ final class WatchedShop {
   void awaitBilled() {
     List<String> expected =
         expectedInvoices.entrySet().stream().map(String::valueOf).sorted().toList();
-    String sales = "select name || '=' || sold from product where sold > 0";
+    String sales = "select concat(name, '=', sold) from product where sold > 0";
     awaitEmptyOutbox();
     awaitRows(database.address(), sales, expected);
+    awaitEmptyBacklog();
+    awaitRows(database.address(), sales, expected);
+  }
+
+  void awaitEmptyBacklog() {
     try (Bowline bowline = Patience.connect(broker.address())) {
       Patience.until(
           "all is acknowledged",
           () -> bowline.admin().backlog("orders", "billing").messages() == 0);
     }
-    awaitRows(database.address(), sales, expected);
   }
 
   /** Waits until a query has these rows, in any order. */
