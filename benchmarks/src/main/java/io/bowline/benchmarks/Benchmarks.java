@@ -11,6 +11,7 @@ import io.bowline.benchmarks.outbox.OutboxBenchmarkRunner;
 import io.bowline.benchmarks.pauses.PausesScenario;
 import io.bowline.benchmarks.quiet.IdleConsumerScenario;
 import io.bowline.benchmarks.quiet.ServiceStartScenario;
+import io.bowline.benchmarks.reconcile.ReconcileScenario;
 import io.bowline.benchmarks.send.HighLatencyBurstScenario;
 import io.bowline.benchmarks.send.ProducerBenchmarkRunner;
 import io.bowline.benchmarks.spring.ShopScenario;
@@ -23,7 +24,7 @@ import java.util.Set;
 /** Runs the benchmarks that the command line selects, and prints their tables as Markdown. */
 public final class Benchmarks {
   private static final Set<BenchmarkKind> KINDS_WITHOUT_ROUNDS =
-      Set.of(BenchmarkKind.PAUSES, BenchmarkKind.FILE);
+      Set.of(BenchmarkKind.PAUSES, BenchmarkKind.FILE, BenchmarkKind.RECONCILE);
 
   private final BenchmarkOptions options;
   private final PrintStream out;
@@ -81,6 +82,9 @@ public final class Benchmarks {
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.FILE)) {
       DurableFileScenario.run(out);
+    }
+    if (options.benchmarkKinds().contains(BenchmarkKind.RECONCILE)) {
+      ReconcileScenario.run(out);
     }
     if (options.benchmarkKinds().contains(BenchmarkKind.SPRING)) {
       ShopScenario.run(options, out);

@@ -56,6 +56,8 @@ public record BenchmarkOptions(
     OUTBOX,
     /** The size of a durable producer's file. */
     FILE,
+    /** The time of {@code bowline reconcile} for a million kept messages. */
+    RECONCILE,
     /** Whole Spring Boot services, on PostgreSQL and Kafka. */
     SPRING,
     /** The delays of orders in deployments, crashes and failures. */
@@ -67,7 +69,7 @@ public record BenchmarkOptions(
   /** The usage text. */
   public static final String USAGE =
       """
-      benchmarks/run [send|consume|quiet|effects|outbox|file|spring] [kafka|rabbitmq|rocketmq|none|all] [--quick]
+      benchmarks/run [send|consume|quiet|effects|outbox|file|reconcile|spring] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run pauses [kafka|rabbitmq|rocketmq|all] [--only pattern] [--seed 1]
       benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n] [--seed n]
@@ -96,7 +98,15 @@ public record BenchmarkOptions(
       switch (option) {
         case "--quick" -> {}
         case "--threads" -> threads = true;
-        case "send", "consume", "quiet", "effects", "outbox", "file", "spring", "pauses" ->
+        case "send",
+            "consume",
+            "quiet",
+            "effects",
+            "outbox",
+            "file",
+            "reconcile",
+            "spring",
+            "pauses" ->
             kinds.add(BenchmarkKind.valueOf(option.toUpperCase(Locale.ROOT)));
         case "all" -> brokers.addAll(ALL_BROKERS);
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers.add(option);

@@ -39,6 +39,9 @@ final class Findings {
   /** When the last message that is too old was sent. */
   long lastTooOldSentAt;
 
+  /** A time from which the inbox has no row that is unknown to the sender. */
+  long afterUnknownRows;
+
   /** Whether a part of the span that the user has asked for could not be checked. */
   boolean isSpanIncomplete;
 

@@ -19,10 +19,10 @@ final class Ledgers implements AutoCloseable {
   final KeptNumbers numbers;
   final InboxRecords inbox;
   final GapStore gaps;
+  final boolean sharesDatabase;
 
   private final HikariDataSource receiver;
   private final HikariDataSource sender;
-  private final boolean sharesDatabase;
 
   /** Opens the tables, without using them yet. The two databases may be the same object. */
   @SuppressWarnings("ReferenceEquality")

@@ -122,7 +122,8 @@ final class NextSteps {
     } else if (findings.count(Verdict.PASSED) > 0 && findings.needsAttention(Verdict.PASSED)) {
       add(
           "The group has finished the passed messages without an inbox row. If it filters"
-              + " messages, add --filtered. If its database has lost commits, run:",
+              + " messages, add --filtered. A message that has left a retry store as a dead letter"
+              + " looks the same. If the group's database has lost commits, run:",
           commands.reconcile("--resend", "--include-passed"));
     }
   }
@@ -137,13 +138,12 @@ final class NextSteps {
   }
 
   private void adviseOnUnknownRows() {
-    List<Listed> unknown = findings.listed(Verdict.UNKNOWN_TO_SENDER);
-    if (!unknown.isEmpty()) {
+    if (findings.count(Verdict.UNKNOWN_TO_SENDER) > 0) {
       add(
           "The group has applied messages that the outbox does not know. If the sender's database"
               + " has lost commits, undo their effects or enter the lost data again. Messages that"
               + " were sent without the outbox look the same. Once they are settled, run:",
-          commands.reconcile("--since", toText(unknown.get(unknown.size() - 1).at() + 1)));
+          commands.reconcile("--since", toText(findings.afterUnknownRows)));
     }
   }
 

@@ -38,6 +38,7 @@ final class Reconciler {
   private final WaitingMessages waiting;
   private final GroupProgress group;
   private final OpenGapCheck openGaps;
+  private final IdSet appliedIds = new IdSet();
   private final List<Kept> withoutInboxRow = new ArrayList<>();
 
   /** By the receiver's clock; the greatest value if the inbox has no row. It follows the purge. */
@@ -97,7 +98,7 @@ final class Reconciler {
     ledgers.kept.forEachPage(findings.since, findings.until, this::compareWithInbox);
     judgeCollectedMessages();
     UnknownRowFinder reverse =
-        new UnknownRowFinder(ledgers, group, findings, receiverLead, progress);
+        new UnknownRowFinder(ledgers, group, findings, appliedIds, receiverLead, progress);
     refuseUnrelatedLedgers(reverse);
     reverse.addUnknownRows();
     findings.gaps.addAll(openGaps.conclude(request.groupFilters()));
@@ -110,6 +111,7 @@ final class Reconciler {
     for (Kept message : page) {
       if (applied.containsKey(message.id())) {
         record(message, Verdict.APPLIED);
+        appliedIds.add(message.idColumn());
       } else if (waiting.contains(message.id())) {
         record(message, Verdict.ON_ITS_WAY);
       } else {

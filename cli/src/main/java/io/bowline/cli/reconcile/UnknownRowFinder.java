@@ -38,12 +38,19 @@ final class UnknownRowFinder {
   /** How long after its start a replay may still cause inbox rows. */
   private static final long REPLAY_REACH_MILLIS = Duration.ofDays(1).toMillis();
 
+  /** By how much the next run may measure the difference of two clocks otherwise. */
+  private static final long CLOCK_TOLERANCE_MILLIS = 250;
+
   /** An epoch is the producer's start in milliseconds, shifted left by so many bits. */
   private static final int EPOCH_RANDOM_BITS = 20;
 
   private final Ledgers ledgers;
   private final GroupProgress group;
   private final Findings findings;
+
+  /** Ids that are known to be kept, which saves looking them up. */
+  private final IdSet keptIds;
+
   private final long receiverLead;
   private final ProgressLine progress;
 
@@ -55,11 +62,13 @@ final class UnknownRowFinder {
       Ledgers ledgers,
       GroupProgress group,
       Findings findings,
+      IdSet keptIds,
       long receiverLead,
       ProgressLine progress) {
     this.ledgers = ledgers;
     this.group = group;
     this.findings = findings;
+    this.keptIds = keptIds;
     this.receiverLead = receiverLead;
     this.progress = progress;
   }
@@ -94,6 +103,10 @@ final class UnknownRowFinder {
     unknownRows.forEach(
         row ->
             findings.add(Verdict.UNKNOWN_TO_SENDER, row.idColumn(), "", row.at() - receiverLead));
+    if (!unknownRows.isEmpty()) {
+      long last = unknownRows.get(unknownRows.size() - 1).at() - receiverLead;
+      findings.afterUnknownRows = last + (ledgers.sharesDatabase ? 1 : CLOCK_TOLERANCE_MILLIS);
+    }
     if (checkedFrom > since) {
       findings.unchecked.add(
           new SkippedCheck(
@@ -119,7 +132,8 @@ final class UnknownRowFinder {
 
   private boolean collectUnknownRows(List<Applied> page) {
     Set<String> unknown =
-        ledgers.kept.findUnknownIds(page.stream().map(Applied::idColumn).toList());
+        ledgers.kept.findUnknownIds(
+            page.stream().map(Applied::idColumn).filter(id -> !keptIds.contains(id)).toList());
     for (Applied row : page) {
       if (!unknown.contains(row.idColumn())) {
         continue;

@@ -4,7 +4,6 @@ package io.bowline.cli.reconcile;
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Unreachable;
-import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -13,7 +12,6 @@ import io.bowline.replay.engine.BacklogCursorReader;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -21,8 +19,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The messages that waited for a group at the broker or in its retry store. It keeps 64 bits of a
- * digest of each id, so that a large backlog fits into a small heap. Confined to one thread.
+ * The messages that waited for a group at the broker or in its retry store. Confined to one thread.
  */
 final class WaitingMessages {
   /** How long a read of the backlog may bring nothing before the broker counts as unreachable. */
@@ -30,7 +27,7 @@ final class WaitingMessages {
 
   private final ReconcileRequest request;
   private final ProgressLine progress;
-  private final LongList idDigests = new LongList();
+  private final IdSet ids = new IdSet();
 
   /** The ready messages by lane, if the broker only counts them. */
   private Map<Integer, Long> readyByLane = Map.of();
@@ -75,7 +72,7 @@ final class WaitingMessages {
             delivery -> {
               lastArrivalNanos = System.nanoTime();
               addUnlessForOtherGroup(delivery.asReceived());
-              return !idDigests.hasOverflowed();
+              return !ids.hasOverflowed();
             },
             done -> progress.show("Reading the backlog:", done, cursor.size()));
     if (end == End.TIMEOUT) {
@@ -89,8 +86,8 @@ final class WaitingMessages {
   private void addUnlessForOtherGroup(Received message) {
     String address = message.headers().get(DeadLetterHeaders.REPLAY_FOR);
     if (address == null || address.startsWith(request.group() + " ")) {
-      idDigests.add(digest(message.id()));
-      message.formerId().ifPresent(former -> idDigests.add(digest(former)));
+      ids.add(message.id());
+      message.formerId().ifPresent(ids::add);
     }
   }
 
@@ -103,16 +100,15 @@ final class WaitingMessages {
           request.topic()::equals,
           match -> {
             if (match.found().holder().equals(request.group())) {
-              idDigests.add(digest(match.found().id()));
+              ids.add(match.found().id());
             }
           },
-          () -> progress.show("Reading the retry store:", idDigests.size(), 0));
+          () -> progress.show("Reading the retry store:", ids.size(), 0));
     }
-    idDigests.sort();
   }
 
   boolean contains(String id) {
-    return idDigests.size() > 0 && idDigests.containsSorted(digest(id));
+    return ids.contains(id);
   }
 
   /** Whether a lane, or any if it is not known, has ready messages whose ids were not read. */
@@ -121,7 +117,7 @@ final class WaitingMessages {
         lane.isPresent()
             ? readyByLane.getOrDefault(lane.getAsInt(), readyInAllLanes)
             : readyInAllLanes;
-    return ready > 0 || idDigests.hasOverflowed();
+    return ready > 0 || ids.hasOverflowed();
   }
 
   /** Whether the broker may have a message of this lane that was not seen. */
@@ -130,15 +126,11 @@ final class WaitingMessages {
   }
 
   Optional<SkippedCheck> unreadPart() {
-    return idDigests.hasOverflowed()
+    return ids.hasOverflowed()
         ? Optional.of(
             new SkippedCheck(
                 "the backlog beyond its first " + LongList.CAPACITY + " messages",
                 "run the command again when the group has caught up"))
         : Optional.empty();
-  }
-
-  private static long digest(String id) {
-    return ByteBuffer.wrap(RowKeyDigest.of(id)).getLong();
   }
 }

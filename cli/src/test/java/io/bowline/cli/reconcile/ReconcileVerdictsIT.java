@@ -91,6 +91,21 @@ final class ReconcileVerdictsIT {
   }
 
   @Test
+  void aDeadLetterFromTheRetryStoreIsNeverMissing() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling(
+          member ->
+              member
+                  .retry(Retry.attempts(2).backoff(Duration.ofMillis(50), Duration.ofMillis(50)))
+                  .retryStore(JdbcRetryStore.in(shop.receiver.pool), Duration.ZERO));
+      shop.bill("a").send("late");
+
+      Result found = shop.expect(INCONCLUSIVE, Map.of("applied", 1, "passed", 1));
+      assertHas(found.out(), "left a retry store as a dead letter");
+    }
+  }
+
+  @Test
   void aDismissedGapIsNoLongerMissing() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       shop.startBilling().bill("a").lose("b").startBilling().bill("c").awaitGap().stopBilling();

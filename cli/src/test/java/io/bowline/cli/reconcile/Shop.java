@@ -21,14 +21,15 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -236,15 +237,14 @@ final class Shop implements AutoCloseable {
   /** Waits until the comparison has these counts, and checks its exit status. */
   Result expect(int status, Map<String, Integer> counts, String... options) {
     String[] json = Stream.concat(Stream.of(options), Stream.of("--json")).toArray(String[]::new);
-    AtomicReference<Result> last = new AtomicReference<>(reconcile(json));
+    Deque<Result> results = new ArrayDeque<>();
     Patience.until(
         "the counts " + counts,
-        () ->
-            counts.equals(countsOf(last.get()))
-                || counts.equals(countsOf(last.updateAndGet(earlier -> reconcile(json)))),
-        last::get);
-    assertEquals(status, last.get().status(), last.get()::toString);
-    return last.get();
+        () -> results.add(reconcile(json)) && counts.equals(countsOf(results.getLast())),
+        results::getLast);
+    Result last = results.getLast();
+    assertEquals(status, last.status(), last::toString);
+    return last;
   }
 
   /** The counts that are not 0. */
