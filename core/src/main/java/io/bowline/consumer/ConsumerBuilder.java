@@ -907,7 +907,7 @@ public final class ConsumerBuilder {
             groupStart,
             maxBytesInMemory,
             leaveWithin,
-            new GapSettings(topic, group, gapListener, gapStore, handlerStores.isInbox()),
+            new GapSettings(topic, group, gapListener, gapStore),
             sentLog),
         new SchedulingSettings(ordering, virtualThreads),
         new DiversionSettings(buildRetryStoreSettings(handlerStores), maxParkedKeys, shedding),

@@ -34,7 +34,7 @@ class ProducerIdsTest {
   private static final class Ids implements MessageIds {
     final Deque<String> left = new ConcurrentLinkedDeque<>();
     final List<Duration> bounds = new ArrayList<>();
-    final RuntimeException none = new IdsUnavailable("no worker id is held", null);
+    final RuntimeException none = new IdsUnavailable("no worker id is held.", null);
 
     @Override
     public String next() {
@@ -73,7 +73,7 @@ class ProducerIdsTest {
     assertSame(ids.none, failure.getCause());
     String why = String.valueOf(failure.getMessage());
     assertTrue(why.startsWith("Sending a message without id to topic orders with key k"), why);
-    assertTrue(why.contains("no worker id is held") && why.endsWith("It is not stored"), why);
+    assertTrue(why.endsWith("no worker id is held. It is not stored"), why);
     ids.left.add("later");
     var later = producer.send(MESSAGE);
     broker.nextSend().confirm();

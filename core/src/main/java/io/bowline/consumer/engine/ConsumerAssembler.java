@@ -184,8 +184,7 @@ public final class ConsumerAssembler {
     registerReplayGauges(meters, backlogMonitor);
     meters.registerStoreUnreachableGauge(() -> outageDetector.healthReason().isPresent());
     meters.registerStoreUnreachableGauge(healthMonitor::isBlockedByStore);
-    RedeliveryTracker earlierDeliveries =
-        new RedeliveryTracker(settings.invocation().handlerStores().isInbox());
+    RedeliveryTracker earlierDeliveries = new RedeliveryTracker(compatibility::hasInbox);
     AttemptCounter attemptCounter = createAttemptCounter();
     HandlerCallHooks hooks =
         new HandlerCallHooks(
@@ -247,6 +246,7 @@ public final class ConsumerAssembler {
             backlogMonitor,
             broker.machine(),
             earlierDeliveries,
+            compatibility::hasInbox,
             memoryQuota);
     return new ReceiveEngine(
         broker.transport(),

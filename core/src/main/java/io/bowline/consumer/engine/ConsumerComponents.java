@@ -14,6 +14,7 @@ import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.machine.Machine;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,4 +34,5 @@ record ConsumerComponents(
     BacklogMonitor backlogMonitor,
     Machine machine,
     RedeliveryTracker earlierDeliveries,
+    BooleanSupplier hasInbox,
     MemoryBudget.MemoryQuota memoryShare) {}

@@ -120,6 +120,7 @@ public final class ReceiveEngine
     this.gaps =
         new GapReportingComponents(
             settings.arrival().gaps(),
+            parts.hasInbox(),
             parts.machine().clock(),
             parts.threads(),
             parts.meters().gapMeters());

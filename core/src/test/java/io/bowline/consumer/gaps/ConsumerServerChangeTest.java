@@ -10,6 +10,7 @@ import ch.qos.logback.classic.Logger;
 import io.bowline.LoggedLines;
 import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.FakeDatabase;
+import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.gap.GapProgressSaver;
 import io.bowline.gap.ChainState;
@@ -98,6 +99,25 @@ class ConsumerServerChangeTest {
     assertEquals(List.of(), log.with("has lost commits"));
   }
 
+  private ScriptedSubscription startWithWrappedInbox() throws InterruptedException {
+    Handler inbox = new FakeDatabase().inbox(this::handle);
+    consumer = fixture.builder.start(message -> inbox.handle(message));
+    return fixture.broker.nextSubscription();
+  }
+
+  @Test
+  void aMemberWhoseHandlerCallsAnInboxJoinsAgainToo() throws InterruptedException {
+    ScriptedSubscription before = startWithWrappedInbox();
+
+    failOverBetweenTwoMessages(before);
+
+    assertEquals(List.of("1"), before.accepted());
+    ScriptedSubscription after = fixture.broker.nextSubscription();
+    Numbers.deliver(after, 2, 3);
+    awaitAccepted(after, "2", "3");
+    assertEquals(List.of("1", "2", "2", "3"), askedOfInbox);
+  }
+
   @Test
   void aFailoverBeforeTheFirstSaveIsNoticedToo() throws InterruptedException {
     ScriptedSubscription member = startWithInbox();
@@ -161,11 +181,12 @@ class ConsumerServerChangeTest {
   }
 
   /** The commit of that call may be among those that a failover has lost. */
-  @Test
-  void theInboxIsAskedAboutAMessageThatWasProcessedAfterItsLaneWasLost()
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theInboxIsAskedAboutAMessageThatWasProcessedAfterItsLaneWasLost(boolean isWrapped)
       throws InterruptedException {
     fixture.builder.concurrency(1);
-    ScriptedSubscription member = startWithInbox();
+    ScriptedSubscription member = isWrapped ? startWithWrappedInbox() : startWithInbox();
     member.deliver("k", "slow");
     Await.until("it runs", () -> askedOfInbox.size() == 1);
     member.inPoll(() -> member.listener().lost(Set.of(0))).join();

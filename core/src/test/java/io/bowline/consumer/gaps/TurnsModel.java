@@ -77,7 +77,8 @@ final class TurnsModel {
             clock,
             () -> false,
             new LostCommitGuard(
-                new GapSettings("orders", "billing", null, store, false),
+                new GapSettings("orders", "billing", null, store),
+                () -> false,
                 clock,
                 new GapMeters(new MeterSet(null), Tags.empty())));
     final GapDetector detector = new GapDetector("orders", "billing", GRACE, claims);

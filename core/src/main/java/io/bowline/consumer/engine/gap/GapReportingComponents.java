@@ -3,6 +3,7 @@ package io.bowline.consumer.engine.gap;
 
 import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.retry.SteadyClock;
+import java.util.function.BooleanSupplier;
 
 /** What a consumer keeps about lost messages across its subscriptions. */
 public final class GapReportingComponents {
@@ -16,14 +17,18 @@ public final class GapReportingComponents {
   volatile boolean isSaveFailing;
 
   public GapReportingComponents(
-      GapSettings settings, SteadyClock clock, HandlerThreadPool threads, GapMeters meters) {
+      GapSettings settings,
+      BooleanSupplier hasInbox,
+      SteadyClock clock,
+      HandlerThreadPool threads,
+      GapMeters meters) {
     this.settings = settings;
     this.clock = clock;
     this.meters = meters;
     view = new OpenGapView(clock);
     reporter = new GapReporter(settings.listener(), threads, meters, view);
     losses = new BrokerLossTracker(settings, reporter, view, clock);
-    lostCommits = new LostCommitGuard(settings, clock, meters);
+    lostCommits = new LostCommitGuard(settings, hasInbox, clock, meters);
     meters.registerGauges(view);
   }
 

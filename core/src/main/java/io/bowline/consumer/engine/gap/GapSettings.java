@@ -10,11 +10,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param listener null for none
  * @param store null if gaps are tracked in memory only
- * @param hasInbox whether the handler skips a message that has taken effect
  */
 public record GapSettings(
-    String topic,
-    String group,
-    @Nullable GapListener listener,
-    @Nullable GapStore store,
-    boolean hasInbox) {}
+    String topic, String group, @Nullable GapListener listener, @Nullable GapStore store) {}

@@ -23,6 +23,7 @@ public final class LostCommitGuard {
   private static final Logger log = LoggerFactory.getLogger(GapProgressSaver.class);
 
   private final GapSettings settings;
+  private final BooleanSupplier hasInbox;
   private final SteadyClock clock;
   private final GapMeters meters;
   private final ConfirmedSaveHistory history = new ConfirmedSaveHistory();
@@ -34,29 +35,39 @@ public final class LostCommitGuard {
   private @Nullable IllegalStateException reasonToRejoin;
 
   private enum ServerWatch {
-    /** The consumer has no inbox, or the database does not name its server. */
+    /** The database does not name its server. */
     OFF,
-    /** The server is asked for its name at the first claim, before any handler runs. */
-    BEFORE_FIRST_CLAIM,
+    /**
+     * The server is asked for its name at the first claim, before any handler runs. An inbox inside
+     * the user's handler is not known by then, so the first save after its call asks.
+     */
+    NOT_ASKED,
     /** Each save names its server. */
     ON
   }
 
-  public LostCommitGuard(GapSettings settings, SteadyClock clock, GapMeters meters) {
+  /**
+   * Creates the guard of a consumer.
+   *
+   * @param hasInbox whether the handler is known to use an inbox. Only then is the server watched,
+   *     since any other handler would repeat its effects after each restart of the database
+   */
+  public LostCommitGuard(
+      GapSettings settings, BooleanSupplier hasInbox, SteadyClock clock, GapMeters meters) {
     this.settings = settings;
+    this.hasInbox = hasInbox;
     this.clock = clock;
     this.meters = meters;
   }
 
   /**
-   * Begins a subscription. Only a consumer with an inbox watches the server, since any other would
-   * repeat its effects after each harmless restart of the database.
+   * Begins a subscription.
    *
    * @param mayRejoin whether the subscription can be closed without losing messages
    */
   void beginSubscription(BooleanSupplier mayRejoin) {
     this.mayRejoin = mayRejoin;
-    serverWatch = settings.hasInbox() ? ServerWatch.BEFORE_FIRST_CLAIM : ServerWatch.OFF;
+    serverWatch = ServerWatch.NOT_ASKED;
     reasonToRejoin = null;
   }
 
@@ -75,7 +86,7 @@ public final class LostCommitGuard {
     } catch (CommitsLost lost) {
       onCommitsLost(lost);
     }
-    if (serverWatch == ServerWatch.BEFORE_FIRST_CLAIM) {
+    if (serverWatch == ServerWatch.NOT_ASKED && hasInbox.getAsBoolean()) {
       String server = store.findServer(claim.lane()).orElse(null);
       serverWatch = server == null ? ServerWatch.OFF : ServerWatch.ON;
       if (server != null) {
@@ -87,7 +98,8 @@ public final class LostCommitGuard {
   /** What the next save is to check, given the lanes that this member has claimed. */
   VerifyingGapStore.Check nextCheck(Set<Integer> claimedLanes) {
     ConfirmedSave earlier = history.findLastSave(claimedLanes);
-    return new VerifyingGapStore.Check(earlier, serverWatch == ServerWatch.ON);
+    return new VerifyingGapStore.Check(
+        earlier, serverWatch != ServerWatch.OFF && hasInbox.getAsBoolean());
   }
 
   /** Records a save that the store has confirmed, and whose check has found no loss. */
@@ -97,10 +109,12 @@ public final class LostCommitGuard {
         history.recordSave(change);
       }
     }
-    if (serverWatch == ServerWatch.ON
-        && result.server() != null
-        && servers.recordAnswer(result.server(), clock.nanos())) {
-      onServerChanged();
+    if (result.server() != null) {
+      boolean hasAskedBefore = serverWatch == ServerWatch.ON;
+      serverWatch = ServerWatch.ON;
+      if (servers.recordAnswer(result.server(), clock.nanos()) && hasAskedBefore) {
+        onServerChanged();
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /**
  * Remembers messages whose lane was lost, in case they are redelivered to this consumer: those that
@@ -24,11 +25,11 @@ public final class RedeliveryTracker {
   /** Whether no delivery has been remembered yet, which avoids all lookups until a lane is lost. */
   private volatile boolean empty = true;
 
-  private final boolean hasInbox;
+  private final BooleanSupplier hasInbox;
 
   /** A tracker for a consumer without an inbox. */
   public RedeliveryTracker() {
-    this(false);
+    this(() -> false);
   }
 
   /**
@@ -37,7 +38,7 @@ public final class RedeliveryTracker {
    * @param hasInbox if true, processed messages are not remembered. Only the inbox knows whether
    *     their effects have survived a failover of the database
    */
-  public RedeliveryTracker(boolean hasInbox) {
+  public RedeliveryTracker(BooleanSupplier hasInbox) {
     this.hasInbox = hasInbox;
   }
 
@@ -52,7 +53,7 @@ public final class RedeliveryTracker {
 
   /** Remembers that a message was processed and not acknowledged. */
   public synchronized void rememberHandled(Delivery delivery) {
-    if (!hasInbox) {
+    if (!hasInbox.getAsBoolean()) {
       handledMessageFingerprints.add(fingerprintOf(delivery));
       empty = false;
     }

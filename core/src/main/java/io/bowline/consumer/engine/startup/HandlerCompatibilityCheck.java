@@ -67,6 +67,7 @@ public final class HandlerCompatibilityCheck {
   private final AtomicBoolean hasWarnedOfSeparateTransaction = new AtomicBoolean();
   private Consumer<RequiredStore> databaseListener = store -> {};
   private boolean closed;
+  private volatile boolean hasInbox;
   private volatile boolean hasVersionGuard;
   private volatile @Nullable String versionGuardWarning;
 
@@ -86,6 +87,7 @@ public final class HandlerCompatibilityCheck {
     if (refusal.isPresent()) {
       throw new IllegalStateException(describeConsumer() + " is not started: " + refusal.get());
     }
+    hasInbox = handler.isInbox();
     if (handler.database() != null) {
       handler.database().store().checkAtStart();
       registerWith(handler, handler.database());
@@ -109,9 +111,17 @@ public final class HandlerCompatibilityCheck {
         database.consumers(),
         database.consumers().registerConsumer(settings.topic(), settings.group()));
     stores.addAll(List.of(database.store(), database.purge()));
+    if (handler.isInbox()) {
+      hasInbox = true;
+    }
     if (handler.isVersionGuard() && !hasVersionGuard) {
       recordVersionGuard();
     }
+  }
+
+  /** Whether the handler is an inbox, or has called one. */
+  public boolean hasInbox() {
+    return hasInbox;
   }
 
   /** Reports the database of each inbox or version guard, as soon as it is known. */

@@ -222,10 +222,13 @@ public class PendingSend implements SendWindow.SizedSend {
             + " after "
             + attempts.count()
             + " attempts, since "
-            + why
-            + seen
+            + withoutFullStop(why + seen)
             + adviceFor(outcome),
         cause);
+  }
+
+  private static String withoutFullStop(String text) {
+    return text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
   }
 
   private static String adviceFor(Outcome outcome) {

@@ -24,7 +24,8 @@ class GapProgressSaverTest {
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final LostCommitGuard guard =
       new LostCommitGuard(
-          new GapSettings("orders", "billing", null, store, false),
+          new GapSettings("orders", "billing", null, store),
+          () -> false,
           Machine.REAL.clock(),
           new GapMeters(new MeterSet(meters), Tags.empty()));
   private final GapProgressSaver saver =

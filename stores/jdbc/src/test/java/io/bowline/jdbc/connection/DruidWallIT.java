@@ -9,6 +9,9 @@ import com.alibaba.druid.pool.DruidDataSource;
 import com.alibaba.druid.pool.DruidPooledConnection;
 import com.alibaba.druid.wall.WallConfig;
 import io.bowline.Bowline;
+import io.bowline.gap.GapStore.GroupLane;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
@@ -21,6 +24,7 @@ import io.bowline.jdbc.versionguard.VersionFixture;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -50,6 +54,24 @@ final class DruidWallIT {
       assertEquals(2, outbox.pending().rows());
       OutboxRelay.of(outbox, bowline.producer(name)).start();
       Patience.until("the outbox is empty", () -> outbox.pending().rows() == 0);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"MARIADB", "POSTGRESQL"})
+  void aConsumerWithAnInboxLearnsWhichServerAnswers(TestDatabases kind) throws Exception {
+    InMemoryBroker broker = InMemoryBroker.named(name);
+    try (DruidDataSource pool = kind.behindWall(kind.documentedWall())) {
+      JdbcSchema.of(pool).create();
+      JdbcGapStore gaps = JdbcGapStore.in(pool);
+      try (JdbcInbox inbox = JdbcInbox.in(pool, name).open();
+          Bowline bowline = Bowline.connect(broker.address())) {
+        bowline.admin().ensure(TopicSpec.of("orders").lanes(1).groups(name));
+        bowline.producer(name).open().send(Message.to("orders").text("an order")).join();
+        bowline.consumer("orders", name).gapStore(gaps).start(inbox.handler((order, sql) -> {}));
+        Patience.until("it is acknowledged", () -> broker.unaccepted("orders", name) == 0);
+      }
+      assertTrue(gaps.findServer(new GroupLane("orders", name, 0)).isPresent());
     }
   }
 
