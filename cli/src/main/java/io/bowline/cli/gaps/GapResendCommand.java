@@ -12,12 +12,14 @@ import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.TypedTime;
 import io.bowline.engine.Plural;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.jdbc.JdbcMessageSearch;
+import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.Resent;
 import io.bowline.producer.Outcome;
 import java.nio.file.Path;
@@ -29,7 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -154,13 +156,24 @@ public final class GapResendCommand extends GapCommand {
 
   private Outcome resendGap(Outboxes outboxes, OutboxRepair repair, Gap gap) {
     Instant from = since == null || ReportedGaps.namesAll(gap) ? null : since.instant();
-    Supplier<Optional<Outcome>> otherOutbox = () -> adviseOtherOutbox(outboxes, repair, gap, from);
+    Function<String, Outcome> notFound =
+        detail -> {
+          try {
+            return adviseOtherOutbox(outboxes, repair, gap, from).orElseGet(() -> failure(detail));
+          } catch (JdbcStoreException | UnreadableTable unsearched) {
+            // The search is only advice, so the command goes on with the next gap.
+            return new Outcome(
+                false,
+                "Another outbox may have its messages, but the search failed (%s). If none has: %s"
+                    .formatted(unsearched.getMessage(), detail));
+          }
+        };
     try {
       return from == null
-          ? resendByKeyNumbers(repair, gap, otherOutbox)
-          : resendTimeRange(repair, gap, from, otherOutbox);
+          ? resendByKeyNumbers(repair, gap, notFound)
+          : resendTimeRange(repair, gap, from, notFound);
     } catch (IllegalArgumentException refused) {
-      return otherOutbox.get().orElseGet(() -> failure(String.valueOf(refused.getMessage())));
+      return notFound.apply(String.valueOf(refused.getMessage()));
     }
   }
 
@@ -215,7 +228,7 @@ public final class GapResendCommand extends GapCommand {
   }
 
   private Outcome resendTimeRange(
-      OutboxRepair repair, Gap gap, Instant from, Supplier<Optional<Outcome>> otherOutbox) {
+      OutboxRepair repair, Gap gap, Instant from, Function<String, Outcome> notFound) {
     Instant end = endOfTimeRange(gap);
     Resent<String> result =
         repair.resendCandidates(
@@ -239,14 +252,11 @@ public final class GapResendCommand extends GapCommand {
                     : "More were lost: they were sent at another time, or are not kept. Try an"
                         + " earlier --since. If that finds no more, the others cannot be resent. "
                         + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
-    return resent >= lost ? new Outcome(true, detail) : incomplete(result, detail, otherOutbox);
+    return resent >= lost ? new Outcome(true, detail) : incomplete(result, detail, notFound);
   }
 
-  private Outcome incomplete(
-      Resent<?> result, String detail, Supplier<Optional<Outcome>> otherOutbox) {
-    return GapEvidence.hasAny(result)
-        ? new Outcome(false, detail)
-        : otherOutbox.get().orElseGet(() -> failure(detail));
+  private Outcome incomplete(Resent<?> result, String detail, Function<String, Outcome> notFound) {
+    return GapEvidence.hasAny(result) ? new Outcome(false, detail) : notFound.apply(detail);
   }
 
   private List<String> findProcessedIds(Gap gap, List<String> ids) {
@@ -261,7 +271,7 @@ public final class GapResendCommand extends GapCommand {
   }
 
   private Outcome resendByKeyNumbers(
-      OutboxRepair repair, Gap gap, Supplier<Optional<Outcome>> otherOutbox) {
+      OutboxRepair repair, Gap gap, Function<String, Outcome> notFound) {
     Resent<KeyNumbers> result = repair.resend(gap, sourceOf(gap), changeOptions.operator());
     int resent = result.resent().size();
     String detail =
@@ -279,7 +289,7 @@ public final class GapResendCommand extends GapCommand {
                 + result.missing()
                 + ". Those cannot be resent. "
                 + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE,
-            otherOutbox);
+            notFound);
   }
 
   private String sourceOf(Gap gap) {

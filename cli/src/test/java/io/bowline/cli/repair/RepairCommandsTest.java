@@ -27,6 +27,8 @@ import io.bowline.outbox.Parked;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -330,6 +332,29 @@ final class RepairCommandsTest {
     assertEquals(List.of(), relay());
     assertEquals(
         ExitStatus.OK, run("gap resend", "beans service --all --outbox trades " + option).status());
+  }
+
+  /** The search is only advice, so its failure must not keep the next gaps from being resent. */
+  @Test
+  void aLoginThatMayNotSearchOtherOutboxesGetsTheResultOfEachGap() throws Exception {
+    outbox.beat("relay", LEASE);
+    Stores.miss(gaps, "beans", "service", true, 6);
+    try (Connection connection = database.getConnection();
+        Statement owner = connection.createStatement()) {
+      owner.execute("create user clerk password 'clerk'");
+      owner.execute("grant all on bowline_gap_lane, bowline_gap_chain to clerk");
+    }
+    String limited = address.replace("DB_CLOSE_DELAY=-1", "USER=clerk;PASSWORD=clerk");
+
+    Result result =
+        Shell.run(
+            "gap resend %s beans service --all --outbox trades --outbox-store %s --dry-run"
+                .formatted(limited, address)
+                .split(" "));
+
+    assertEquals(ExitStatus.PROBLEMS_FOUND, result.status(), result::toString);
+    assertTrue(result.out().contains("1 gap"), result::toString);
+    assertTrue(result.out().contains("Another outbox may have"), result::toString);
   }
 
   /** Parks a key of outbox saas, as the database of the tenant north has it. */
