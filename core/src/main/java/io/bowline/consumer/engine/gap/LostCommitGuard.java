@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class LostCommitGuard {
   /** Users may have alerts on the warnings of this logger. */
-  private static final Logger log = LoggerFactory.getLogger(GapProgressSaver.class);
+  private static final Logger log =
+      LoggerFactory.getLogger("io.bowline.consumer.engine.gap.GapProgressSaver");
 
   private final GapSettings settings;
   private final BooleanSupplier hasInbox;
