@@ -26,6 +26,7 @@ import java.sql.Connection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -44,7 +45,15 @@ import org.springframework.jdbc.core.JdbcTemplate;
 final class FailedOrdersIT {
   private static final Codec<OrderPlaced> CODEC = JacksonCodec.of(OrderPlaced.class);
 
+  private static final String[] TOPIC_ENTRY = {
+    "bowline.topics[0].name=orders.dead",
+    "bowline.topics[0].lanes=1",
+    "bowline.topics[0].groups=failed-orders",
+    "bowline.topics[0].dead-letters=failed-orders.dead"
+  };
+
   private final Set<String> failuresOfBilling = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger unreadableCallsOfBilling = new AtomicInteger();
 
   @EnableAutoConfiguration
   static final class SpringSample {
@@ -131,7 +140,8 @@ final class FailedOrdersIT {
           AutoCloseable sample =
               spring
                   ? BillingListener.application(SpringSample.class, broker.address(), database)
-                      .run("--bowline.create-topics=always")
+                      .properties(TOPIC_ENTRY)
+                      .run()
                   : startPlainSample(
                       broker.address(),
                       inbox,
@@ -158,6 +168,9 @@ final class FailedOrdersIT {
 
         assertEquals(Set.of("both", "both again"), failuresOfBilling);
         assertEquals(List.of("both", "billing-1", "billing-2"), readMarks(sql));
+
+        bowline.replay("failed-orders.dead", "failed-orders").all().run(Patience.limit());
+        Patience.until("it is back in orders", () -> unreadableCallsOfBilling.get() > 1);
       }
     }
   }
@@ -184,6 +197,9 @@ final class FailedOrdersIT {
             order -> {
               if (order.id().equals("both") && !failuresOfBilling.add("both")) {
                 failuresOfBilling.add("both again");
+              }
+              if (order.id().equals("billing-unreadable")) {
+                unreadableCallsOfBilling.incrementAndGet();
               }
               if (!order.id().equals("stock")) {
                 throw new Unprocessable("no account");
