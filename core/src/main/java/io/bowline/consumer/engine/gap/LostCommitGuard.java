@@ -125,8 +125,8 @@ public final class LostCommitGuard {
       log.info(
           "The database of the gap store of group {} of {} has restarted or failed over. The"
               + " consumer joins its group again, so that its inbox checks the messages that it"
-              + " has not acknowledged yet. If a failover has lost the effect of one, it is repeated"
-              + " after later ones of its key",
+              + " has not acknowledged yet. If a failover has lost the effect of one, it is"
+              + " repeated after later ones of its key",
           settings.group(),
           settings.topic());
     } else {
