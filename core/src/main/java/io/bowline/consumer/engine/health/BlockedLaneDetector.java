@@ -36,6 +36,9 @@ final class BlockedLaneDetector {
   /** A key that fills batches must have many messages in memory at least this often: 5 s. */
   private static final long MAX_NANOS_BETWEEN_FULL_BATCHES = Duration.ofSeconds(5).toNanos();
 
+  /** A key without a message for this long has caught up, since a waiting batch comes sooner. */
+  private static final long MIN_REST_NANOS = Duration.ofMillis(250).toNanos();
+
   private static final String PREFETCH_LIMIT_TEXT =
       "the broker sends the lane's messages only as fast as they are handled";
 
@@ -47,6 +50,9 @@ final class BlockedLaneDetector {
 
   /** The lanes whose batches one key filled at the last check. */
   private Map<AssignedLaneState, BatchFillingKey> lanesWithFilledBatches = new HashMap<>();
+
+  /** When the key of each of those lanes last had a message in memory. */
+  private final Map<AssignedLaneState, Long> keyLastHeldNanos = new HashMap<>();
 
   /**
    * A key that keeps a lane at a limit of its transport. On RocketMQ that limit is one batch, so
@@ -165,6 +171,30 @@ final class BlockedLaneDetector {
     }
     blocked.sort(Comparator.comparingInt(BlockedLane::lane));
     return blocked;
+  }
+
+  /**
+   * Stops following the keys that have caught up. It is called after each poll, because the checks
+   * are too far apart to tell a backlog from regular bursts.
+   */
+  void forgetRestingKeys(long nowNanos) {
+    if (lanesWithFilledBatches.isEmpty()) {
+      keyLastHeldNanos.clear();
+      return;
+    }
+    keyLastHeldNanos.keySet().retainAll(lanesWithFilledBatches.keySet());
+    lanesWithFilledBatches.forEach(
+        (lane, followed) -> {
+          if (!keyLastHeldNanos.containsKey(lane) || lane.holdsMessageOfKey(followed.key)) {
+            keyLastHeldNanos.put(lane, nowNanos);
+          }
+        });
+    keyLastHeldNanos.forEach(
+        (lane, heldNanos) -> {
+          if (nowNanos - heldNanos >= MIN_REST_NANOS) {
+            lanesWithFilledBatches.remove(lane);
+          }
+        });
   }
 
   /** Returns null if the lane can take more messages. */

@@ -288,6 +288,7 @@ public final class ConsumerHealthMonitor {
     if (fresh || memory.messageCount() == 0) {
       hasMessagesSinceNanos = now;
     }
+    blockedLaneDetector.forgetRestingKeys(now);
     if (now - lastScanNanos < checkIntervalNanos) {
       return false;
     }

@@ -177,6 +177,16 @@ public final class AssignedLaneState {
     return oldest;
   }
 
+  /** Whether a message with this order key is not acknowledged. */
+  public boolean holdsMessageOfKey(String orderKey) {
+    for (InFlightMessage held = oldest; held != null; held = held.nextInLane) {
+      if (orderKey.equals(held.delivery.orderKey())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** How many messages arrived after this one. */
   public long arrivalsAfter(InFlightMessage inFlight) {
     return arrivalCount - inFlight.arrivalNumber;

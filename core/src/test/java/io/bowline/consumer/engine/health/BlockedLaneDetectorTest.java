@@ -165,16 +165,39 @@ class BlockedLaneDetectorTest {
         at(11));
   }
 
+  private void settleAll() {
+    for (InFlightMessage old = held.getOrCreateLane(0).oldest();
+        old != null;
+        old = held.getOrCreateLane(0).oldest()) {
+      held.removeSettled(old);
+    }
+  }
+
+  /** Each check sees a new batch, after which only another key has a message for this long. */
+  private String afterBursts(int firstSecond, int restMillis) {
+    String said = "";
+    for (int second = firstSecond; second < firstSecond + 15; second++) {
+      said = afterBatches(second, 30);
+      lanes.forgetRestingKeys(second * SECOND);
+      settleAll();
+      arrive(0, "other", 1);
+      lanes.forgetRestingKeys(second * SECOND + restMillis * 1_000_000L);
+    }
+    return said;
+  }
+
+  @Test
+  void aKeyThatCatchesUpBetweenItsBurstsIsNotReported() {
+    assertEquals("", afterBursts(0, 400));
+    assertSays("lane 0 waits for key 'hot'", afterBursts(15, 100));
+  }
+
   /** Checks once a second, with a new batch of each size, and returns the last reasons. */
   private String afterBatches(int firstSecond, int... sizes) {
     limit = Optional.of("its queue waits for its batch");
     String said = "";
     for (int i = 0; i < sizes.length; i++) {
-      for (InFlightMessage old = held.getOrCreateLane(0).oldest();
-          old != null;
-          old = held.getOrCreateLane(0).oldest()) {
-        held.removeSettled(old);
-      }
+      settleAll();
       if (sizes[i] > 0) {
         arrive(0, "hot", sizes[i]);
       }
