@@ -3,10 +3,10 @@ package io.bowline.engine;
 
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,17 +20,18 @@ public final class ParallelTasks {
   private static final int MAX_CLOSING_THREADS = 256;
 
   /** How many requests the step on this thread may make at a time. */
-  private static final ThreadLocal<Integer> REQUEST_SHARE = new ThreadLocal<>();
+  private static final ThreadLocal<IntSupplier> REQUEST_SHARE = new ThreadLocal<>();
 
   private ParallelTasks() {}
 
   /**
    * Makes a request for each item, at most eight at a time. Steps that call this method in turn
-   * share that limit, since on RabbitMQ each request takes a channel.
+   * share that limit, since on RabbitMQ each request takes a channel. A step that outlasts the
+   * others gets their shares.
    */
   public static <T> void runConcurrently(List<T> items, Consumer<T> request) {
-    runConcurrently(
-        items, Objects.requireNonNullElse(REQUEST_SHARE.get(), MAX_REQUEST_THREADS), request);
+    IntSupplier share = REQUEST_SHARE.get();
+    runConcurrently(items, share == null ? MAX_REQUEST_THREADS : share.getAsInt(), request);
   }
 
   /** As {@link #runConcurrently(List, Consumer)}, with another limit. */
@@ -40,13 +41,15 @@ public final class ParallelTasks {
       items.forEach(request);
       return;
     }
+    AtomicInteger unfinished = new AtomicInteger(items.size());
     runConcurrently(
         "bowline-request",
         threads,
         items,
         one -> {
-          REQUEST_SHARE.set(maxThreads / threads);
+          REQUEST_SHARE.set(() -> maxThreads / Math.min(threads, unfinished.get()));
           request.accept(one);
+          unfinished.decrementAndGet();
         });
   }
 

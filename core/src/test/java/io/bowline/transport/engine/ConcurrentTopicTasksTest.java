@@ -102,8 +102,31 @@ final class ConcurrentTopicTasksTest {
               Thread ofTask = Thread.currentThread();
               ParallelTasks.runConcurrently(
                   List.of(0, 1), lane -> onThreadOfTask.add(Thread.currentThread().equals(ofTask)));
+              Await.until("all tasks have asked", () -> onThreadOfTask.size() == 16);
             });
     run(IntStream.range(0, 8).mapToObj(any -> task).toArray(TopicTask[]::new));
     assertEquals(Set.of(true), Set.copyOf(onThreadOfTask));
+  }
+
+  @Test
+  void aTaskThatOutlastsTheOthersMakesItsRequestsTogether() {
+    List<Thread> ofTasks = new CopyOnWriteArrayList<>();
+    List<Thread> ofRequests = new CopyOnWriteArrayList<>();
+    TopicTask task =
+        new TopicTask(
+            Set.of(),
+            (batch, inOrder) -> {
+              ofTasks.add(Thread.currentThread());
+              Await.until("all tasks have begun", () -> ofTasks.size() == 8);
+              if (Thread.currentThread().equals(ofTasks.get(0))) {
+                Await.until(
+                    "the others have ended",
+                    () -> ofTasks.stream().skip(1).noneMatch(Thread::isAlive));
+                ParallelTasks.runConcurrently(
+                    List.of(0, 1), lane -> ofRequests.add(Thread.currentThread()));
+              }
+            });
+    run(IntStream.range(0, 8).mapToObj(any -> task).toArray(TopicTask[]::new));
+    assertEquals(List.of(false, false), ofRequests.stream().map(ofTasks::contains).toList());
   }
 }
