@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Received;
 import io.bowline.spring.SpringTransactions;
 import io.bowline.testkit.servers.Servers;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -19,13 +21,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -131,20 +137,41 @@ final class MariaInboxLevelIT {
     }
   }
 
+  /** The failure is not the server's, since after that the driver would send its rollback. */
   @Test
   void aTransactionThatFailsBeforeItsFirstRowLeavesNoLevel() throws Exception {
-    other.execute("create schema " + table);
-    try (JdbcInbox inbox = open(new JdbcTransactionManager(pool))) {
+    AtomicBoolean failing = new AtomicBoolean();
+    DataSource faulty =
+        new DelegatingDataSource(pool) {
+          @Override
+          public Connection getConnection() throws SQLException {
+            return failingToPrepare(super.getConnection(), failing);
+          }
+        };
+    try (JdbcInbox inbox =
+        JdbcInbox.in(faulty, table)
+            .transactions(SpringTransactions.ofInbox(new JdbcTransactionManager(faulty), faulty))
+            .purgeByHand()
+            .open()) {
       inbox.handler((message, connection) -> {}).handle(message("first"));
-      jdbc.execute("use " + table); // which has no inbox
+      failing.set(true);
       assertThrows(
-          Exception.class, () -> inbox.handler((message, connection) -> {}).handle(message("m")));
-      try (Connection next = pool.getConnection();
-          Statement statement = next.createStatement()) {
-        statement.execute("use " + other.queryForObject("select database()", String.class));
-      }
+          Postponed.class, () -> inbox.handler((message, connection) -> {}).handle(message("m")));
       assertConnectionIsAsItCame();
     }
+  }
+
+  private static Connection failingToPrepare(Connection real, AtomicBoolean failing) {
+    return (Connection)
+        Proxy.newProxyInstance(
+            MariaInboxLevelIT.class.getClassLoader(),
+            new Class<?>[] {Connection.class},
+            (self, method, arguments) -> {
+              if (failing.get() && method.getName().equals("prepareStatement")) {
+                throw new SQLException("failed by the test");
+              }
+              return AopUtils.invokeJoinpointUsingReflection(real, method, arguments);
+            });
   }
 
   @Test

@@ -21,9 +21,9 @@ final class ManyTopicsOnRabbitIT {
   private final String name = "many-" + UUID.randomUUID();
   private final List<TopicSpec> specs =
       List.of(
-          spec("shared", 2, "last"),
-          spec("a", 1, "shared"),
+          spec("a", 4, "shared"),
           spec("b", 1, "shared"),
+          spec("shared", 2, "last"),
           spec("c", 1, "own"));
 
   private TopicSpec spec(String topic, int lanes, String dead) {
@@ -55,9 +55,11 @@ final class ManyTopicsOnRabbitIT {
   void threeReplicasCreateTopicsThatShareTheirDeadLetters() {
     ParallelTasks.runConcurrently(List.of(1, 2, 3), any -> startReplica());
     try (Bowline bowline = Patience.connect(address)) {
-      assertThat(specs).allMatch(spec -> bowline.admin().plan(spec).isAsAsked());
-      // The first entry that names a topic decides its lanes.
-      assertThat(bowline.admin().plan(TopicSpec.of(name + "shared")).lanes()).isEqualTo(2);
+      // The first entry that names a topic decides its lanes, though a later one would be quicker.
+      assertThat(bowline.admin().plan(TopicSpec.of(name + "shared")).lanes()).isEqualTo(1);
+      assertThat(specs)
+          .map(spec -> spec.topic().equals(name + "shared") ? spec.lanes(1) : spec)
+          .allMatch(spec -> bowline.admin().plan(spec).isAsAsked());
     }
   }
 }
