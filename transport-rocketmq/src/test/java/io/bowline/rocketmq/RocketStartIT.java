@@ -2,6 +2,7 @@
 package io.bowline.rocketmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 /** Replicas of a service that start at the same time, before its topics exist. */
@@ -50,7 +52,29 @@ final class RocketStartIT {
     try (Bowline replica = Patience.connect(address)) {
       BatchingAdmin.runTasksWith(replica.admin(), List.of(), tasks);
     }
-    assertEquals(2, threads.size());
+    assertTrue(threads.size() > 1, threads::toString);
+  }
+
+  /** At a broker that hangs, each further change would add its own timeout to the start. */
+  @Test
+  void noOtherChangeBeginsBeforeTheFirstHasSucceeded() {
+    List<String> steps = new CopyOnWriteArrayList<>();
+    TopicTask failing =
+        new TopicTask(
+            Set.of(name + "a"),
+            (batch, inOrder) -> {
+              steps.add("planned " + batch.plan(specs.get(1)).lanes());
+              throw new IllegalStateException("planned");
+            });
+    TopicTask other = new TopicTask(Set.of(name + "c"), (batch, inOrder) -> steps.add("other"));
+
+    try (Bowline service = Patience.connect(address)) {
+      assertThrows(
+          IllegalStateException.class,
+          () -> BatchingAdmin.runTasksWith(service.admin(), List.of(), List.of(failing, other)));
+    }
+
+    assertEquals(1, steps.size(), steps::toString);
   }
 
   @Test

@@ -324,8 +324,13 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   @Override
   public void runTasks(List<Audited> topicUses, List<TopicTask> tasks) {
     BrokerDescriptions shared = new BrokerDescriptions(admin);
-    ConcurrentTopicTasks.run(
-        tasks, MAX_CONCURRENT_TOPICS, () -> new RocketAdminBatch(this, admin, shared));
+    // Changes wait for each other's locks, so at a broker that hangs they would time out in turn.
+    int alone = !tasks.isEmpty() && !tasks.get(0).changedTopics().isEmpty() ? 1 : 0;
+    for (List<TopicTask> part :
+        List.of(tasks.subList(0, alone), tasks.subList(alone, tasks.size()))) {
+      ConcurrentTopicTasks.run(
+          part, MAX_CONCURRENT_TOPICS, () -> new RocketAdminBatch(this, admin, shared));
+    }
   }
 
   @Override
