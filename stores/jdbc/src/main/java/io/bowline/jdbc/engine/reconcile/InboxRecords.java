@@ -30,7 +30,7 @@ public final class InboxRecords {
 
   /** Pages have the rows of all topics, so that a rare topic makes no slow statement. */
   private static final String SELECT_PAGE =
-      "select message_key, message_id, done_at, topic from bowline_inbox where group_key = ?"
+      "select message_key, message_id, done_at, topic from %s where group_key = ?"
           + " and done_at >= ? and done_at < ? and (done_at > ? or message_key > ?)"
           + " order by done_at, message_key";
 
@@ -167,7 +167,8 @@ public final class InboxRecords {
         transaction -> {
           transaction.forceIndexes();
           return transaction.queryWithLimit(
-              SELECT_PAGE,
+              SELECT_PAGE.formatted(
+                  transaction.dialect().withIndexHint("bowline_inbox", "bowline_inbox_old")),
               row ->
                   new Row(
                       ByteBuffer.wrap(row.getBytes(1)),

@@ -32,7 +32,7 @@ public final class KeptMessages {
 
   /** Pages have the rows of all topics, so that a rare topic makes no slow statement. */
   private static final String SELECT_PAGE =
-      "select id, message_id, key_name, appended_at, sent_at, topic from bowline_outbox_sent"
+      "select id, message_id, key_name, appended_at, sent_at, topic from %s"
           + " where outbox = ? and sent_at >= ? and sent_at < ? and (sent_at > ? or id > ?)"
           + " order by sent_at, id";
 
@@ -110,10 +110,12 @@ public final class KeptMessages {
 
   private List<Row> readPage(Transaction transaction, Kept after, long until) throws SQLException {
     transaction.forceIndexes();
+    String table =
+        transaction.dialect().withIndexHint("bowline_outbox_sent", "bowline_outbox_sent_old");
     List<Row> rows = new ArrayList<>();
     for (Row row :
         transaction.queryWithLimit(
-            SELECT_PAGE,
+            SELECT_PAGE.formatted(table),
             one ->
                 new Row(
                     new Kept(

@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.reconcile;
 
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.SentLaneNumberRows;
+import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.report.SentMark.SentChain;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 
@@ -23,8 +25,9 @@ import javax.sql.DataSource;
 public final class KeptNumbers {
   private static final int PAGE_ROWS = 5_000;
 
+  private static final String TABLE = "bowline_outbox_number";
   private static final String SELECT =
-      "select chain_key, lane_number, message_id, recorded from bowline_outbox_number where ";
+      "select chain_key, lane_number, message_id, recorded from %s where ";
   private static final String SELECT_BY_TIME =
       SELECT + "outbox = ? and recorded >= ? and recorded < ? order by recorded";
   private static final String SELECT_BY_CHAIN =
@@ -58,12 +61,17 @@ public final class KeptNumbers {
 
   /** Whether the outbox has no number of any topic. */
   public boolean isEmpty() {
-    return query(SELECT_BY_TIME, outbox, 0L, Long.MAX_VALUE, 1).isEmpty();
+    return findOldestRecordedAt().isEmpty();
+  }
+
+  /** When the oldest number of any topic was recorded. */
+  public OptionalLong findOldestRecordedAt() {
+    return queryByTime(0, Long.MAX_VALUE, 1).stream().mapToLong(SentNumber::recordedAt).findFirst();
   }
 
   /** The lowest number of a chain that is still recorded. */
   public OptionalLong findLowestNumber(SentChain chain) {
-    return query(SELECT_BY_CHAIN, rowKeyOf(chain), 0L, Long.MAX_VALUE, 1).stream()
+    return queryByChain(chain, 0, Long.MAX_VALUE, 1).stream()
         .mapToLong(SentNumber::number)
         .findFirst();
   }
@@ -76,7 +84,7 @@ public final class KeptNumbers {
   public void forEachPageOfChain(
       SentChain chain, long from, long to, Predicate<List<SentNumber>> visitor) {
     for (long next = from; ; ) {
-      List<SentNumber> page = query(SELECT_BY_CHAIN, rowKeyOf(chain), next, to, PAGE_ROWS);
+      List<SentNumber> page = queryByChain(chain, next, to, PAGE_ROWS);
       if (!visitor.test(page) || page.size() < PAGE_ROWS) {
         return;
       }
@@ -88,7 +96,7 @@ public final class KeptNumbers {
   public void forEachRecordedBetween(long since, long until, Consumer<SentNumber> visitor) {
     int limit = PAGE_ROWS;
     for (long next = since; ; ) {
-      List<SentNumber> page = query(SELECT_BY_TIME, outbox, next, until, limit);
+      List<SentNumber> page = queryByTime(next, until, limit);
       page.forEach(visitor);
       if (page.size() < limit) {
         return;
@@ -123,11 +131,33 @@ public final class KeptNumbers {
                 + t.update("update bowline_outbox_number set recorded = 0 where 1 = 0"));
   }
 
-  private List<SentNumber> query(String sql, Object... valuesAndLimit) {
+  private List<SentNumber> queryByTime(long since, long until, int limit) {
+    return query(
+        SELECT_BY_TIME,
+        dialect -> dialect.withIndexHint(TABLE, "bowline_outbox_number_old"),
+        outbox,
+        since,
+        until,
+        limit);
+  }
+
+  private List<SentNumber> queryByChain(SentChain chain, long from, long to, int limit) {
+    return query(
+        SELECT_BY_CHAIN,
+        dialect -> dialect.withPrimaryKeyHint(TABLE),
+        rowKeyOf(chain),
+        from,
+        to,
+        limit);
+  }
+
+  private List<SentNumber> query(
+      String select, Function<Dialect, String> hintedTable, Object... valuesAndLimit) {
     return transactions.run(
         "Reading the numbers of outbox " + outbox,
         transaction -> {
           transaction.forceIndexes();
+          String sql = select.formatted(hintedTable.apply(transaction.dialect()));
           return transaction.queryWithLimit(sql, KeptNumbers::readRow, valuesAndLimit);
         });
   }

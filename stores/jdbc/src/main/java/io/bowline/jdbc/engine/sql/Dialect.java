@@ -197,6 +197,11 @@ public abstract class Dialect {
     return table;
   }
 
+  /** Adds to a table name any hint that a query needs to begin in the middle of an index. */
+  public String withIndexHint(String table, String index) {
+    return table;
+  }
+
   /** The variant of this dialect for the settings of a session. Reads no table. */
   public Dialect forSession(Connection connection) throws SQLException {
     return this;

@@ -198,7 +198,13 @@ final class MysqlDialect extends Dialect {
   /** Forces the primary key, since the optimizer prefers to scan a small table. */
   @Override
   public String withPrimaryKeyHint(String table) {
-    return table + " force index (primary)";
+    return withIndexHint(table, "primary");
+  }
+
+  /** Without the hint, MariaDB reads a wide range from the first entry with the same prefix. */
+  @Override
+  public String withIndexHint(String table, String index) {
+    return table + " force index (" + index + ")";
   }
 
   /**

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.jdbc.engine.reconcile.InboxRecords;
+import io.bowline.jdbc.engine.reconcile.KeptMessages;
+import io.bowline.jdbc.engine.reconcile.KeptNumbers;
+import io.bowline.jdbc.engine.sql.RowKey;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** A page of a reconciliation must not read the index entries of the pages before it. */
+final class ReconcileCostIT {
+  private static final int ROWS = 30_000;
+  private static final int SKIPPED_ROWS = 12_000;
+
+  @Test
+  void mariaDbBeginsAPageAtItsTime() throws SQLException {
+    List<String> tables = List.of("bowline_outbox_sent", "bowline_outbox_number", "bowline_inbox");
+    try (CountingSession session = new CountingSession(TestDatabases.MARIADB, tables)) {
+      fill(session);
+      KeptMessages kept = new KeptMessages(session.source(), "shop", "orders");
+      KeptNumbers numbers = new KeptNumbers(session.source(), "shop");
+      InboxRecords inbox = new InboxRecords(session.source(), "orders", "billing");
+      List<Object> found = new ArrayList<>();
+      Map<String, Runnable> reads =
+          Map.of(
+              "messages", () -> kept.forEachPage(SKIPPED_ROWS + 1, ROWS + 1, found::addAll),
+              "inbox", () -> inbox.forEachPage(SKIPPED_ROWS + 1, ROWS + 1, found::addAll),
+              "numbers",
+                  () -> numbers.forEachRecordedBetween(SKIPPED_ROWS + 1, ROWS + 1, found::add));
+
+      for (Map.Entry<String, Runnable> read : reads.entrySet()) {
+        found.clear();
+        long before = session.entriesRead();
+        read.getValue().run();
+        long entries = session.entriesRead() - before;
+
+        assertEquals(ROWS - SKIPPED_ROWS, found.stream().distinct().count(), read.getKey());
+        assertTrue(entries < ROWS, read.getKey() + " took " + entries + " entries");
+      }
+    }
+  }
+
+  private static void fill(CountingSession session) throws SQLException {
+    String rows = " from seq_1_to_" + ROWS;
+    session.run(
+        "insert into bowline_outbox_sent select seq, 'shop', 0, unhex(md5(seq % 500)), seq,"
+            + " 'orders', 'anna', seq, '', seq, seq"
+            + rows);
+    session.run(
+        "insert into bowline_outbox_number select unhex(md5(seq % 16)), seq, 'shop', seq, seq"
+            + rows);
+    session.run(
+        "insert into bowline_inbox select unhex(md5(seq)), x'%s', 'orders', 'billing', seq, seq%s"
+            .formatted(HexFormat.of().formatHex(RowKey.of("billing", 2)), rows));
+    session.analyze();
+  }
+}
