@@ -11,12 +11,14 @@ import io.bowline.jdbc.engine.reconcile.KeptNumbers.SentNumber;
 import io.bowline.message.engine.NumberRangeSet;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.report.engine.ChainReconciliation;
+import io.bowline.transport.TopicSpec;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** What a group's gap store said at one moment about the numbers of each chain. */
@@ -49,6 +51,22 @@ final class GroupProgress {
 
   Collection<KnownChain> chains() {
     return chainsByKey.values();
+  }
+
+  /** Reads the numbers of the copies that were resent to the group, in the chains that it knows. */
+  void forEachCopy(KeptNumbers numbers, Consumer<SentNumber> visitor) {
+    for (KnownChain chain : chains()) {
+      if (chain.id.source().equals(TopicSpec.replayGroup(group))) {
+        numbers.forEachPageOfChain(
+            chain.id,
+            1,
+            Long.MAX_VALUE,
+            page -> {
+              page.forEach(visitor);
+              return true;
+            });
+      }
+    }
   }
 
   /** The lane of a send, which is known only if the group has received something of its chain. */

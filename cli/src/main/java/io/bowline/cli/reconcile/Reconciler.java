@@ -3,6 +3,7 @@ package io.bowline.cli.reconcile;
 
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.SkippedCheck;
+import io.bowline.engine.Plural;
 import io.bowline.jdbc.engine.reconcile.InboxRecords.Applied;
 import io.bowline.jdbc.engine.reconcile.KeptMessages.Kept;
 import io.bowline.jdbc.engine.reconcile.KeptNumbers.SentNumber;
@@ -29,6 +30,9 @@ final class Reconciler {
   /** How many messages without an inbox row are collected before their numbers are looked up. */
   private static final int BATCH_MESSAGES = 30_000;
 
+  /** How far the purge of numbers may get beyond the oldest kept message of a run's start. */
+  private static final Duration MAX_PURGE_LEAD = Duration.ofHours(1);
+
   private final Ledgers ledgers;
   private final ReconcileRequest request;
   private final ProgressLine progress;
@@ -43,6 +47,8 @@ final class Reconciler {
 
   /** By the receiver's clock; the greatest value if the inbox has no row. It follows the purge. */
   private long oldestInboxRowAt;
+
+  private long messagesBeingPurged;
 
   private Reconciler(
       BrokerAdmin broker, Ledgers ledgers, ReconcileRequest request, ProgressLine progress) {
@@ -97,6 +103,12 @@ final class Reconciler {
   private Findings run() {
     ledgers.kept.forEachPage(findings.since, findings.until, this::compareWithInbox);
     judgeCollectedMessages();
+    if (messagesBeingPurged > 0) {
+      findings.unchecked.add(
+          new SkippedCheck(
+              Plural.of(messagesBeingPurged, "message") + " among the oldest",
+              "the outbox has purged the numbers of that time"));
+    }
     UnknownRowFinder reverse =
         new UnknownRowFinder(ledgers, group, findings, appliedIds, receiverLead, progress);
     refuseUnrelatedLedgers(reverse);
@@ -132,10 +144,14 @@ final class Reconciler {
     // Read after the lookups, so that it is later than any row that a purge took before them.
     oldestInboxRowAt =
         ledgers.inbox.findOldest(oldestInboxRowAt).map(Applied::at).orElse(Long.MAX_VALUE);
-    SentNumberFinder numbers =
-        new SentNumberFinder(ledgers.numbers, group, request.group(), withoutInboxRow);
+    SentNumberFinder numbers = new SentNumberFinder(ledgers.numbers, group, withoutInboxRow);
+    long oldestNumberAt = ledgers.numbers.findOldestRecordedAt().orElse(Long.MAX_VALUE);
     for (Kept message : withoutInboxRow) {
       List<SentNumber> sends = numbers.allNumbers(message);
+      if (sends.isEmpty() && isBeingPurged(message, oldestNumberAt)) {
+        messagesBeingPurged++;
+        continue;
+      }
       Verdict verdict = judge(message, sends);
       record(message, verdict);
       planResend(message, verdict, sends);
@@ -146,6 +162,17 @@ final class Reconciler {
       }
     }
     withoutInboxRow.clear();
+  }
+
+  /**
+   * Whether the purge explains that a message has no number. A number is a little older than its
+   * message, and the purge goes on during a run, so the default span has such messages every day.
+   */
+  private boolean isBeingPurged(Kept message, long oldestNumberAt) {
+    long reach = Math.min(MAX_PURGE_LEAD.toMillis(), (findings.until - oldestKeptAt) / 4);
+    return request.since().isEmpty()
+        && message.appendedAt() <= oldestNumberAt
+        && message.sentAt() <= oldestKeptAt + reach;
   }
 
   private Verdict judge(Kept message, List<SentNumber> sends) {

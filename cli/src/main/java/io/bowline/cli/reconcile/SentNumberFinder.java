@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.reconcile;
 
-import io.bowline.cli.reconcile.GroupProgress.KnownChain;
 import io.bowline.jdbc.engine.reconcile.KeptMessages.Kept;
 import io.bowline.jdbc.engine.reconcile.KeptNumbers;
 import io.bowline.jdbc.engine.reconcile.KeptNumbers.SentNumber;
-import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,7 +28,7 @@ final class SentNumberFinder {
   private final Map<String, List<SentNumber>> copiesById = new HashMap<>();
 
   /** Reads the numbers of these messages, which are in the order of their sending. */
-  SentNumberFinder(KeptNumbers table, GroupProgress progress, String group, List<Kept> messages) {
+  SentNumberFinder(KeptNumbers table, GroupProgress progress, List<Kept> messages) {
     this.table = table;
     this.progress = progress;
     messages.forEach(one -> wantedIds.add(one.idColumn()));
@@ -38,18 +36,7 @@ final class SentNumberFinder {
     readAround(
         messages.stream().filter(one -> !originalsById.containsKey(one.idColumn())).toList(),
         MAX_DISTANCE_MILLIS);
-    for (KnownChain chain : progress.chains()) {
-      if (chain.id().source().equals(TopicSpec.replayGroup(group))) {
-        table.forEachPageOfChain(
-            chain.id(),
-            1,
-            Long.MAX_VALUE,
-            page -> {
-              page.forEach(addIfWanted(copiesById));
-              return true;
-            });
-      }
-    }
+    progress.forEachCopy(table, addIfWanted(copiesById));
   }
 
   private void readAround(List<Kept> messages, long distance) {

@@ -48,7 +48,7 @@ final class UnknownRowFinder {
   private final GroupProgress group;
   private final Findings findings;
 
-  /** Ids that are known to be kept, which saves looking them up. */
+  /** Ids that the sender is known to have sent, which need no lookup. */
   private final IdSet keptIds;
 
   private final long receiverLead;
@@ -85,6 +85,8 @@ final class UnknownRowFinder {
     long until = findings.until + receiverLead;
     long from = Math.max(since, findEndOfPurgedRows());
     if (from < until) {
+      // The row of a resent message is younger than those of the messages that are purged with it.
+      group.forEachCopy(ledgers.numbers, copy -> keptIds.add(copy.idColumn()));
       ledgers.inbox.forEachPage(from, until, this::collectUnknownRows);
     }
     boolean stoppedEarly = unknownRows.size() > Findings.MAX_LISTED;

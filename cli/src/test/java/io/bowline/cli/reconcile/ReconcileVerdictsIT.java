@@ -162,6 +162,59 @@ final class ReconcileVerdictsIT {
   }
 
   @Test
+  void aFilteredOrderThatIsBeingPurgedIsLeftOut() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling(member -> member.filter(order -> !order.id().startsWith("skipped")));
+      shop.send("skipped-1").send("skipped-2").bill("a").stopBilling();
+      ageSentOrder(shop, "skipped-1", Duration.ofDays(3));
+      ageSentOrder(shop, "skipped-2", Duration.ofDays(1));
+      shop.sender.run("delete from bowline_outbox_number where message_id = 'skipped-1'");
+
+      Result found = shop.reconcile("--filtered", "--json");
+      assertEquals(OK, found.status(), found::toString);
+      assertEquals(Map.of("applied", 1, "passed", 1), Shop.countsOf(found));
+      assertHas(found.err(), "NOT CHECKED: 1 message among the oldest");
+
+      // No purge explains a number that is lacking so long before its time.
+      shop.sender.run("delete from bowline_outbox_number where message_id = 'skipped-2'");
+      shop.expect(INCONCLUSIVE, Map.of("applied", 1, "tooOld", 1), "--filtered");
+    }
+  }
+
+  @Test
+  void aResentOrderIsNotUnknownWhenItsMessageIsPurged() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling().bill("purged").lose("resent").startBilling().bill("kept").awaitGap();
+      shop.expectResend(1);
+      shop.awaitInvoices("resent").stopBilling();
+      assertEquals(OK, shop.runSuggested(shop.reconcile("--json"), "gap dismiss").status());
+      ageSentOrder(shop, "kept", Duration.ofHours(5));
+      shop.receiver.run(
+          "update bowline_inbox set done_at = done_at - ? where message_id <> 'resent'",
+          Duration.ofHours(5).toMillis());
+      shop.sender.run("delete from bowline_outbox_sent where message_id <> 'kept'");
+
+      Result found = shop.reconcile("--json");
+      assertEquals(OK, found.status(), found::toString);
+      assertEquals(Map.of("applied", 1), Shop.countsOf(found));
+    }
+  }
+
+  private static void ageSentOrder(Shop shop, String id, Duration age) {
+    long millis = age.toMillis();
+    shop.sender.run(
+        "update bowline_outbox_sent set appended_at = appended_at - ?, sent_at = sent_at - ?"
+            + " where message_id = ?",
+        millis,
+        millis,
+        id);
+    shop.sender.run(
+        "update bowline_outbox_number set recorded = recorded - ? where message_id = ?",
+        millis,
+        id);
+  }
+
+  @Test
   void aNumberThatWasRecordedLongBeforeItsMessageIsFound() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       shop.startBilling().bill("a").lose("b");
