@@ -354,23 +354,26 @@ class RabbitDeliveriesIT {
     assertEquals(List.of("DELIVERY_LIMIT 0 2"), losses(diary));
   }
 
+  /** The backlog comes last, since a member fetches beyond redeliveries to sort them. */
   @Test
   void aBacklogDoesNotHideTheDropsAtAClose() {
     limitByPolicy(1);
     env.ensure(1);
-    send(0, 100, i -> "k");
-    Transport blind = env.open(Patience.config(env.server().address().split("[?]", -1)[0]));
+    send(0, 3, i -> "k");
+    String address = env.server().address().split("[?]", -1)[0] + "?prefetch=3";
+    Transport blind = env.open(Patience.config(address));
     Diary diary = new Diary();
     for (int round = 0; round < 2; round++) {
       Patience.until("no other member is counted", () -> members() == 0);
-      try (Subscription member =
-          blind.subscribe(new SubscriptionSpec(env.topic(), "g", 3), diary)) {
+      try (Subscription member = subscribe(blind, diary)) {
         take(member, 3);
+        if (round == 1) {
+          send(0, 10, i -> "k");
+          Patience.until("the prefetch is full", () -> backlog() == 10, this::backlog);
+        }
       }
     }
-    long left = backlog();
-    assertTrue(left > 50, left + " are left");
-    assertEquals(List.of("DELIVERY_LIMIT 0 " + (100 - left)), losses(diary));
+    assertEquals(List.of("DELIVERY_LIMIT 0 3"), losses(diary));
   }
 
   @Test
