@@ -16,7 +16,17 @@ module io.bowline.jdbc {
       io.bowline.spring;
   exports io.bowline.jdbc.engine.reconcile to
       io.bowline.cli;
-  exports io.bowline.jdbc.engine.sql to
+  exports io.bowline.jdbc.engine.sql.dialect to
+      io.bowline.spring;
+  exports io.bowline.jdbc.engine.sql.driver to
+      io.bowline.spring;
+  exports io.bowline.jdbc.engine.sql.runner to
+      io.bowline.spring;
+  exports io.bowline.jdbc.engine.sql.schema to
+      io.bowline.spring;
+  exports io.bowline.jdbc.engine.sql.transaction to
+      io.bowline.spring;
+  exports io.bowline.jdbc.engine.sql.vendor to
       io.bowline.spring;
   exports io.bowline.jdbc.engine.tables to
       io.bowline.cli,

@@ -7,7 +7,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.jdbc.engine.tables.MissingTableFinder;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;

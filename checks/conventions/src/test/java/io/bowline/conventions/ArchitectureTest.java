@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.conventions;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -33,6 +35,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -411,6 +414,37 @@ final class ArchitectureTest {
   @Test
   void enginePackagesHaveNoCycles() {
     noCycles(ArchitectureTest::isEngine, JavaClass::getPackageName).check(ALL);
+  }
+
+  @Test
+  void packagesOfTheSqlStoresUseOnlyThoseBelowThem() {
+    String engine = "io.bowline.jdbc.engine.";
+    List<String> layers =
+        Repository.files().stream()
+            .filter(file -> file.path().equals("docs/internals/architecture.md"))
+            .flatMap(page -> page.lines().stream())
+            .dropWhile(line -> !line.equals("### The layers of the SQL stores"))
+            .skip(1)
+            .takeWhile(line -> !line.startsWith("#"))
+            .map(PACKAGE_ENTRY::matcher)
+            .filter(Matcher::matches)
+            .map(row -> engine + "sql." + row.group(1) + "..")
+            .toList();
+    classes()
+        .that()
+        .resideInAPackage(engine + "sql..")
+        .should()
+        .resideInAnyPackage(layers.toArray(String[]::new))
+        .check(ALL);
+    for (int i = 0; i < layers.size(); i++) {
+      String[] allowed = layers.subList(i, layers.size()).toArray(String[]::new);
+      noClasses()
+          .that()
+          .resideInAPackage(layers.get(i))
+          .should()
+          .dependOnClassesThat(resideInAPackage(engine + ".").and(resideOutsideOfPackages(allowed)))
+          .check(ALL);
+    }
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -13,6 +14,12 @@ final class DocumentationTest {
   private static final List<SourceFile> FILES = Repository.files();
   private static final LinkRules LINKS = new LinkRules(FILES);
   private static final String PROMISED = "**Promised**";
+
+  /** Names one dialect, a product, or the scheme of its addresses. */
+  private static final Pattern VENDOR_TEST =
+      Pattern.compile(
+          "Dialects\\.(POSTGRESQL|MYSQL|H2|isMysql)|\"(PostgreSQL|MariaDB|MySQL|H2)\""
+              + "|\"(jdbc)?:(postgresql|mariadb|mysql|h2):(mem:)?\"");
 
   @Test
   void linksLeadSomewhere() {
@@ -32,12 +39,37 @@ final class DocumentationTest {
 
   @Test
   void typesThatTheArchitectureNamesAreThere() {
-    SourceFile page =
+    Findings.none(new TypeNameRules(FILES).missingTypes(architecture()));
+  }
+
+  @Test
+  void theArchitectureNamesEveryClassThatTestsForADatabaseVendor() {
+    List<String> listed =
+        architecture().lines().stream()
+            .dropWhile(line -> !line.equals("### Tests for a vendor"))
+            .takeWhile(line -> !line.startsWith("## "))
+            .filter(line -> line.startsWith("| `"))
+            .flatMap(line -> Stream.of(line.split("\\|", -1)[1].split(",", -1)))
+            .map(name -> name.strip().replace("`", ""))
+            .sorted()
+            .toList();
+    List<String> found =
         FILES.stream()
-            .filter(file -> file.path().equals("docs/internals/architecture.md"))
-            .findFirst()
-            .orElseThrow();
-    Findings.none(new TypeNameRules(FILES).missingTypes(page));
+            .filter(file -> file.isMain() && file.isJava())
+            .filter(file -> file.path().matches("(stores/jdbc|spring-boot|cli)/src/.*"))
+            .filter(file -> !file.path().contains("/sql/vendor/"))
+            .filter(file -> file.lines().stream().anyMatch(VENDOR_TEST.asPredicate()))
+            .map(file -> file.path().replaceAll(".*/|\\.java", ""))
+            .sorted()
+            .toList();
+    assertEquals(found, listed);
+  }
+
+  private static SourceFile architecture() {
+    return FILES.stream()
+        .filter(file -> file.path().equals("docs/internals/architecture.md"))
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test

@@ -8,7 +8,7 @@ import io.bowline.jdbc.engine.durable.FileDamageDetector;
 import io.bowline.jdbc.engine.durable.FileSalvager;
 import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.outbox.engine.store.OutboxSizeLimit;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;

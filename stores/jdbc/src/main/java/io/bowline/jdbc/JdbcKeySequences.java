@@ -2,7 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;

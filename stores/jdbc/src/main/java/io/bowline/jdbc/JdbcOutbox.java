@@ -20,13 +20,13 @@ import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
 import io.bowline.jdbc.engine.outbox.ParkedKeyRows.UnparkProgress;
 import io.bowline.jdbc.engine.outbox.ParkedMessageRows;
 import io.bowline.jdbc.engine.outbox.ScheduledMessageRows;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.KeyCountScope;
-import io.bowline.jdbc.engine.sql.LockWaitTimeout;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.tables.UnservedTables;
 import io.bowline.message.Message;
 import io.bowline.message.MessageInterceptor;
@@ -395,7 +395,7 @@ public final class JdbcOutbox extends RelayOperations {
         new OutboxRows(transaction, name)::countUpTo,
         this::countPendingInBackground,
         messages.size(),
-        !transaction.dialect().startsSnapshotAtFirstRead())) {
+        !transaction.dialect().transactionControl().startsSnapshotAtFirstRead())) {
       throw new OutboxFull(name, bound.maxPending());
     }
     Optional<DeferredAppends> deferral = appender.findDeferral(connection, transaction, messages);

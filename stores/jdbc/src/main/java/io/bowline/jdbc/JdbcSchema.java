@@ -4,13 +4,13 @@ package io.bowline.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.CheckReturnValue;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcMiddlewareDetector;
-import io.bowline.jdbc.engine.sql.SchemaScript;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
-import io.bowline.jdbc.engine.sql.TablesInOtherSchemas;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.schema.SchemaScript;
+import io.bowline.jdbc.engine.sql.schema.TablesInOtherSchemas;
+import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -152,7 +152,7 @@ public final class JdbcSchema {
    */
   public void create() {
     try (Connection connection = database.getConnection()) {
-      JdbcMiddlewareDetector.requireSupported(connection);
+      UnsafeDatabase.checkMiddleware(connection);
       Dialect dialect = Dialects.of(connection.getMetaData());
       boolean autoCommit = connection.getAutoCommit();
       if (!autoCommit) {

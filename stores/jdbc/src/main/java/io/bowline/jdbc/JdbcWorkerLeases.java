@@ -7,8 +7,8 @@ import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerLeases;
 import io.bowline.id.WorkerRange;
 import io.bowline.jdbc.engine.lease.WorkerLeaseRows;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.RequiredTable;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import java.util.Optional;
 import javax.sql.DataSource;
 

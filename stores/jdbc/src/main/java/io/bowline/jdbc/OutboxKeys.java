@@ -11,7 +11,7 @@ import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
 import io.bowline.jdbc.engine.outbox.ParkedMessageRows;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.outbox.engine.store.RelayRegistration;
 import java.util.HexFormat;

@@ -2,7 +2,7 @@
 package io.bowline.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -69,7 +69,7 @@ public final class CountingSession implements AutoCloseable {
 
   public void run(String sql) throws SQLException {
     try (Connection connection = session.getConnection()) {
-      Dialect.execute(connection, sql);
+      JdbcCalls.execute(connection, sql);
     }
   }
 

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;
-import io.bowline.jdbc.engine.sql.SchemaScript;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcUrlRedactor;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.schema.SchemaScript;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ final class JdbcSchemaTest {
    * other.
    */
   @ParameterizedTest
-  @MethodSource("io.bowline.jdbc.engine.sql.Dialects#all")
+  @MethodSource("io.bowline.jdbc.engine.sql.vendor.Dialects#all")
   void theStatementsAreThoseThatUsersRan(Dialect dialect) {
     for (SchemaScript script : SchemaScript.values()) {
       String file = script.resourceName(dialect);
@@ -42,7 +42,7 @@ final class JdbcSchemaTest {
   }
 
   @ParameterizedTest
-  @MethodSource("io.bowline.jdbc.engine.sql.Dialects#all")
+  @MethodSource("io.bowline.jdbc.engine.sql.vendor.Dialects#all")
   void everyStatementMayBeRunAgainAndHasBowlinesPrefix(Dialect dialect) {
     SqlScript.definitions(dialect)
         .forEach(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.runner.BorrowedConnection;
 import io.bowline.jdbc.tables.History;
 import io.bowline.testkit.engine.store.SqlSessionStateCheck;
 import io.bowline.testkit.servers.LocalPgBouncer;

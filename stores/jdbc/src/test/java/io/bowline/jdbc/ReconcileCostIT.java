@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.jdbc.engine.reconcile.InboxRecords;
 import io.bowline.jdbc.engine.reconcile.KeptMessages;
 import io.bowline.jdbc.engine.reconcile.KeptNumbers;
-import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HexFormat;

@@ -4,9 +4,10 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.RequiredTable;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
@@ -87,7 +88,7 @@ public final class SchemaCreationIT {
     JdbcOutbox.in(database, "shop").append(open, Message.to("orders").key("import"));
     for (String sql : SqlScript.definitions(dialect)) {
       if (sql.startsWith("create table")) {
-        Dialect.execute(open, "delete from " + sql.split(" ", 7)[5]);
+        JdbcCalls.execute(open, "delete from " + sql.split(" ", 7)[5]);
       }
     }
   }
@@ -99,7 +100,7 @@ public final class SchemaCreationIT {
     JdbcOutbox outbox = JdbcOutbox.in(database, "shop");
     try (Connection open = database.getConnection();
         Connection watch = database.getConnection()) {
-      Dialect.execute(watch, "drop index bowline_outbox_next");
+      JdbcCalls.execute(watch, "drop index bowline_outbox_next");
       open.setAutoCommit(false);
       outbox.append(open, Message.to("orders").key("import"));
       CompletableFuture<Void> schema = CompletableFuture.runAsync(JdbcSchema.of(database)::create);
@@ -107,12 +108,12 @@ public final class SchemaCreationIT {
           "select count(*) > 0 from pg_locks where not granted"
               + " and relation = to_regclass('bowline_outbox')";
       Patience.until(
-          "it waits", TestDatabases.holds(() -> Dialects.POSTGRESQL.queryBoolean(watch, waits)));
+          "it waits", TestDatabases.holds(() -> TestDatabases.queryBoolean(watch, waits)));
       outbox.inTransaction(other -> outbox.append(other, Message.to("orders").key("user-7")));
       open.commit();
       schema.get(Patience.limit().toSeconds(), TimeUnit.SECONDS);
       assertTrue(
-          Dialects.POSTGRESQL.queryBoolean(
+          TestDatabases.queryBoolean(
               watch, "select to_regclass('bowline_outbox_next') is not null"));
     }
   }

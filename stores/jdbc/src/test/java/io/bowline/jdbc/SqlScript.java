@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.released.ReleasedTables;
 import java.sql.Connection;
 import java.sql.ResultSet;

@@ -9,7 +9,9 @@ import com.alibaba.druid.wall.spi.MySqlWallProvider;
 import com.alibaba.druid.wall.spi.PGWallProvider;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import io.bowline.jdbc.engine.sql.RequiredTable;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import java.sql.Connection;
@@ -180,5 +182,12 @@ public enum TestDatabases {
     JdbcDataSource source = new JdbcDataSource();
     source.setURL("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
     return source;
+  }
+
+  /** Runs a query for one boolean; false if it returns no row. */
+  public static boolean queryBoolean(Connection connection, String query) throws SQLException {
+    return new Transaction(connection, Dialects.of(connection.getMetaData()))
+        .queryFirst(query, row -> row.getBoolean(1))
+        .orElse(false);
   }
 }

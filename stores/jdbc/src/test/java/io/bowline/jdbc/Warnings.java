@@ -17,7 +17,7 @@ public final class Warnings implements AutoCloseable {
     this(of.getName());
   }
 
-  Warnings(String loggerName) {
+  public Warnings(String loggerName) {
     log = (Logger) LoggerFactory.getLogger(loggerName);
     logged.list = new CopyOnWriteArrayList<>();
     logged.start();

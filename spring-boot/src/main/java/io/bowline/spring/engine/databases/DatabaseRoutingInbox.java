@@ -11,7 +11,7 @@ import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -6,7 +6,7 @@ import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.spring.engine.lifecycle.LifecyclePhases;
 import io.bowline.spring.engine.lifecycle.ShutdownTimeBudget;

@@ -3,9 +3,9 @@ package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.engine.LateStart;
 import io.bowline.engine.Threads;
-import io.bowline.jdbc.engine.sql.JdbcMiddlewareDetector;
-import io.bowline.jdbc.engine.sql.UnsafeDatabase;
-import io.bowline.jdbc.engine.sql.UnsupportedDatabase;
+import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
+import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
+import io.bowline.jdbc.engine.sql.vendor.UnsupportedDatabase;
 import io.bowline.jdbc.engine.tables.MissingTableFinder;
 import io.bowline.outbox.OutboxStore;
 import java.time.Duration;

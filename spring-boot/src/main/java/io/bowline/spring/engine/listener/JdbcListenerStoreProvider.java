@@ -4,7 +4,7 @@ package io.bowline.spring.engine.listener;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.jdbc.JdbcAttemptStore;
 import io.bowline.jdbc.JdbcGapStore;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import javax.sql.DataSource;
 
 /** Gives consumers their gap store and attempt store, in a SQL database. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import java.util.Optional;
 import java.util.Set;

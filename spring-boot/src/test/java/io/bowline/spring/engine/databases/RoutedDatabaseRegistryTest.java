@@ -3,7 +3,7 @@ package io.bowline.spring.engine.databases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
 import io.bowline.spring.BowlineProperties;
 import io.bowline.spring.engine.lifecycle.ShutdownTimeBudget;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;

@@ -17,7 +17,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.OutboxWork;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.inbox.InboxFixture;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -105,7 +105,7 @@ final class LockWaitTimeoutIT {
       new Thread(behind).start();
       assertThrows(
           TimeoutException.class,
-          () -> behind.get(JdbcTransactionRunner.NETWORK_TIMEOUT_SECONDS + 1, TimeUnit.SECONDS));
+          () -> behind.get(TransactionTimeouts.NETWORK_TIMEOUT_SECONDS + 1, TimeUnit.SECONDS));
       open.commit();
     }
     behind.get(Patience.limit().toSeconds(), TimeUnit.SECONDS);

@@ -12,7 +12,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.KitDatabases;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.testkit.engine.broker.CallInterceptor;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPgBouncer;
@@ -66,7 +66,7 @@ final class PgBouncerIT {
       ids.reserve(1);
       // As after a change of the session, unseen by the driver. Newer poolers would prevent it.
       try (Connection connection = pool.getConnection()) {
-        Dialect.execute(connection, "do 'begin execute ''deallocate all''; end'");
+        JdbcCalls.execute(connection, "do 'begin execute ''deallocate all''; end'");
       }
       String said = assertThrows(JdbcStoreException.class, () -> ids.reserve(1)).toString();
       assertTrue(said.contains("add prepareThreshold=0"), said);

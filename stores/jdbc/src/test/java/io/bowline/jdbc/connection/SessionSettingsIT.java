@@ -13,9 +13,9 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcLockLeases;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.inbox.InboxFixture;
 import io.bowline.testkit.servers.Servers;
 import java.sql.Connection;
@@ -85,7 +85,7 @@ final class SessionSettingsIT {
         var handler =
             inbox.handler(
                 (message, connection) ->
-                    seen.add(Dialects.POSTGRESQL.queryBoolean(connection, question)));
+                    seen.add(TestDatabases.queryBoolean(connection, question)));
         for (int copy = 0; copy < 8; copy++) { // the driver prepares a statement at its fifth use
           handler.handle(fixture.message("m1"));
         }

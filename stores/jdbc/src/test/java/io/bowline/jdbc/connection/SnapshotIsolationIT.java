@@ -12,7 +12,7 @@ import io.bowline.jdbc.JdbcFence;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.message.Message;
 import io.bowline.testkit.servers.Servers;
 import java.sql.Connection;
@@ -55,7 +55,7 @@ final class SnapshotIsolationIT {
   private Connection takeSnapshot() throws SQLException {
     Connection connection = pool.getConnection();
     connection.setAutoCommit(false);
-    Dialect.execute(connection, "start transaction with consistent snapshot");
+    JdbcCalls.execute(connection, "start transaction with consistent snapshot");
     return connection;
   }
 
@@ -67,7 +67,7 @@ final class SnapshotIsolationIT {
       String own = "delete from bowline_outbox where outbox = '" + name + "'";
       assertEquals(
           RECORD_CHANGED,
-          assertThrows(SQLException.class, () -> Dialect.execute(older, own)).getErrorCode());
+          assertThrows(SQLException.class, () -> JdbcCalls.execute(older, own)).getErrorCode());
     }
   }
 

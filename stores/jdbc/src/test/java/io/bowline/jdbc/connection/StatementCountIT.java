@@ -4,9 +4,9 @@ package io.bowline.jdbc.connection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -19,7 +19,7 @@ final class StatementCountIT {
   @Test
   void settingsOnPostgresqlShareOneStatementAndAllApply() throws SQLException {
     try (Connection connection = TestDatabases.POSTGRESQL.source().getConnection()) {
-      Dialect.execute(connection, "set synchronous_commit = off");
+      JdbcCalls.execute(connection, "set synchronous_commit = off");
       connection.setAutoCommit(false);
       Transaction transaction =
           Transaction.joinManaged(

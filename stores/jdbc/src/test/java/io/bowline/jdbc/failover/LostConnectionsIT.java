@@ -11,11 +11,11 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxWork;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.UrlDataSource;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.TransactionTimeouts;
+import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.inbox.InboxFixture;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
@@ -83,7 +83,7 @@ final class LostConnectionsIT {
         connection -> {
           fixture.pay("user-7", connection);
           if (calls.incrementAndGet() == 1) {
-            end(sql -> Dialect.execute(connection, sql));
+            end(sql -> JdbcCalls.execute(connection, sql));
           }
           return outbox.append(connection, Message.to(fixture.topic).text("100"));
         });
@@ -159,7 +159,7 @@ final class LostConnectionsIT {
           new Transaction(connection, Dialects.of(connection.getMetaData()), 1);
       assertThrows(SQLException.class, () -> transaction.prepare(slow).execute());
       assertFalse(connection.isClosed());
-      Dialect.execute(connection, "select 1");
+      JdbcCalls.execute(connection, "select 1");
     }
   }
 }

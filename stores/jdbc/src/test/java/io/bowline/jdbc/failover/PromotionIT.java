@@ -15,9 +15,9 @@ import io.bowline.jdbc.JdbcLockLeases;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.inbox.InboxFixture;
 import io.bowline.jdbc.retry.RetryFixture;
 import io.bowline.lock.LockLease;
@@ -146,7 +146,7 @@ final class PromotionIT {
           "it is replicated",
           TestDatabases.holds(
               () ->
-                  Dialects.POSTGRESQL.queryBoolean(
+                  TestDatabases.queryBoolean(
                       watch, "select count(*) > 0 from pg_class where relname = 'effects'")));
     }
   }

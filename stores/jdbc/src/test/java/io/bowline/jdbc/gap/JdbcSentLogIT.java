@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.KitDatabases;
-import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;

@@ -8,7 +8,7 @@ import io.bowline.jdbc.JdbcKeySequences;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.KitDatabases;
-import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.KeySequencesConformance;

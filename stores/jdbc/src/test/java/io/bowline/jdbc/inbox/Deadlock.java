@@ -5,8 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -52,7 +51,7 @@ final class Deadlock implements AutoCloseable {
   /** Makes the transaction of this connection lose, and catches the failure. */
   void defeat(Connection victim) throws Exception {
     SQLException lost = defeat(victim, () -> execute(victim, update(2)));
-    assertTrue(Dialect.sqlStateOf(lost).startsWith("40"), lost::toString);
+    assertTrue(JdbcCalls.sqlStateOf(lost).startsWith("40"), lost::toString);
   }
 
   /**
@@ -85,7 +84,7 @@ final class Deadlock implements AutoCloseable {
   private boolean waits(Thread thread, Connection victim) throws SQLException {
     return switch (kind) {
       case POSTGRESQL ->
-          Dialects.POSTGRESQL.queryBoolean(
+          TestDatabases.queryBoolean(
               victim,
               "select count(*) > 0 from pg_locks where not granted"
                   + " and pg_backend_pid() = any (pg_blocking_pids(pid))");

@@ -11,7 +11,7 @@ import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
 import java.lang.reflect.InvocationTargetException;

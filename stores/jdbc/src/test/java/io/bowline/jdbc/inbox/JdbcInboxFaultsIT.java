@@ -11,7 +11,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.UrlDataSource;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.faults.FaultProxy;
@@ -160,7 +160,7 @@ final class JdbcInboxFaultsIT {
               (message, connection) -> {
                 deduct(message, connection);
                 if (calls.get() == 1) {
-                  Dialect.execute(connection, "set wait_timeout = 3600"); // lifts the idle limit
+                  JdbcCalls.execute(connection, "set wait_timeout = 3600"); // lifts the idle limit
                   proxy.freezePresent();
                 }
               });

@@ -19,10 +19,8 @@ import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.UrlDataSource;
 import io.bowline.jdbc.Warnings;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
-import io.bowline.jdbc.engine.sql.PurgeScheduler;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.purge.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Codec;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
@@ -191,8 +189,7 @@ final class JdbcInboxTest {
       try {
         fixture.pay("user-8", connection);
       } catch (SQLException ignored) {
-        assertEquals(
-            DatabaseFailureKind.CONFLICT, SqlFailureClassifier.classify(Dialects.H2, ignored));
+        assertEquals(DatabaseFailureKind.CONFLICT, Dialects.H2.errors().classify(ignored));
       }
       other.rollback();
     }
@@ -307,7 +304,7 @@ final class JdbcInboxTest {
     try (Bowline bowline = Bowline.at("memory://" + fixture.topic).metrics(meters).connect();
         JdbcInbox purging =
             JdbcInbox.in(fixture.database, "g").purgeEvery(Duration.ofMillis(5)).open();
-        Warnings warnings = new Warnings(PurgeScheduler.class)) {
+        Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.PurgeScheduler")) {
       bowline.admin().ensure(TopicSpec.of(fixture.topic).groups("g"));
       var unused = bowline.consumer(fixture.topic, "g").start(purging.handler(fixture::deduct));
       Gauge lag = meters.get("bowline.consumer.purge.lag").gauge();

@@ -18,7 +18,7 @@ import io.bowline.engine.store.SerializationFailure;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
@@ -68,7 +68,7 @@ final class SerializationFailuresIT {
 
   private void payAfterOtherTransaction(Received message, Connection connection)
       throws SQLException {
-    Dialect.execute(connection, "select n from " + beans.table);
+    JdbcCalls.execute(connection, "select n from " + beans.table);
     if (contested.get()) {
       beans.sql("update " + beans.table + " set n = n + 1 where id = 'user-7'");
     }
@@ -140,7 +140,7 @@ final class SerializationFailuresIT {
             ? "do 'begin raise deadlock_detected; end'"
             : "signal sqlstate '40001' set mysql_errno = 1213";
     Throwable cause =
-        causeOfPostponement((message, connection) -> Dialect.execute(connection, deadlock));
+        causeOfPostponement((message, connection) -> JdbcCalls.execute(connection, deadlock));
     assertEquals(
         postgres ? "40P01" : "40001", assertInstanceOf(SQLException.class, cause).getSQLState());
   }

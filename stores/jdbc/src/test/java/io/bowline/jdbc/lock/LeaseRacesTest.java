@@ -14,7 +14,7 @@ import io.bowline.jdbc.JdbcDedupeStore;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcWorkerLeases;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;

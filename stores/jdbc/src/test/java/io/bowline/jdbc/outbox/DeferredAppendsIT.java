@@ -12,7 +12,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.UrlDataSource;
 import io.bowline.jdbc.Warnings;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -94,7 +94,7 @@ final class DeferredAppendsIT extends DeferredAppending {
       outbox.append(open.connection, message("anna", "placed"));
       for (DeferringTransaction other : List.of(switching, alsoSwitching)) {
         outbox.append(other.connection, message("bert", "unreachable"));
-        Dialect.execute(other.connection, "set local search_path = elsewhere");
+        JdbcCalls.execute(other.connection, "set local search_path = elsewhere");
       }
       assertThrows(SQLTransactionRollbackException.class, switching::commit);
       assertThrows(SQLTransactionRollbackException.class, alsoSwitching::commit);
@@ -114,7 +114,7 @@ final class DeferredAppendsIT extends DeferredAppending {
       try (DeferringTransaction transaction = new DeferringTransaction(database)) {
         transaction.connection.setSavepoint();
         outboxIn(database).append(transaction.connection, messages);
-        Dialect.execute(
+        JdbcCalls.execute(
             transaction.connection,
             "update bowline_outbox set lane = lane where outbox = '" + name + "'");
 
@@ -168,7 +168,7 @@ final class DeferredAppendsIT extends DeferredAppending {
   void aListIsNumberedWholeAfterTheStepOfIdsHasChanged() throws SQLException {
     DataSource database = rewritingBatches();
     try (DeferringTransaction transaction = new DeferringTransaction(database)) {
-      Dialect.execute(transaction.connection, "set auto_increment_increment = 3");
+      JdbcCalls.execute(transaction.connection, "set auto_increment_increment = 3");
       outboxIn(database).append(transaction.connection, orders(50));
       transaction.commit();
     }

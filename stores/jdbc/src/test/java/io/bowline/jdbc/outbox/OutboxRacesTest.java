@@ -9,7 +9,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.Resent;
 import io.bowline.jdbc.SteppedSource;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;

@@ -12,7 +12,7 @@ import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
 import io.bowline.jdbc.engine.outbox.ParkedKeyRows.UnparkProgress;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;

@@ -10,10 +10,10 @@ import io.bowline.jdbc.FickleSource;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
@@ -128,7 +128,7 @@ final class LockedLaneIT {
   private Connection locking() throws SQLException {
     Connection holder = pool.getConnection();
     holder.setAutoCommit(false);
-    Dialect.execute(
+    JdbcCalls.execute(
         holder,
         "select * from bowline_outbox_lane where outbox = '%s' and lane = %d for update"
             .formatted(name, LANE));

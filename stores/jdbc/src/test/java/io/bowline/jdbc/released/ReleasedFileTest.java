@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.Bowline;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.DurableProducerBuilder;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.message.StampCodec;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
@@ -90,7 +90,7 @@ public final class ReleasedFileTest {
           .outbox()
           .inTransaction(
               connection -> {
-                Dialect.execute(connection, "delete from bowline_gap_chain");
+                JdbcCalls.execute(connection, "delete from bowline_gap_chain");
                 return true;
               });
     }

@@ -4,7 +4,7 @@ package io.bowline.jdbc.scheduled;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;

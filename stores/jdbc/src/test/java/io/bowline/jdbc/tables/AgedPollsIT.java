@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.jdbc.CountingSession;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.retry.RetryFixture;
 import io.bowline.jdbc.scheduled.ScheduleFixture;
 import io.bowline.jdbc.scheduled.VacuumAdviceIT;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.tables;
 
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HexFormat;
@@ -48,7 +49,7 @@ public final class History {
                 .formatted(first, DIGITS);
         for (Map.Entry<String, List<String>> table : history.rows().entrySet()) {
           for (String row : table.getValue()) {
-            Dialect.execute(
+            JdbcCalls.execute(
                 connection,
                 "insert into %s select %s from %s".formatted(table.getKey(), row, numbers));
           }

@@ -9,8 +9,8 @@ import io.bowline.jdbc.AllStores;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.SchemaCreationIT;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
@@ -73,7 +73,7 @@ final class LiquibaseIT {
     DataSource database = kind.empty();
     migrate(kind, database);
     try (Connection open = database.getConnection()) {
-      Dialect.execute(open, "update DATABASECHANGELOG set MD5SUM = '9:" + "0".repeat(32) + "'");
+      JdbcCalls.execute(open, "update DATABASECHANGELOG set MD5SUM = '9:" + "0".repeat(32) + "'");
       SchemaCreationIT.writeToEachTable(database, open, Dialects.of(open.getMetaData()));
       assertTimeoutPreemptively(Patience.limit(), () -> migrate(kind, database));
       open.commit();
@@ -91,7 +91,7 @@ final class LiquibaseIT {
   private static void migrate(TestDatabases kind, DataSource database) throws Exception {
     Connection connection = database.getConnection();
     if (kind == TestDatabases.MARIADB) { // the stores would refuse such tables
-      Dialect.execute(connection, "set default_storage_engine = MyISAM");
+      JdbcCalls.execute(connection, "set default_storage_engine = MyISAM");
     }
     try (Liquibase liquibase = open(connection)) {
       liquibase.update();

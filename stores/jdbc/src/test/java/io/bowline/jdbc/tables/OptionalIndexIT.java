@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.Warnings;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.OptionalIndex;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.schema.OptionalIndex;
 import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
@@ -29,7 +29,7 @@ final class OptionalIndexIT {
     OptionalIndex missing = new OptionalIndex("bowline_inbox_new", "bowline_inbox", cost);
     assertTrue(transactions.run("Looking", present::exists));
     assertFalse(transactions.run("Looking", missing::exists));
-    try (Warnings warnings = new Warnings(OptionalIndex.class)) {
+    try (Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.OptionalIndex")) {
       for (OptionalIndex index : List.of(present, missing, missing)) {
         transactions.run(
             "Suggesting",

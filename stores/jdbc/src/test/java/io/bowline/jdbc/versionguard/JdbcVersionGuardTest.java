@@ -27,7 +27,7 @@ import io.bowline.jdbc.JdbcVersionGuardBuilder;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.WaitingKey;
 import io.bowline.jdbc.Warnings;
-import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -349,7 +349,7 @@ final class JdbcVersionGuardTest {
     account.setURL(fixture.database.unwrap(JdbcDataSource.class).getURL().replaceAll(";.*", ""));
     account.setUser("service");
     Handler handler = JdbcVersionGuard.in(account, "billing").open().handler(fixture::apply);
-    try (Warnings warnings = new Warnings(PurgeScheduler.class)) {
+    try (Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.PurgeScheduler")) {
       for (int use = 0; use < PurgeScheduler.STORE_USES_BEFORE_FIRST_PASS; use++) {
         handler.handle(fixture.message("a", 2));
       }

@@ -3,9 +3,9 @@ package io.bowline.spring.engine.transaction.append;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxFull;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
-import io.bowline.jdbc.engine.sql.KeyCountScope;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Message;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;

@@ -2,7 +2,7 @@
 package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.engine.ThrottledLog;
-import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.spring.engine.transaction.connection.TakeoverPhase.Event;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -199,7 +199,9 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     try {
       // A lazy proxy is not asked, since it would choose its database too early.
       return connection instanceof ConnectionProxy
-          || Dialects.of(connection.getMetaData()).mayHaveOpenTransaction(connection);
+          || Dialects.of(connection.getMetaData())
+              .transactionControl()
+              .mayHaveOpenTransaction(connection);
     } catch (SQLException | RuntimeException unknown) {
       log.debug("The state of a JPA transaction's connection cannot be read", unknown);
       return true;

@@ -2,7 +2,7 @@
 package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.jdbc.JakartaTransactions;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import jakarta.transaction.Status;
 import jakarta.transaction.TransactionManager;
 import javax.sql.DataSource;

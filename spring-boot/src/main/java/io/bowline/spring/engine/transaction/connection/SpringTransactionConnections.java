@@ -2,11 +2,11 @@
 package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.jdbc.engine.jta.JtaEnlistmentCheck;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
-import io.bowline.jdbc.engine.sql.DatabaseAddress;
-import io.bowline.jdbc.engine.sql.GuardedConnection;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
+import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.driver.JdbcGuard;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -149,7 +149,7 @@ public final class SpringTransactionConnections {
    */
   public static boolean isSameSession(Connection ofTransaction, boolean isInUse, Connection given)
       throws SQLException {
-    Connection other = GuardedConnection.withoutGuard(given);
+    Connection other = JdbcGuard.withoutGuard(given);
     if (ofTransaction.equals(other)) {
       return true;
     }
@@ -197,7 +197,7 @@ public final class SpringTransactionConnections {
     return readMetadata(
         database,
         metaData -> {
-          if (!metaData.getConnection().isValid(JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS)) {
+          if (!metaData.getConnection().isValid(TransactionTimeouts.STATEMENT_TIMEOUT_SECONDS)) {
             throw new SQLException("its connection does not answer");
           }
           return DatabaseAddress.of(metaData.getConnection());

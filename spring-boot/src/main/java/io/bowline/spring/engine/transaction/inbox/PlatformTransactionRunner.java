@@ -5,7 +5,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.SharedTransactionManager;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.spring.engine.transaction.append.TrackedTransaction;
 import io.bowline.spring.engine.transaction.connection.JpaCommitHook;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;

@@ -3,9 +3,9 @@ package io.bowline.spring.engine.transaction.inbox;
 
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.IsolationSettingWork;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.TransactionAlreadyOpen;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.dialect.TransactionAlreadyOpen;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -102,7 +102,11 @@ final class TransactionIsolationSetter {
     } else if (!needsIsolationStatement()) {
       work.in(connection);
     } else if (isPostgresql() && work instanceof IsolationSettingWork own) {
-      own.in(connection, Dialects.POSTGRESQL.isolationStatement(connection, isolationLevelSql()));
+      own.in(
+          connection,
+          Dialects.POSTGRESQL
+              .transactionControl()
+              .isolationStatement(connection, isolationLevelSql()));
     } else {
       setIsolationByStatement(connection);
       work.in(connection);
@@ -129,6 +133,7 @@ final class TransactionIsolationSetter {
       try (Statement statement = connection.createStatement()) {
         statement.execute(
             Dialects.of(connection.getMetaData())
+                .transactionControl()
                 .isolationStatement(connection, isolationLevelSql()));
       }
     } else if (connection.getTransactionIsolation() != level()) {
@@ -151,7 +156,7 @@ final class TransactionIsolationSetter {
       return requestedDefinition.getIsolationLevel();
     }
     PoolDefaults defaults = readPoolDefaults();
-    if (!defaults.dialect.preventsLostUpdates(defaults.isolation)) {
+    if (!defaults.dialect.transactionControl().preventsLostUpdates(defaults.isolation)) {
       return TransactionDefinition.ISOLATION_READ_COMMITTED;
     }
     // H2's SNAPSHOT lies between these two, and Spring does not know it.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.deferred;
 
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -43,14 +44,19 @@ public final class CommitBlocker {
     return productName.equalsIgnoreCase("PostgreSQL");
   }
 
+  /** Whether {@link #blockCommits} accepts a database of this dialect. */
+  public static boolean supportsDialect(Dialect dialect) {
+    return dialect.equals(Dialects.POSTGRESQL);
+  }
+
   /** Blocks commits until {@link #allowCommit} or a rollback. */
   public static CommitBlocker blockCommits(Connection connection) throws SQLException {
     Dialect dialect = Dialects.of(connection.getMetaData());
-    if (!dialect.equals(Dialects.POSTGRESQL)) {
+    if (!supportsDialect(dialect)) {
       throw new IllegalStateException(
           "A listener has messages-per-transaction, but " + UNSUPPORTED_DATABASE_REASON);
     }
-    Dialect.execute(connection, DECLARE_COMMIT_BLOCKING_CURSOR);
+    JdbcCalls.execute(connection, DECLARE_COMMIT_BLOCKING_CURSOR);
     return new CommitBlocker(connection, dialect);
   }
 
@@ -60,12 +66,12 @@ public final class CommitBlocker {
    * round trip to find the blocking cursor.
    */
   public void verifyStillBlocking() throws SQLException {
-    if (dialect.isTransactionAliveFlagRaised(connection)) {
+    if (dialect.transactionControl().isTransactionAliveFlagRaised(connection)) {
       return;
     }
     try {
       // Moving by 0 rows does not run the cursor's query.
-      Dialect.execute(connection, "move 0 in bowline_shared");
+      JdbcCalls.execute(connection, "move 0 in bowline_shared");
     } catch (SQLException missing) {
       throw new SQLException(
           BLOCKED_COMMIT_MESSAGE + ". It may also have caught the exception of a statement",
@@ -75,6 +81,6 @@ public final class CommitBlocker {
 
   /** Allows the commit. Fails if the transaction has ended. */
   public void allowCommit() throws SQLException {
-    Dialect.execute(connection, "close bowline_shared");
+    JdbcCalls.execute(connection, "close bowline_shared");
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.deferred;
 
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;

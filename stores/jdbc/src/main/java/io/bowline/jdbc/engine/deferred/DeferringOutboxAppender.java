@@ -2,12 +2,12 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
-import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
-import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import java.sql.Connection;

@@ -18,7 +18,7 @@ public interface IsolationSettingWork {
    * Works at READ COMMITTED in a transaction that has run no statement yet, and leaves the level of
    * the session alone. Only if {@link #canLowerToReadCommitted}.
    *
-   * @throws io.bowline.jdbc.engine.sql.TransactionAlreadyOpen if a statement has run
+   * @throws io.bowline.jdbc.engine.sql.dialect.TransactionAlreadyOpen if a statement has run
    */
   void inAtReadCommitted(Connection connection) throws Exception;
 

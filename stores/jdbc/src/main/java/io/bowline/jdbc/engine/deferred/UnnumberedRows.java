@@ -2,9 +2,9 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Message;
 import io.bowline.sequence.SequenceKey;
 import java.sql.Connection;

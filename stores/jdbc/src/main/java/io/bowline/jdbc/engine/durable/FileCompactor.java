@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.durable;
 
 import io.bowline.engine.ThrottledLog;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -138,7 +138,7 @@ final class FileCompactor {
    */
   static void runClosingStep(Connection connection, H2Store store) throws SQLException {
     if (readFillRates(connection).isSparse() && store.copyLivePages(CLOSING_STEP_BYTES)) {
-      Dialect.execute(connection, "checkpoint sync");
+      JdbcCalls.execute(connection, "checkpoint sync");
     }
   }
 

@@ -5,7 +5,7 @@ import io.bowline.engine.CauseChain;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.durable.FileSnapshot.Search;
-import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -264,7 +264,7 @@ public final class FileDamageDetector {
         }
         unreadable |=
             sql.getErrorCode() == UNEXPECTED_ERROR_CODE
-                || Dialect.sqlStateOf(sql).matches("(22|42).*");
+                || JdbcCalls.sqlStateOf(sql).matches("(22|42).*");
       } else if (cause instanceof IOException || cause instanceof OutOfMemoryError) {
         return cause instanceof EOFException;
       }

@@ -7,7 +7,7 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.durable.FileSnapshot.Search;
 import io.bowline.jdbc.engine.durable.WaitingRowScanner.WaitingRow;
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

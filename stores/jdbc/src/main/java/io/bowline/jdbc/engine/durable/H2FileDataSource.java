@@ -7,8 +7,8 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.durable.FileDamageDetector.Findings;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.reflect.InvocationHandler;
@@ -460,13 +460,13 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
     if (syncsToDisk) {
       forceToDisk(connection);
     } else {
-      Dialect.execute(connection, "checkpoint");
+      JdbcCalls.execute(connection, "checkpoint");
     }
   }
 
   private void forceToDisk(Connection connection) throws SQLException {
     try {
-      Dialect.execute(connection, "checkpoint sync");
+      JdbcCalls.execute(connection, "checkpoint sync");
     } catch (SQLException failure) {
       hasLastForceFailed = true;
       throttledLog.warn(
@@ -568,7 +568,7 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
       FileCompactor.runClosingStep(keepOpenConnection, forced);
       for (long left = forced.countCommitsUntilEarlierRunsAreFreed(); left > 0; left--) {
         forced.markChanged();
-        Dialect.execute(keepOpenConnection, "checkpoint sync");
+        JdbcCalls.execute(keepOpenConnection, "checkpoint sync");
       }
     }
   }

@@ -2,9 +2,9 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.inbox.engine.InboxDedupeIds;
-import io.bowline.jdbc.engine.sql.InboxInsertBatch;
-import io.bowline.jdbc.engine.sql.InboxTimeIndex.RowLocator;
-import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch;
+import io.bowline.jdbc.engine.sql.schema.InboxTimeIndex.RowLocator;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DerivedMessageId;
 import java.util.Optional;

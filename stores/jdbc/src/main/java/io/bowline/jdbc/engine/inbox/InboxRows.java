@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import static io.bowline.jdbc.engine.sql.InboxInsertBatch.toHex;
+import static io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch.toHex;
 
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.inbox.engine.InboxDedupeIds;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.InboxInsertBatch;
-import io.bowline.jdbc.engine.sql.InboxTimeIndex;
-import io.bowline.jdbc.engine.sql.InboxTimeIndex.RowLocator;
-import io.bowline.jdbc.engine.sql.PurgeableRows;
-import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
-import io.bowline.jdbc.engine.sql.RequiredTable;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlByDialect;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch;
+import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.dialect.SqlByDialect;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.schema.InboxTimeIndex;
+import io.bowline.jdbc.engine.sql.schema.InboxTimeIndex.RowLocator;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DerivedMessageId;
 import java.sql.ResultSet;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Merging them into a row per lane under a lock would make all messages of the lane wait for that
  * lock.
  */
-public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
+public final class InboxRows implements MessageRecorder {
 
   public static final String TABLE_NAME = "bowline_inbox";
   public static final RequiredTable TABLE = new RequiredTable(TABLE_NAME, InboxInsertBatch.COLUMNS);

@@ -7,10 +7,10 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.CauseChain;
 import io.bowline.inbox.engine.HandlerCallContext;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.LockWaitTimeout;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
@@ -88,7 +88,7 @@ final class TransactionConflictTracker {
         .flatMap(TransactionConflictTracker::withXaBranchFailures)
         .flatMap(one -> SqlFailureClassifier.findSqlException(one).stream())
         .flatMap(sql -> SqlFailureClassifier.chainedFailures(sql).stream())
-        .anyMatch(dialect::isSerializationFailure);
+        .anyMatch(dialect.errors()::isSerializationFailure);
   }
 
   /**

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.jta;
 
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.UnsafeDatabase;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
 import jakarta.transaction.Status;
 import jakarta.transaction.SystemException;
 import jakarta.transaction.TransactionManager;
@@ -45,7 +45,7 @@ public final class JtaDatabase {
       }
       return connection;
     } catch (Throwable failure) {
-      JdbcTransactionRunner.closeAfterFailure(connection, failure);
+      JdbcCalls.closeAfterFailure(connection, failure);
       throw failure;
     }
   }

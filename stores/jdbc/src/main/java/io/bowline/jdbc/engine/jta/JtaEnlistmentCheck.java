@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.jta;
 
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import java.sql.Connection;
 import java.sql.SQLException;
 

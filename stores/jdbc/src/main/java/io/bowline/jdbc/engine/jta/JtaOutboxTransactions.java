@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.jta;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.sql.KeyCountScope;
+import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import jakarta.transaction.RollbackException;

@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.jta;
 
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import jakarta.transaction.HeuristicMixedException;
 import jakarta.transaction.RollbackException;
 import jakarta.transaction.Status;

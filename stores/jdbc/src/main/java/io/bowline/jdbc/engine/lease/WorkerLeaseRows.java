@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.lease;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;

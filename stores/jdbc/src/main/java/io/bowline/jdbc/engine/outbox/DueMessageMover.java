@@ -2,8 +2,8 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.sequence.SequenceKey;

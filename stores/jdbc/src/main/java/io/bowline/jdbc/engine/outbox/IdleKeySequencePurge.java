@@ -2,13 +2,13 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.PurgeScheduler;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.purge.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;

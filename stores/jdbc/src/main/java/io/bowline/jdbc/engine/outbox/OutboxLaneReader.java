@@ -3,8 +3,8 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.outbox.OutboxLaneQueries.FetchedRow;
 import io.bowline.jdbc.engine.outbox.OutboxLaneQueries.PageRequest;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;

@@ -2,8 +2,8 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.engine.CauseChain;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import java.sql.SQLException;

@@ -2,13 +2,13 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlByDialect;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.dialect.SqlByDialect;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.outbox.engine.store.OutboxMessages;
@@ -175,7 +175,9 @@ public final class OutboxRowInserter {
       try {
         return KeySequenceRows.assignNextNumbers(transaction, source, keys);
       } catch (SQLException failure) {
-        boolean again = !dialect.failureEndsTransaction() && dialect.isDuplicateKey(failure);
+        boolean again =
+            !dialect.transactionControl().failureEndsTransaction()
+                && dialect.errors().isDuplicateKey(failure);
         if (!again || attempt == JdbcTransactionRunner.MAX_ATTEMPTS) {
           throw failure;
         }

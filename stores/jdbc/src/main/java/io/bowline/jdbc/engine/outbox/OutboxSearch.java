@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.jdbc.JdbcMessageSearch.Found;
 import io.bowline.jdbc.JdbcMessageSearch.Place;
-import io.bowline.jdbc.engine.sql.RequiredTable;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SearchedRow;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.search.SearchedRow;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.outbox.OutboxRow;

@@ -3,8 +3,8 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.LockWaitTimeout;
-import io.bowline.jdbc.engine.sql.RequiredTable;
+import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.message.engine.MessageInterceptorChain;
 import io.bowline.outbox.engine.store.OutboxSizeLimit;

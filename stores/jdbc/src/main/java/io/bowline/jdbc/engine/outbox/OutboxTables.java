@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.jdbc.engine.sql.RequiredTable;
-import io.bowline.jdbc.engine.sql.SchemaScript;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.sql.schema.SchemaScript;
 import io.bowline.outbox.engine.store.OutboxMessages;
 
 /** The tables of outboxes. */

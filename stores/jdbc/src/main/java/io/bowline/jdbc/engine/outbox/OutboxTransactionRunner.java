@@ -6,18 +6,20 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.OutboxWork;
-import io.bowline.jdbc.engine.sql.BorrowedConnection;
-import io.bowline.jdbc.engine.sql.ConflictBackOff;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.GuardedConnection;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.KeyCountScope;
-import io.bowline.jdbc.engine.sql.LockWaitTimeout;
-import io.bowline.jdbc.engine.sql.ManagedTransactionGuard;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
-import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.runner.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.runner.ConflictBackOff;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.runner.ManagedTransactionGuard;
+import io.bowline.jdbc.engine.sql.transaction.GuardedConnection;
+import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import io.bowline.producer.engine.warnings.DirectSendTracker;
@@ -95,7 +97,7 @@ public final class OutboxTransactionRunner {
       try {
         this.dialect = Dialects.of(connection.getMetaData());
       } catch (Throwable failure) {
-        JdbcTransactionRunner.closeAfterFailure(connection, failure);
+        JdbcCalls.closeAfterFailure(connection, failure);
         throw failure;
       }
       this.transactionCheck =
@@ -126,7 +128,7 @@ public final class OutboxTransactionRunner {
       try {
         return BorrowedConnection.beginAtCurrentIsolation(connection, dialect);
       } catch (Throwable failure) {
-        JdbcTransactionRunner.closeAfterFailure(connection, failure);
+        JdbcCalls.closeAfterFailure(connection, failure);
         throw failure;
       }
     }
@@ -140,11 +142,11 @@ public final class OutboxTransactionRunner {
       return isConflict(failure)
           || (withinRetryWindow
               && !committing
-              && findCause(failure).filter(dialect::needsNewConnection).isPresent());
+              && findCause(failure).filter(dialect.errors()::needsNewConnection).isPresent());
     }
 
     boolean isConflict(Exception failure) {
-      return findCause(failure).filter(dialect::isConflict).isPresent();
+      return findCause(failure).filter(dialect.errors()::isConflict).isPresent();
     }
 
     private Optional<SQLException> findCause(Exception failure) {
@@ -164,7 +166,7 @@ public final class OutboxTransactionRunner {
     List<T> result = new ArrayList<>(1);
     ManagedTransactionGuard.runInTransaction(
         manager,
-        Duration.ofSeconds(JdbcTransactionRunner.NETWORK_TIMEOUT_SECONDS),
+        Duration.ofSeconds(TransactionTimeouts.NETWORK_TIMEOUT_SECONDS),
         connection -> {
           Dialect dialect = Dialects.of(connection.getMetaData());
           try {
@@ -227,7 +229,7 @@ public final class OutboxTransactionRunner {
                             .findDueTime(message.id().orElseThrow())
                             .isPresent())
                     || acceptPossibleSavepointRollback(connection, dialect, outbox, message));
-    if (!dialect.failureEndsTransaction()) {
+    if (!dialect.transactionControl().failureEndsTransaction()) {
       check.beforeUnobservedAccess();
     }
     check.verifyIntact();
@@ -249,7 +251,9 @@ public final class OutboxTransactionRunner {
   private static boolean acceptPossibleSavepointRollback(
       Connection connection, Dialect dialect, String outbox, Message message) throws SQLException {
     boolean possible =
-        dialect.mayHaveUndoneBySavepoint(connection, OutboxTables.PENDING_MESSAGES.name());
+        dialect
+            .transactionControl()
+            .mayHaveUndoneBySavepoint(connection, OutboxTables.PENDING_MESSAGES.name());
     if (possible) {
       THROTTLED_LOG.warnFor(
           outbox,
@@ -266,7 +270,7 @@ public final class OutboxTransactionRunner {
   /** Adds the remedy to a failure if the transaction lost a conflict with another one. */
   public static SQLException withConflictAdvice(
       SQLException failure, Dialect dialect, Supplier<String> description) {
-    return dialect.isConflict(failure)
+    return dialect.errors().isConflict(failure)
         ? new SQLTransactionRollbackException(
             description.get()
                 + " lost against another transaction, which used the same key or message: roll"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.jdbc.engine.sql.OptionalIndex;
+import io.bowline.jdbc.engine.sql.schema.OptionalIndex;
 import org.jspecify.annotations.Nullable;
 
 /**

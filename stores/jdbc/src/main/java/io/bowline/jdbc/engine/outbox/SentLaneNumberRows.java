@@ -2,11 +2,11 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.gap.Gap;
-import io.bowline.jdbc.engine.sql.PurgeableRows;
-import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.report.SentMark.SentChain;
 import java.sql.SQLException;
 import java.util.ArrayList;

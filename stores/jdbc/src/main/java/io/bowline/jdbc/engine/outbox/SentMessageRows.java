@@ -3,12 +3,12 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.jdbc.Resent;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.PurgeableRows;
-import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Lanes;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.PreparedStatement;

@@ -2,10 +2,10 @@
 package io.bowline.jdbc.engine.reconcile;
 
 import io.bowline.jdbc.engine.outbox.OutboxTables;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import java.sql.SQLException;

@@ -3,9 +3,9 @@ package io.bowline.jdbc.engine.reconcile;
 
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.SentLaneNumberRows;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.report.SentMark.SentChain;
 import java.sql.ResultSet;
 import java.sql.SQLException;

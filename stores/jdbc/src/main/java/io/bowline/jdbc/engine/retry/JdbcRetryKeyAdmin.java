@@ -3,10 +3,10 @@ package io.bowline.jdbc.engine.retry;
 
 import static java.util.Comparator.comparing;
 
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;

@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.retry;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

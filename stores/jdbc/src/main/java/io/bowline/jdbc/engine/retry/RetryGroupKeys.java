@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.retry;
 
-import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
 import java.util.HexFormat;
 import java.util.UUID;
 

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.jdbc.JdbcMessageSearch.Found;
 import io.bowline.jdbc.JdbcMessageSearch.Place;
-import io.bowline.jdbc.engine.sql.SearchedRow;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.search.SearchedRow;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
 import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import java.sql.ResultSet;

@@ -3,9 +3,9 @@ package io.bowline.jdbc.engine.retry;
 
 import static java.util.Comparator.comparingLong;
 
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transaction.RowReader;
+import io.bowline.jdbc.engine.sql.statement.RowReader;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.retrystore.RetryQueues.Leased;
 import io.bowline.retrystore.RetryQueues.Limits;
 import io.bowline.retrystore.StoredMessage;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.retry;
 
-import io.bowline.jdbc.engine.sql.RequiredTable;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SchemaScript;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.sql.schema.SchemaScript;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;

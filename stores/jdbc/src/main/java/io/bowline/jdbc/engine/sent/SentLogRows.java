@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sent;
 
-import io.bowline.jdbc.engine.sql.PurgeableRows;
-import io.bowline.jdbc.engine.sql.PurgeableRows.ExpiredRow;
-import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows.ExpiredRow;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.report.SentMark;
 import java.sql.SQLException;
 import java.time.Instant;

@@ -2,11 +2,11 @@
 package io.bowline.jdbc.engine.sequence;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.RequiredTable;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.SqlInClause;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.sequence.SequenceKey;
 import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
@@ -139,7 +139,8 @@ public final class KeySequenceRows {
       incrementCounters(transaction, source, List.of(none));
     } catch (SQLException failure) {
       Dialect dialect = transaction.dialect();
-      if (dialect.failureEndsTransaction() || !dialect.isDuplicateKey(failure)) {
+      if (dialect.transactionControl().failureEndsTransaction()
+          || !dialect.errors().isDuplicateKey(failure)) {
         throw failure;
       }
     }

@@ -3,13 +3,12 @@ package io.bowline.jdbc.engine.tables;
 
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
-import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
-import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.SchemaScript;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
-import io.bowline.jdbc.engine.sql.TablesInOtherSchemas;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.schema.SchemaScript;
+import io.bowline.jdbc.engine.sql.schema.TablesInOtherSchemas;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -71,10 +70,13 @@ public final class MissingTableFinder {
             TablesInOtherSchemas.describeWhereTableIs(connection, dialect, table));
   }
 
-  /** Warns of hidden tables, if {@link #findScriptsByMissingTable} has reached PostgreSQL. */
+  /**
+   * Warns of hidden tables, if {@link #findScriptsByMissingTable} has reached a database that can
+   * have them.
+   */
   public void warnOfHiddenTables() {
     JdbcTransactionRunner.DatabaseInfo database = transactions.cachedDatabaseInfo();
-    if (database != null && database.dialect().equals(Dialects.POSTGRESQL)) {
+    if (database != null && database.dialect().settingsCheck().hiddenTablesQuery().isPresent()) {
       queryCatalog(
           (connection, dialect) -> {
             TablesInOtherSchemas.warnOfHiddenTables(connection, dialect);

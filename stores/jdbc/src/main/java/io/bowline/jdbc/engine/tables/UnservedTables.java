@@ -4,11 +4,11 @@ package io.bowline.jdbc.engine.tables;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
-import io.bowline.jdbc.engine.sql.DatabaseAddress;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.jdbc.engine.tables.OutboxTableLocator.TableLocation;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -127,7 +127,7 @@ public final class UnservedTables {
           ? RelayPresence.RUNNING
           : RelayPresence.NONE;
     } catch (SQLException failure) {
-      if (transaction.dialect().failureEndsTransaction()
+      if (transaction.dialect().transactionControl().failureEndsTransaction()
           || !SqlFailureClassifier.isAccessDenied(failure)) {
         throw failure;
       }

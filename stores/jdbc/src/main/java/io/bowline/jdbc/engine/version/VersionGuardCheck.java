@@ -2,10 +2,10 @@
 package io.bowline.jdbc.engine.version;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
+import io.bowline.jdbc.engine.inbox.MessageRecorder;
+import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.version.VersionGuardKeyRows.KeyOfSource;
 import io.bowline.jdbc.engine.version.VersionGuardKeyRows.KeyStateRow;
 import io.bowline.jdbc.engine.version.VersionGuardPolicy.Decision;
@@ -22,7 +22,7 @@ import java.util.Optional;
  * Checks and records the key number of one message for a version guard, and holds the last
  * transaction's verdict on whether the message is next. For one thread.
  */
-public final class VersionGuardCheck implements InboxTransactionRunner.MessageRecorder {
+public final class VersionGuardCheck implements MessageRecorder {
   private final VersionGuardKeyRows rows;
   private final VersionGuardMessageRows processedMessageRecords;
   private final VersionGuardPolicy rule;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.version;
 
-import io.bowline.jdbc.engine.sql.PurgeableRows;
-import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
-import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.message.engine.Digest;

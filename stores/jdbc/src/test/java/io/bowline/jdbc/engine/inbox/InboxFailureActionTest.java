@@ -10,8 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
-import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.time.Duration;
@@ -99,7 +98,7 @@ final class InboxFailureActionTest {
   })
   void aCommitThatWasRefusedWasNotDone(String state, DatabaseFailureKind kind) {
     SQLException failure = new SQLException("a test", state);
-    assertEquals(kind, SqlFailureClassifier.classifyCommitFailure(Dialects.POSTGRESQL, failure));
+    assertEquals(kind, Dialects.POSTGRESQL.errors().classifyCommitFailure(failure));
   }
 
   /** A deferred trigger, or a statement that a transaction manager runs at the commit. */
@@ -108,8 +107,7 @@ final class InboxFailureActionTest {
   void aStatementThatFailsInTheCommitIsTheHandlers(String state) {
     SQLException failure = new SQLException("a test", state);
     assertEquals(
-        DatabaseFailureKind.OTHER,
-        SqlFailureClassifier.classifyCommitFailure(Dialects.POSTGRESQL, failure));
+        DatabaseFailureKind.OTHER, Dialects.POSTGRESQL.errors().classifyCommitFailure(failure));
   }
 
   @Test
@@ -118,11 +116,10 @@ final class InboxFailureActionTest {
       SQLException failure = new SQLException("a test", state);
       assertEquals(
           DatabaseFailureKind.CONNECTION_BROKEN,
-          SqlFailureClassifier.classifyCommitFailure(Dialects.POSTGRESQL, failure));
+          Dialects.POSTGRESQL.errors().classifyCommitFailure(failure));
     }
     assertEquals(
         DatabaseFailureKind.CONNECTION_BROKEN,
-        SqlFailureClassifier.classifyCommitFailure(
-            Dialects.H2, new SQLRecoverableException("a test")));
+        Dialects.H2.errors().classifyCommitFailure(new SQLRecoverableException("a test")));
   }
 }

@@ -7,7 +7,7 @@ import io.bowline.jdbc.JdbcKeySequences;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.SteppedSource;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;
+import io.bowline.jdbc.engine.sql.driver.JdbcUrlRedactor;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.testkit.Seed;

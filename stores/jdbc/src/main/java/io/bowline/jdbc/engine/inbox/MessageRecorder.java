@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.message.Received;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/** Records messages in the transaction of their effects. */
+public interface MessageRecorder {
+  /**
+   * Records that these messages take effect.
+   *
+   * @return the messages that take effect now, in their order
+   */
+  List<Received> recordAndReturnNewMessages(Transaction transaction, List<Received> messages)
+      throws SQLException;
+
+  /**
+   * Returns a check that finds the record of these messages again, which shows that the transaction
+   * was not rolled back. The check is run only in doubt. Empty if there is no record: a rollback is
+   * then detected by other means, such as a savepoint.
+   *
+   * @param messages the new messages that were recorded: at least one
+   */
+  default Optional<NoRollbackEvidence> recordExistenceCheck(
+      Transaction transaction, List<Received> messages) {
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
+import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
+import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.runner.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.message.Received;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** One attempt in a transaction that Bowline begins and ends itself. For one thread. */
+final class OwnTransactionAttempt {
+  private final InboxContext inbox;
+  private final ProcessingTask task;
+
+  OwnTransactionAttempt(InboxContext inbox, ProcessingTask task) {
+    this.inbox = inbox;
+    this.task = task;
+  }
+
+  /** Runs the attempt, and returns null unless it has failed. */
+  @Nullable AttemptFailure run() {
+    Connection connection;
+    try {
+      connection = inbox.transactions().openConnection();
+    } catch (SQLException | RuntimeException failure) {
+      return new AttemptFailure(
+          TransactionPhase.CONNECT,
+          DatabaseFailureKind.CONNECTION_BROKEN,
+          failure,
+          inbox.transactions().cachedDatabaseInfo());
+    }
+    BorrowedConnection borrowed;
+    try {
+      borrowed = inbox.transactions().beginOn(connection, inbox.timeouts());
+    } catch (SQLException | RuntimeException failure) {
+      return AttemptFailure.classify(
+          TransactionPhase.BEFORE_HANDLER, failure, inbox.transactions().cachedDatabaseInfo());
+    }
+    DatabaseInfo databaseInfo = Objects.requireNonNull(inbox.transactions().cachedDatabaseInfo());
+    try {
+      AttemptFailure failure =
+          recordHandleAndCommit(connection, borrowed.transaction(), databaseInfo);
+      if (failure != null) {
+        inbox.transactions().rollBackAfterFailure(borrowed, failure.thrown());
+      }
+      return failure;
+    } catch (Throwable unexpected) {
+      inbox.transactions().rollBackAfterFailure(borrowed, unexpected);
+      throw unexpected;
+    } finally {
+      borrowed.restoreAndClose();
+    }
+  }
+
+  private @Nullable AttemptFailure recordHandleAndCommit(
+      Connection connection, Transaction transaction, DatabaseInfo databaseInfo) {
+    List<Received> newMessages;
+    try {
+      newMessages = task.recordMessages(transaction, inbox.timeouts());
+    } catch (SQLException | RuntimeException failure) {
+      return AttemptFailure.classify(TransactionPhase.BEFORE_HANDLER, failure, databaseInfo);
+    }
+    int skipped = task.messages().size() - newMessages.size();
+    if (newMessages.isEmpty()) {
+      HandlerCallContext.recordHandlerSkipped();
+      return commit(connection, databaseInfo, skipped);
+    }
+    HandlerInvocation call =
+        new HandlerInvocation(
+            inbox,
+            connection,
+            databaseInfo,
+            newMessages,
+            task,
+            NoRollbackEvidence.NONE,
+            /* hasTransactionManager= */ false);
+    AttemptFailure failure = call.callHandler();
+    failure = failure == null ? call.verifyTransaction() : failure;
+    failure = failure == null ? commit(connection, databaseInfo, skipped) : failure;
+    return failure == null ? null : call.withObservations(failure);
+  }
+
+  private @Nullable AttemptFailure commit(
+      Connection connection, DatabaseInfo databaseInfo, int skippedDuplicates) {
+    try {
+      connection.commit();
+    } catch (SQLException failure) {
+      DatabaseFailureKind kind = databaseInfo.dialect().errors().classifyCommitFailure(failure);
+      return new AttemptFailure(TransactionPhase.COMMIT, kind, failure, databaseInfo);
+    }
+    inbox.duplicateCount().add(skippedDuplicates);
+    return null;
+  }
+}

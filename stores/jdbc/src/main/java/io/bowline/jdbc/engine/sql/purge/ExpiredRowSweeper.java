@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql.purge;
+
+import io.bowline.jdbc.engine.sql.purge.PurgeScheduler.StepResult;
+import io.bowline.jdbc.engine.sql.purge.PurgeableRows.ExpiredRow;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+
+/**
+ * Deletes the expired rows of an index in pages, the oldest first. Thread-safe.
+ *
+ * <p>If the rows have owners, it deletes only those of its own, since others may keep theirs for
+ * longer. It remembers how far it has come, so it reads neither those rows again, nor the index
+ * entries of deleted ones. Instances share the work: each claims its page, and takes the next one
+ * if another instance has claimed it.
+ */
+public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
+  /** The most rows of a page, unless the store has another limit: 1,000. */
+  public static final int DEFAULT_PAGE_SIZE = 1_000;
+
+  /**
+   * The most pages that a step tries to lock for deletion, and so the most instances that delete at
+   * once.
+   */
+  private static final int MAX_PAGE_LOCK_ATTEMPTS = 4;
+
+  /** The position that precedes the time of every row. */
+  private static final long BEFORE_ALL_ROWS_MILLIS = -1;
+
+  /**
+   * The sweep starts over daily, since a restore of the database can put rows behind its position.
+   */
+  private static final long FULL_RESCAN_INTERVAL_NANOS = Duration.ofDays(1).toNanos();
+
+  private final JdbcTransactionRunner transactions;
+  private final PurgeableRows rows;
+  private final Duration retention;
+  private final int pageSize;
+  private final Set<String> rowOwnersToPurge = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean hasNewOwner = new AtomicBoolean();
+
+  /** Up to this time no row is left to delete. Only {@link #runStep} uses it. */
+  private long sweptUpToMillis = BEFORE_ALL_ROWS_MILLIS;
+
+  private long lastFullRescanNanos = System.nanoTime();
+
+  /**
+   * Consecutive expired rows of the index.
+   *
+   * @param rowsToDelete the rows that are to be deleted
+   * @param otherOwnersRowCount how many rows of other owners the page has
+   * @param lastRowTimeMillis the time of the last row
+   * @param hasMore whether further expired rows may follow
+   * @param endsAmongEqualTimes whether some following rows may have the time {@code
+   *     lastRowTimeMillis} too
+   */
+  private record ExpiredPage(
+      List<ExpiredRow> rowsToDelete,
+      int otherOwnersRowCount,
+      long lastRowTimeMillis,
+      boolean hasMore,
+      boolean endsAmongEqualTimes) {
+    /**
+     * The position after this page. Rows with the page's last time are read again as long as some
+     * of them were deleted.
+     */
+    long nextPositionMillis(int deletedCount) {
+      return endsAmongEqualTimes && deletedCount > 0 ? lastRowTimeMillis - 1 : lastRowTimeMillis;
+    }
+  }
+
+  private record SweepProgress(long positionMillis, StepResult step) {}
+
+  /**
+   * @param retention the age at which a row expires, by the database's clock
+   * @param pageSize the most rows of a page
+   */
+  public ExpiredRowSweeper(
+      JdbcTransactionRunner transactions, PurgeableRows rows, Duration retention, int pageSize) {
+    this.transactions = transactions;
+    this.rows = rows;
+    this.retention = retention;
+    this.pageSize = pageSize;
+  }
+
+  /**
+   * Makes this sweeper also delete the expired rows of this {@linkplain PurgeableRows#ownerKeyOf
+   * owner}, such as a topic or a group.
+   */
+  public void includeRowsOfOwner(String owner) {
+    if (!rowOwnersToPurge.contains(owner) && rowOwnersToPurge.add(owner)) {
+      hasNewOwner.set(true);
+    }
+  }
+
+  /**
+   * Whether this sweeper deletes nothing, because each row belongs to an owner, such as a topic or
+   * a group, and no owner was included yet.
+   */
+  public boolean hasNoOwnerToPurge() {
+    return rows.hasOwnerColumns() && rowOwnersToPurge.isEmpty();
+  }
+
+  private boolean isRowOfIncludedOwner(ExpiredRow row) {
+    return !rows.hasOwnerColumns() || rowOwnersToPurge.contains(row.owner());
+  }
+
+  @Override
+  public StepResult runStep() {
+    if (hasNoOwnerToPurge()) {
+      return StepResult.DONE;
+    }
+    if (hasNewOwner.getAndSet(false)
+        || System.nanoTime() - lastFullRescanNanos > FULL_RESCAN_INTERVAL_NANOS) {
+      sweptUpToMillis = BEFORE_ALL_ROWS_MILLIS;
+      lastFullRescanNanos = System.nanoTime();
+    }
+    SweepProgress progress = transactions.run(describeOperation(), this::deleteFirstUnlockedPage);
+    sweptUpToMillis = progress.positionMillis;
+    return progress.step;
+  }
+
+  private String describeOperation() {
+    return "Deleting expired rows of table " + rows.table();
+  }
+
+  /**
+   * Deletes the first page of expired rows that no other instance is deleting. The sweep does not
+   * advance past another instance's page, since that transaction may fail.
+   */
+  private SweepProgress deleteFirstUnlockedPage(Transaction transaction) throws SQLException {
+    long expiry = forceIndexesAndReadCutoffMillis(transaction, retention);
+    long passed = sweptUpToMillis;
+    long after = sweptUpToMillis;
+    for (int tried = 0; tried < MAX_PAGE_LOCK_ATTEMPTS; tried++) {
+      ExpiredPage page = readPage(transaction, after, expiry, this::isRowOfIncludedOwner);
+      if (page.rowsToDelete.isEmpty() || rows.tryLockRow(transaction, page.rowsToDelete.get(0))) {
+        SweepProgress done = deletePage(transaction, page, expiry);
+        return tried == 0 ? done : new SweepProgress(passed, done.step);
+      }
+      passed =
+          tried == 0
+              ? Math.max(sweptUpToMillis, page.rowsToDelete.get(0).timeMillis() - 1)
+              : passed;
+      after = page.lastRowTimeMillis;
+    }
+    return new SweepProgress(passed, new StepResult(0, false, Duration.ofMillis(expiry - passed)));
+  }
+
+  /**
+   * Deletes all of this sweep's rows that have reached this age, on the caller's thread, and
+   * returns their number.
+   */
+  public long deleteOlderThan(Duration age) {
+    return deleteMatching(age, this::isRowOfIncludedOwner);
+  }
+
+  /** Like {@link #deleteOlderThan(Duration)}, for the rows of every owner. */
+  public long deleteForAllOwners(Duration age) {
+    return deleteMatching(age, row -> true);
+  }
+
+  private long deleteMatching(Duration age, Predicate<ExpiredRow> rowFilter) {
+    long deleted = 0;
+    SweepProgress progress = new SweepProgress(BEFORE_ALL_ROWS_MILLIS, StepResult.DONE);
+    do {
+      long after = progress.positionMillis;
+      progress =
+          transactions.run(
+              describeOperation(),
+              transaction -> {
+                long expiry = forceIndexesAndReadCutoffMillis(transaction, age);
+                return deletePage(
+                    transaction, readPage(transaction, after, expiry, rowFilter), expiry);
+              });
+      deleted += progress.step.deletedRows();
+    } while (progress.step.hasMore());
+    return deleted;
+  }
+
+  /** Returns the time up to which rows have expired. */
+  private static long forceIndexesAndReadCutoffMillis(Transaction transaction, Duration age)
+      throws SQLException {
+    transaction.forceIndexes();
+    return Math.max(BEFORE_ALL_ROWS_MILLIS, transaction.queryNowMillis() - age.toMillis());
+  }
+
+  /**
+   * Reads a page of expired rows. If possible, it does not split rows with the same time, so that
+   * all instances see the same pages.
+   */
+  private ExpiredPage readPage(
+      Transaction transaction, long afterMillis, long cutoffMillis, Predicate<ExpiredRow> rowFilter)
+      throws SQLException {
+    List<ExpiredRow> read = rows.readOldest(transaction, afterMillis, cutoffMillis, pageSize);
+    if (read.isEmpty()) {
+      return new ExpiredPage(read, 0, afterMillis, false, false);
+    }
+    long last = read.get(read.size() - 1).timeMillis();
+    boolean more = read.size() == pageSize;
+    boolean split = more && read.get(0).timeMillis() == last;
+    List<ExpiredRow> page =
+        more && !split ? read.stream().filter(row -> row.timeMillis() < last).toList() : read;
+    long end = page.get(page.size() - 1).timeMillis();
+    List<ExpiredRow> own = page.stream().filter(rowFilter).toList();
+    return new ExpiredPage(own, page.size() - own.size(), end, more, split);
+  }
+
+  private SweepProgress deletePage(Transaction transaction, ExpiredPage page, long cutoffMillis)
+      throws SQLException {
+    int deleted = rows.deleteIfExpired(transaction, page.rowsToDelete, cutoffMillis);
+    Duration lag = Duration.ofMillis(page.hasMore ? cutoffMillis - page.lastRowTimeMillis : 0);
+    return new SweepProgress(
+        page.nextPositionMillis(deleted),
+        new StepResult(deleted, page.otherOwnersRowCount, page.hasMore, lag));
+  }
+}
