@@ -76,6 +76,16 @@ final class ConnectionPoolWarningTest {
     public void book(String order) {}
   }
 
+  static class TwoMethods {
+    @BowlineListener(topic = Shop.TOPIC, group = "beans")
+    @Transactional
+    public void book(String order) {}
+
+    @BowlineListener(topic = "refunds", group = "beans")
+    @Transactional
+    public void refund(String order) {}
+  }
+
   static class ByPattern {
     @BowlineListener(topicPattern = "eu[.].*", group = "beans")
     @Transactional
@@ -189,6 +199,14 @@ final class ConnectionPoolWarningTest {
     String concurrency = "bowline.listeners.beans.concurrency";
     assertStaysQuiet(shop(false, Billing.class).property(concurrency, "9"));
     assertWarnsOnce(shop(false, Billing.class).property(concurrency, "10"), "can hold 10");
+  }
+
+  @Test
+  void aSettingThatSeveralListenersShareIsNamedOnce() {
+    assertWarnsOnce(
+        shop(false, TwoMethods.class).property("bowline.topics[1].name", "refunds"),
+        "can hold 32 connections",
+        "[bowline.listeners.beans.concurrency=16]");
   }
 
   @Test

@@ -173,7 +173,7 @@ public final class ConnectionPoolCheck {
               + " or lower these settings until the listeners need about half of it: {}",
           connections,
           pool.size(),
-          ofPool.stream().map(PoolUser::describeSetting).toList());
+          ofPool.stream().map(PoolUser::describeSetting).distinct().toList());
     }
   }
 }
