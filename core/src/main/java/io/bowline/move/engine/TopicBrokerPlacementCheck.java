@@ -59,7 +59,7 @@ final class TopicBrokerPlacementCheck {
    */
   private volatile boolean acceptsBrokerChange;
 
-  private TopicBrokerPlacementCheck(
+  TopicBrokerPlacementCheck(
       Connected broker,
       PlacementStore store,
       GroupOrOutbox owner,

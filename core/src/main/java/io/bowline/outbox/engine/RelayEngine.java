@@ -160,7 +160,7 @@ public final class RelayEngine implements AutoCloseable {
         machine.pool(
             MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, closedPool) -> late.run());
     this.brokerChangeHold =
-        new RelayBrokerChangeHold(
+        RelayBrokerChangeHold.of(
             settings.producer().broker(), PlacementStore.of(store), store.name(), outboxLabel);
 
     this.relayStore = new RelayStoreAdapter(outboxLabel, store);

@@ -87,7 +87,7 @@ public final class SteppedRelay implements AutoCloseable {
     Retry retry = Retry.forever();
     producer = builder.openForRelay(retry, numbered);
     hold =
-        new RelayBrokerChangeHold(
+        RelayBrokerChangeHold.of(
             connected, Optional.of(outbox.placements), outbox.name(), outbox.name());
     SentLaneNumberRecorder numbers = new SentLaneNumberRecorder(store, nanos::get);
     OutboxRowSender sender = new OutboxRowSender(outbox, builder, producer, numbers);
