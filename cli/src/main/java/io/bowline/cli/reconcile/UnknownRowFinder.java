@@ -153,7 +153,7 @@ final class UnknownRowFinder {
 
   /**
    * The receiver's time up to which inbox rows may belong to purged messages: 0 if nothing was
-   * purged, and the greatest value if that cannot be told.
+   * purged, and the greatest value if that cannot be determined.
    */
   private long findEndOfPurgedRows() {
     if (!mayHavePurged()) {

@@ -175,7 +175,7 @@ final class BlockedLaneDetector {
 
   /**
    * Stops following the keys that have caught up. It is called after each poll, because the checks
-   * are too far apart to tell a backlog from regular bursts.
+   * are too far apart to distinguish a backlog from regular bursts.
    */
   void forgetRestingKeys(long nowNanos) {
     if (lanesWithFilledBatches.isEmpty()) {
