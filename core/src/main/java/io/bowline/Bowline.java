@@ -266,7 +266,7 @@ public final class Bowline implements AutoCloseable {
               }));
     }
     BatchingAdmin.runTasksWith(admin(), topicUses, tasks);
-    topics.forEach(broker.retentions()::read);
+    topics.forEach(broker.retentions()::recordAudit);
     return new AuditReport(displayAddress(), List.copyOf(topics));
   }
 
@@ -294,7 +294,7 @@ public final class Bowline implements AutoCloseable {
             ? auditEach(topicUses, TopicAuditor::auditDespiteFailures)
             : audit(topicUses);
     if (mode == AuditMode.ENFORCE) {
-      report.topics().forEach(broker.retentions()::enforce);
+      report.topics().forEach(broker.retentions()::recordEnforcedAudit);
     }
     TopicAuditor.logAndEnforce(mode, report);
     return report;

@@ -23,7 +23,7 @@ public final class Retentions {
   public Retentions() {}
 
   /** Records the retention of an audited topic; the latest audit that could read it counts. */
-  public void read(TopicAudit audit) {
+  public void recordAudit(TopicAudit audit) {
     audit.retention().value().ifPresent(kept -> retentionByTopic.put(audit.topic(), kept));
   }
 
@@ -31,7 +31,7 @@ public final class Retentions {
    * How long a topic keeps messages; empty if no audit has read it, or if it keeps them {@linkplain
    * TopicAudit#FOR_EVER for ever}, which no deduplication can match.
    */
-  public Optional<Duration> of(String topic) {
+  public Optional<Duration> findRetention(String topic) {
     return Optional.ofNullable(retentionByTopic.get(topic))
         .filter(kept -> kept.compareTo(TopicAudit.FOR_EVER) < 0);
   }
@@ -39,12 +39,32 @@ public final class Retentions {
   /**
    * Records that an audit was enforced, so that a consumer must cover the retention that it read.
    */
-  public void enforce(TopicAudit audit) {
+  public void recordEnforcedAudit(TopicAudit audit) {
     audit.retention().value().ifPresent(kept -> enforcedByTopic.put(audit.topic(), kept));
   }
 
-  /** Whether an enforced audit has read the retention that {@link #of} returns. */
+  /** Whether an enforced audit has read the retention that {@link #findRetention} returns. */
   public boolean isEnforced(String topic) {
-    return of(topic).filter(kept -> kept.equals(enforcedByTopic.get(topic))).isPresent();
+    return findRetention(topic).filter(kept -> kept.equals(enforcedByTopic.get(topic))).isPresent();
+  }
+
+  /**
+   * Records the retention of an audited topic.
+   *
+   * @deprecated use {@link #recordAudit}
+   */
+  @Deprecated
+  public void read(TopicAudit audit) {
+    recordAudit(audit);
+  }
+
+  /**
+   * How long a topic keeps messages.
+   *
+   * @deprecated use {@link #findRetention}
+   */
+  @Deprecated
+  public Optional<Duration> of(String topic) {
+    return findRetention(topic);
   }
 }

@@ -112,7 +112,7 @@ class ConsumerWindowTest {
   @Test
   void aRetentionThatAnAuditReadRefusesOnlyIfThatWasEnforced() {
     Connected broker = fixture.broker.connected();
-    broker.retentions().read(kept(Duration.ofDays(8)));
+    broker.retentions().recordAudit(kept(Duration.ofDays(8)));
     ConsumerBuilder builder = new ConsumerBuilder(broker, "orders", "billing");
     builder.redeliveredFor(Duration.ofDays(6));
     try (LoggedLines logged = new LoggedLines("io.bowline.warnings.long-retention")) {
@@ -120,12 +120,12 @@ class ConsumerWindowTest {
       String remedy = "bowline.inbox.remembers=9d and bowline.listener.redelivered-for=8d";
       assertEquals(1, logged.with(remedy).size(), () -> logged.with("").toString());
     }
-    broker.retentions().enforce(kept(Duration.ofDays(8)));
+    broker.retentions().recordEnforcedAudit(kept(Duration.ofDays(8)));
     IllegalStateException refused =
         assertThrows(IllegalStateException.class, () -> builder.start(new One()));
     String said = String.valueOf(refused.getMessage());
     assertTrue(said.contains("8 d from the broker (the topic's retention, as audited)"), said);
-    broker.retentions().read(kept(TopicAudit.FOR_EVER));
+    broker.retentions().recordAudit(kept(TopicAudit.FOR_EVER));
     builder.start(new One()).close();
   }
 

@@ -262,7 +262,7 @@ public final class HandlerCompatibilityCheck {
             .invocation()
             .redeliveryWindow()
             .extendedToRetention(
-                broker.retentions().of(settings.topic()).filter(any -> countsAudit));
+                broker.retentions().findRetention(settings.topic()).filter(any -> countsAudit));
     return new RedeliveryWindowCheck(
             settings.disposition().retry(),
             settings.invocation().stuckAfter(),
