@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,26 +25,55 @@ import org.jspecify.annotations.Nullable;
 public final class RabbitAudit {
   private final RabbitTopicLookup topics;
   private final RabbitSettings settings;
-  private final RabbitTlsContexts tls;
-  private final boolean sharesDocuments;
-  private final @Nullable RabbitAudit sourceOfLists;
-  private @Nullable ManagementApi sharedApi;
+
+  /** Gives a new client for each call, or the one client of a batch. */
+  private final Supplier<Fact<ManagementApi>> managementApi;
+
+  /**
+   * The client of a batch. It is created on first use, so that a batch which never asks the API is
+   * not failed by an invalid address.
+   */
+  private static final class BatchApi implements Supplier<Fact<ManagementApi>> {
+    private final Supplier<Fact<ManagementApi>> factory;
+    private @Nullable Fact<ManagementApi> api;
+
+    BatchApi(Supplier<Fact<ManagementApi>> factory) {
+      this.factory = factory;
+    }
+
+    @Override
+    public synchronized Fact<ManagementApi> get() {
+      if (api == null) {
+        api = factory.get();
+      }
+      return api;
+    }
+  }
 
   public RabbitAudit(RabbitTopicLookup topics, RabbitSettings settings) {
-    this(topics, settings, RabbitTlsContexts.forManagement(settings), false, null);
+    this(topics, settings, newApiForEachCall(settings));
   }
 
   private RabbitAudit(
       RabbitTopicLookup topics,
       RabbitSettings settings,
-      RabbitTlsContexts tls,
-      boolean sharesDocuments,
-      @Nullable RabbitAudit sourceOfLists) {
-    this.sourceOfLists = sourceOfLists;
+      Supplier<Fact<ManagementApi>> managementApi) {
     this.topics = topics;
     this.settings = settings;
-    this.tls = tls;
-    this.sharesDocuments = sharesDocuments;
+    this.managementApi = managementApi;
+  }
+
+  private static Supplier<Fact<ManagementApi>> newApiForEachCall(RabbitSettings settings) {
+    RabbitTlsContexts tls = RabbitTlsContexts.forManagement(settings);
+    Optional<String> address = settings.managementAddress();
+    if (address.isEmpty()) {
+      return () ->
+          Fact.unknown(
+              "AMQP does not report it",
+              "add the management API to the address: ?management=http://host:15672");
+    }
+    return () ->
+        Fact.of(new ManagementApi(new ManagementClient(address.get(), settings, tls), settings));
   }
 
   /**
@@ -51,7 +81,7 @@ public final class RabbitAudit {
    * virtual host and the facts of the cluster once.
    */
   public RabbitAudit withSharedDocuments() {
-    return new RabbitAudit(topics, settings, tls, true, null);
+    return new RabbitAudit(topics, settings, new BatchApi(managementApi));
   }
 
   /**
@@ -59,12 +89,15 @@ public final class RabbitAudit {
    * copies share the lists and the facts of the cluster. Any thread may call this method.
    */
   public RabbitAudit forAnotherThread() {
-    return new RabbitAudit(topics, settings, tls, true, this);
+    return new RabbitAudit(
+        topics,
+        settings,
+        new BatchApi(() -> managementApi.get().then(api -> Fact.of(api.forAnotherThread()))));
   }
 
   /** Audits an existing topic for a service with these groups, if any. */
   public TopicAudit auditTopic(String topic, TopicLayout layout, List<String> groups) {
-    Fact<ManagementApi> api = openManagementApi();
+    Fact<ManagementApi> api = managementApi.get();
     api.value().ifPresent(ManagementApi::forgetExchanges);
     RabbitRoutingChecks routing = new RabbitRoutingChecks(topic, layout, routerOf(api));
     Fact<AuditedQueues> byRole =
@@ -97,7 +130,7 @@ public final class RabbitAudit {
 
   /** Returns a finding of this check unless a topic routes to the queues of a group. */
   public Optional<Finding> findRoutingProblem(Finding.Check check, String topic, String group) {
-    Fact<ManagementApi> api = openManagementApi();
+    Fact<ManagementApi> api = managementApi.get();
     if (api.value().isEmpty()) {
       return Optional.of(
           Finding.Check.warning(check.name(), check.where()).unverifiable(api.why(), api.remedy()));
@@ -115,57 +148,33 @@ public final class RabbitAudit {
 
   /** The queues to which a topic routes. */
   public Fact<List<RabbitQueueInfo>> queues(String topic) {
-    return openManagementApi().then(one -> one.queues(topic));
+    return managementApi.get().then(one -> one.queues(topic));
   }
 
   /** The names of the queues to which a topic routes. */
   public Fact<List<String>> queueNames(String topic) {
-    return openManagementApi().then(one -> one.queueNames(topic));
+    return managementApi.get().then(one -> one.queueNames(topic));
   }
 
   /** Whether each of these queues, which AMQP counts as empty, is seen to have a leader. */
   public Fact<Boolean> haveLeaders(List<String> emptyQueues) {
-    return openManagementApi().then(one -> one.haveLeaders(emptyQueues));
+    return managementApi.get().then(one -> one.haveLeaders(emptyQueues));
   }
 
   /** The existing topics. */
   public Fact<List<String>> topics() {
-    return openManagementApi().then(ManagementApi::topics);
+    return managementApi.get().then(ManagementApi::topics);
   }
 
   /** Where a queue sends its dead letters. Messages wait for the answer, so this never throws. */
   public Fact<Optional<DeadLetterRoute>> deadLetterRoute(String queue) {
     try {
-      return openManagementApi().then(one -> one.deadLetterRoute(queue));
+      return managementApi.get().then(one -> one.deadLetterRoute(queue));
     } catch (RuntimeException failure) {
       // The exception's message is left out, since it may quote the address and a secret in it.
       return Fact.unknown(
           "asking the management API ended with " + failure.getClass().getSimpleName(),
           ManagementApi.CHECK_ADDRESS_ADVICE);
     }
-  }
-
-  private Fact<ManagementApi> openManagementApi() {
-    Optional<String> address = settings.managementAddress();
-    if (address.isEmpty()) {
-      return Fact.unknown(
-          "AMQP does not report it",
-          "add the management API to the address: ?management=http://host:15672");
-    }
-    return Fact.of(sharesDocuments ? openSharedApi(address.get()) : newApi(address.get()));
-  }
-
-  private synchronized ManagementApi openSharedApi(String address) {
-    if (sharedApi == null) {
-      sharedApi =
-          sourceOfLists == null
-              ? newApi(address)
-              : sourceOfLists.openSharedApi(address).forAnotherThread();
-    }
-    return sharedApi;
-  }
-
-  private ManagementApi newApi(String address) {
-    return new ManagementApi(new ManagementClient(address, settings, tls), settings);
   }
 }
