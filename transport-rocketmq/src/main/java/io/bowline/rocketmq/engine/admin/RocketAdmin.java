@@ -55,6 +55,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
@@ -324,13 +325,15 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   @Override
   public void runTasks(List<Audited> topicUses, List<TopicTask> tasks) {
     BrokerDescriptions shared = new BrokerDescriptions(admin);
-    // Changes wait for each other's locks, so at a broker that hangs they would time out in turn.
-    int alone = !tasks.isEmpty() && !tasks.get(0).changedTopics().isEmpty() ? 1 : 0;
-    for (List<TopicTask> part :
-        List.of(tasks.subList(0, alone), tasks.subList(alone, tasks.size()))) {
-      ConcurrentTopicTasks.run(
-          part, MAX_CONCURRENT_TOPICS, () -> new RocketAdminBatch(this, admin, shared));
+    Supplier<BrokerAdmin> newBatch = () -> new RocketAdminBatch(this, admin, shared);
+    List<TopicTask> remaining = tasks;
+    if (!tasks.isEmpty() && !tasks.get(0).changedTopics().isEmpty()) {
+      // The first change runs alone, so that a broker that hangs costs one timeout. Changes wait
+      // for each other's locks, so concurrent ones would time out one after the other.
+      ConcurrentTopicTasks.run(tasks.subList(0, 1), 1, newBatch);
+      remaining = tasks.subList(1, tasks.size());
     }
+    ConcurrentTopicTasks.run(remaining, MAX_CONCURRENT_TOPICS, newBatch);
   }
 
   @Override
