@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.access;
 
-import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
-
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.retrystore.RetryStore;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.function.Function;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -30,17 +27,7 @@ public final class StoreConnectionOptions implements CloseableStoreOptions {
       })
   private String address = "";
 
-  @Option(
-      names = "--store-user",
-      paramLabel = "USER",
-      description = "The user of the database, if it is not in the address.")
-  private @Nullable String user;
-
-  @Option(
-      names = "--store-password-file",
-      paramLabel = "FILE",
-      description = "A file with the password; or set " + Terminal.STORE_PASSWORD_VARIABLE + ".")
-  private @Nullable Path passwordFile;
+  @Mixin private final StoreLoginOptions login = new StoreLoginOptions();
 
   @Option(
       names = "--timeout",
@@ -70,13 +57,9 @@ public final class StoreConnectionOptions implements CloseableStoreOptions {
     return connector().database(featureNameForError);
   }
 
-  /** Returns a connector for a second store, which is not sent the credentials of the first. */
-  public StoreConnector connectorForOtherStore(String url, @Nullable Path otherPasswordFile) {
-    return new StoreConnector(
-        url,
-        Optional.empty(),
-        wrapIllegalArgument(() -> Password.readAndRegisterSecret(otherPasswordFile, "", terminal)),
-        timeout);
+  /** Returns a connector for the outbox's database, which by default is this store. */
+  public StoreConnector connectorForOutbox(OutboxStoreOptions outboxStore) {
+    return outboxStore.createConnector(terminal, timeout).orElseGet(this::connector);
   }
 
   /** Opens the outboxes, without using them yet. */
@@ -91,15 +74,7 @@ public final class StoreConnectionOptions implements CloseableStoreOptions {
 
   public StoreConnector connector() {
     if (connector == null) {
-      connector =
-          new StoreConnector(
-              address,
-              Optional.ofNullable(user),
-              wrapIllegalArgument(
-                  () ->
-                      Password.readAndRegisterSecret(
-                          passwordFile, Terminal.STORE_PASSWORD_VARIABLE, terminal)),
-              timeout);
+      connector = login.createConnector(address, terminal, timeout);
     }
     return connector;
   }

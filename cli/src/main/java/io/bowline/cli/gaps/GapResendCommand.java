@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.gaps;
 
+import io.bowline.cli.access.OutboxStoreOptions;
 import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.console.Store;
 import io.bowline.cli.repair.GapEvidence;
@@ -22,7 +23,6 @@ import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.Resent;
 import io.bowline.producer.Outcome;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -35,6 +35,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -77,17 +78,7 @@ public final class GapResendCommand extends GapCommand {
       description = "The source of its key numbers; gaps of other sources are refused.")
   private @Nullable String keySequenceSource;
 
-  @Option(
-      names = "--outbox-store",
-      paramLabel = "ADDRESS",
-      description = "Its database, if that is not STORE; with the user in the address.")
-  private @Nullable String outboxAddress;
-
-  @Option(
-      names = "--outbox-password-file",
-      paramLabel = "FILE",
-      description = "A file with the password for --outbox-store.")
-  private @Nullable Path outboxPasswordFile;
+  @Mixin private final OutboxStoreOptions outboxStore = new OutboxStoreOptions();
 
   @Option(
       names = "--since",
@@ -111,19 +102,13 @@ public final class GapResendCommand extends GapCommand {
 
   @Override
   public Integer call() {
-    if (outboxAddress == null && outboxPasswordFile != null) {
-      throw new WrongUsage("--outbox-password-file needs --outbox-store");
-    }
     Stream.of(since, until)
         .filter(Objects::nonNull)
         .forEach(time -> WrongUsage.wrapIllegalArgument(time::requireZone));
     if (until != null && (since == null || !since.instant().isBefore(until.instant()))) {
       throw new WrongUsage("--until needs an earlier --since");
     }
-    StoreConnector sender =
-        outboxAddress == null
-            ? store.connector()
-            : store.connectorForOtherStore(outboxAddress, outboxPasswordFile);
+    StoreConnector sender = store.connectorForOutbox(outboxStore);
     sender.database("kept sent messages");
     Outboxes outboxes = sender.outboxes();
     OutboxRepair repair =
@@ -181,7 +166,7 @@ public final class GapResendCommand extends GapCommand {
   private Outcome failure(String detail) {
     return new Outcome(
         false,
-        outboxAddress == null && detail.endsWith(GapStoreAdmin.UNKEPT_MESSAGES_ADVICE)
+        !outboxStore.isGiven() && detail.endsWith(GapStoreAdmin.UNKEPT_MESSAGES_ADVICE)
             ? detail.replace(
                 GapStoreAdmin.UNKEPT_MESSAGES_ADVICE,
                 "If the sender's outbox is in another database, give --outbox-store. Otherwise: "
@@ -208,7 +193,7 @@ public final class GapResendCommand extends GapCommand {
           }
         };
     search.accept(outboxes, "");
-    if (outboxAddress != null
+    if (outboxStore.isGiven()
         && store.connector().kind() == Store.Kind.SQL
         && GapEvidence.strongest(evidenceByOptions).isEmpty()) {
       search.accept(store.connector().outboxes(), " without --outbox-store");

@@ -2,7 +2,8 @@
 package io.bowline.cli.reconcile;
 
 import io.bowline.Bowline;
-import io.bowline.cli.access.StorePairOptions;
+import io.bowline.cli.access.OutboxStoreOptions;
+import io.bowline.cli.access.StoreLoginOptions;
 import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.repair.OutboxRepair;
@@ -48,7 +49,8 @@ import picocli.CommandLine.Spec;
 public final class ReconcileCommand extends Subcommand.BrokerCommand {
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Mixin private final StorePairOptions stores = new StorePairOptions();
+  @Mixin private final StoreLoginOptions storeLogin = new StoreLoginOptions();
+  @Mixin private final OutboxStoreOptions outboxStore = new OutboxStoreOptions();
 
   @Parameters(
       index = "1",
@@ -106,9 +108,12 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     requireConsistentOptions();
     Duration timeout = brokerOptions.timeout();
     DataSource receiver =
-        SetupCheck.requireSqlDatabase(stores.receiver(storeAddress, terminal, timeout));
+        SetupCheck.requireSqlDatabase(storeLogin.createConnector(storeAddress, terminal, timeout));
     DataSource sender =
-        stores.otherSender(terminal, timeout).map(SetupCheck::requireSqlDatabase).orElse(receiver);
+        outboxStore
+            .createConnector(terminal, timeout)
+            .map(SetupCheck::requireSqlDatabase)
+            .orElse(receiver);
     // These run without a pool, which would hide why a database cannot be reached.
     ReconcileRequest request = newRequest(findOutbox(sender));
     SetupCheck.requireGapStore(receiver, topic, group);
