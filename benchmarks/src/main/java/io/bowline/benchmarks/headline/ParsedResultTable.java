@@ -9,7 +9,6 @@ import java.util.stream.Stream;
 record ParsedResultTable(String title, List<String> lines) {
   static final int RATE_COLUMN = 0;
   static final int RATIO_COLUMN = 1;
-  static final int CPU_COLUMN = 2;
 
   /**
    * Finds the first table whose title has the given prefix. The result has no lines if there is no
@@ -35,11 +34,6 @@ record ParsedResultTable(String title, List<String> lines) {
             () ->
                 new IllegalStateException(
                     "Table '" + title + "' of the results has no line " + rowLabel));
-  }
-
-  /** Returns the number with which a cell begins. */
-  double number(String rowLabel, int column) {
-    return Double.parseDouble(cell(rowLabel, column).replaceAll(",| .*", ""));
   }
 
   /** The ratio as printed. A division of the rounded rates could give another one. */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.headline;
 
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
@@ -12,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,26 +64,30 @@ final class BenchmarkResultsUpdaterTest {
   }
 
   @Test
-  void theReadmeRepeatsRenewedFigures() throws Exception {
+  void theReadmeHasOnlyTheWorstRowAgainstKafkasBareClient() throws Exception {
     String printed =
         """
-        ### A trickle
-        | Bowline, 1 instance | 701.2 | 702.0 | 703.0 | 704.0 | 705 | 706 |
-        | Bowline, 3 instances | 801.0 | 802.0 | 803.0 | 804.0 | 805 | 806 |
+        ### nothing to do
+        | 1,024 | Bowline | 701 | 0.02 (0.01 to 0.03) | 1 |
         """;
 
     new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> printed)
-        .measureAndUpdateResults(List.of("trickle"));
+        .measureAndUpdateResults(List.of("consume-kafka"));
 
-    String readme = Files.readString(copy.resolve("README.md"));
-    assertTrue(readme.contains("701 ms with one instance, and 801 ms with three"));
+    assertLinesMatch(
+        List.of(".*from Kafka, empty handler . 701 . Kafka's bare client [\\d.]+ . 0.02 . 9.8.7 ."),
+        readSpeedLines().filter(line -> line.contains("bare client")).toList());
+    assertEquals(
+        1,
+        readSpeedLines().filter(line -> line.contains("9.8.7")).count(),
+        "the other rows keep the versions that they were measured with");
     assertTrue(
         Files.readString(copy.resolve(FILES.get(1)))
-            .contains("<!-- measured: trickle -->\nBowline 9.8.7: `benchmarks/run outbox"));
+            .contains("<!-- measured: consume-kafka -->\nBowline 9.8.7: `benchmarks/run consume"));
   }
 
   @Test
-  void theReadmeHasSevenRowsAndNamesTheOtherOutboxes() throws Exception {
+  void theReadmeHasFourRowsAndNamesTheOtherOutboxesWithTheirVersions() throws Exception {
     String printed =
         """
         ### An order through a Spring Boot service, PostgreSQL 2 ms away
@@ -106,20 +113,26 @@ final class BenchmarkResultsUpdaterTest {
     new BenchmarkResultsUpdater(copy, "9.8.7", arguments -> printed)
         .measureAndUpdateResults(List.of("spring", "spring-mariadb"));
 
-    String readme = Files.readString(copy.resolve("README.md"));
-    String speed = readme.substring(readme.indexOf("## Speed"), readme.indexOf("<!-- end -->"));
-    assertEquals(7, speed.lines().filter(line -> line.matches(".*[|] \\d[.]\\d\\d [|].*")).count());
+    String speed = readSpeedLines().collect(joining("\n"));
+    assertEquals(4, speed.lines().filter(line -> line.matches(".*[|] \\d[.]\\d\\d [|].*")).count());
     for (String expected :
         List.of(
-            "defaults | 200 | hand-written code | 0.20 |",
-            "MariaDB with the starter's defaults | 800 | hand-written code | 0.80 |",
-            "configuration) | 300 | hand-written code | 0.30 |",
-            "appends) | 400 | hand-written code | 0.40 |",
-            "plain Java | 700 | hand-written code | 0.70 |",
-            "gruelbox reached 0.50 of the hand-written rate, and Spring Modulith 0.60",
-            "1.22 ms of processor time, against 0.11 ms")) {
+            "PostgreSQL with the starter's defaults | 200 | hand-written code | 0.20 | 9.8.7 |",
+            "MariaDB with the starter's defaults | 800 | hand-written code | 0.80 | 9.8.7 |",
+            "plain Java | 700 | hand-written code | 0.70 | 9.8.7 |")) {
       assertTrue(speed.contains(expected), speed);
     }
+    assertTrue(
+        speed.matches("(?s).*gruelbox [\\d.]+ reached 0.50 .* Modulith [\\d.]+ reached 0.60.*"),
+        speed);
+  }
+
+  /** The generated part of the README. */
+  private Stream<String> readSpeedLines() throws IOException {
+    return Files.readAllLines(copy.resolve("README.md")).stream()
+        .dropWhile(line -> !line.equals("<!-- measured: summary -->"))
+        .skip(1)
+        .takeWhile(line -> !line.equals("<!-- end -->"));
   }
 
   @Test
