@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Received;
 import io.bowline.spring.Billing;
 import io.bowline.spring.BowlineListener;
+import io.bowline.spring.ConnectionLog;
 import io.bowline.testkit.Patience;
 import jakarta.validation.Valid;
 import jakarta.validation.constraints.Positive;
@@ -370,6 +371,21 @@ final class ListenerParametersTest {
           String reasons = billing.deadLetters().toString();
           assertTrue(reasons.contains("].beans violates Positive]"), reasons);
         });
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {WithValidArrayInMessage.class, WithValidSet.class})
+  void validOnElementsWithoutAValidatorIsLoggedAndTheListenerWorks(Class<?> listener) {
+    Billing billing = new Billing(listener);
+    try (ConnectionLog log = new ConnectionLog()) {
+      billing.run(
+          context -> assertEquals(List.of(1), billing.handle(Billing.order("[{\"beans\":-1}]"))));
+      List<String> warnings = log.warnings();
+      assertEquals(
+          1,
+          warnings.stream().filter(one -> one.contains("spring-boot-starter-validation")).count(),
+          warnings::toString);
+    }
   }
 
   static class Final extends WithAsyncFuture {

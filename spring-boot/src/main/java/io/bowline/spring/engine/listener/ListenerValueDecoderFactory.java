@@ -25,6 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
@@ -43,6 +46,8 @@ public record ListenerValueDecoderFactory(
     ObjectProvider<Validator> validators,
     boolean ported,
     EventClassRegistry events) {
+  private static final Logger log = LoggerFactory.getLogger(ListenerValueDecoderFactory.class);
+
   /** The headers of a message, as a listener gets them. */
   Map<String, String> headers(Received message) {
     return ported ? JsonStringUnquoter.unquoteHeaders(message.headers()) : message.headers();
@@ -61,7 +66,13 @@ public record ListenerValueDecoderFactory(
     for (Annotation annotation : annotations) {
       Object[] groups = ValidationAnnotationUtils.determineValidationHints(annotation);
       if (groups != null) {
-        Validator validator = requireValidator(method, ResolvableType.forType(type));
+        ResolvableType valueType = ResolvableType.forType(type);
+        Validator validator = findValidator(valueType);
+        if (validator == null) {
+          reportMissingValidator(
+              method, valueType, parameter.hasParameterAnnotation(annotation.annotationType()));
+          return decoder;
+        }
         return message -> requireValid(message, decoder.apply(message), validator, groups);
       }
     }
@@ -170,19 +181,35 @@ public record ListenerValueDecoderFactory(
     return classes;
   }
 
-  private Validator requireValidator(ListenerMethod method, ResolvableType valueType) {
+  private @Nullable Validator findValidator(ResolvableType valueType) {
     Validator validator = validators.getIfUnique();
-    Class<?> type = valueType.toClass();
-    ResolvableType element =
-        valueType.isArray() ? valueType.getComponentType() : valueType.asCollection().getGeneric();
-    if (validator == null
-        || !(validator.supports(type)
-            || (element.resolve() != null && validator.supports(element.toClass())))) {
-      throw method.declarationError(
-          "it has @Valid or @Validated, and there is no single or primary bean of Spring's type Validator for %s: add spring-boot-starter-validation"
-              .formatted(type.getName()));
+    ResolvableType element = elementTypeOf(valueType);
+    return validator != null
+            && (validator.supports(valueType.toClass())
+                || (element.resolve() != null && validator.supports(element.toClass())))
+        ? validator
+        : null;
+  }
+
+  private static ResolvableType elementTypeOf(ResolvableType valueType) {
+    return valueType.isArray()
+        ? valueType.getComponentType()
+        : valueType.asCollection().getGeneric();
+  }
+
+  /**
+   * Refuses the listener, unless only the elements of its value are annotated. Such a listener has
+   * worked without a validator up to 1.9.0.
+   */
+  private static void reportMissingValidator(
+      ListenerMethod method, ResolvableType valueType, boolean isParameterAnnotated) {
+    String problem =
+        "it has @Valid or @Validated, and there is no single or primary bean of Spring's type Validator for %s: add spring-boot-starter-validation"
+            .formatted(valueType.toClass().getName());
+    if (isParameterAnnotated || elementTypeOf(valueType).resolve() == null) {
+      throw method.declarationError(problem);
     }
-    return validator;
+    log.warn("{} gets its values unchecked, since {}", method, problem);
   }
 
   private static Object requireValid(
