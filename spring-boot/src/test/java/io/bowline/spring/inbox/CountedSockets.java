@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.inbox;
 
+import java.io.FilterInputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.SocketFactory;
 
-/** Sockets for PostgreSQL's driver that count the round trips of each thread. */
+/**
+ * Sockets for the drivers of PostgreSQL and MariaDB that count the round trips of each thread. A
+ * round trip is a read that follows a write, since a driver may flush each statement of a batch.
+ */
 public final class CountedSockets extends SocketFactory {
-  /** The end of a JDBC address that uses them. */
+  /** The end of a JDBC address of PostgreSQL that uses them. */
   public static final String IN_ADDRESS =
       "&sslmode=disable&socketFactory=" + CountedSockets.class.getName();
 
@@ -23,26 +28,36 @@ public final class CountedSockets extends SocketFactory {
     return ROUND_TRIPS.get().get();
   }
 
+  private static final class CountingSocket extends Socket {
+    private volatile boolean hasAsked;
+
+    @Override
+    public OutputStream getOutputStream() throws IOException {
+      return new FilterOutputStream(super.getOutputStream()) {
+        @Override
+        public void write(byte[] bytes, int from, int length) throws IOException {
+          hasAsked = true;
+          out.write(bytes, from, length);
+        }
+      };
+    }
+
+    @Override
+    public InputStream getInputStream() throws IOException {
+      return new FilterInputStream(super.getInputStream()) {
+        @Override
+        public int read(byte[] bytes, int from, int length) throws IOException {
+          ROUND_TRIPS.get().addAndGet(hasAsked ? 1 : 0);
+          hasAsked = false;
+          return in.read(bytes, from, length);
+        }
+      };
+    }
+  }
+
   @Override
   public Socket createSocket() {
-    return new Socket() {
-      @Override
-      public OutputStream getOutputStream() throws IOException {
-        return new FilterOutputStream(super.getOutputStream()) {
-          @Override
-          public void write(byte[] bytes, int from, int length) throws IOException {
-            out.write(bytes, from, length);
-          }
-
-          /** The driver flushes when it begins to wait for an answer. */
-          @Override
-          public void flush() throws IOException {
-            ROUND_TRIPS.get().incrementAndGet();
-            out.flush();
-          }
-        };
-      }
-    };
+    return new CountingSocket();
   }
 
   @Override

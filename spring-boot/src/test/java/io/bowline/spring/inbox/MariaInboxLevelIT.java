@@ -55,7 +55,7 @@ final class MariaInboxLevelIT {
                 .address()
                 .replace("mariadb", driver)
                 .replace("=disable", batchesStatements ? "=disable" : "=DISABLED")
-            + (batchesStatements ? "&socketFactory=" + AnswerCountingSockets.class.getName() : ""));
+            + (batchesStatements ? "&socketFactory=" + CountedSockets.class.getName() : ""));
     pool.setMaximumPoolSize(1);
     pool.setConnectionInitSql("set wait_timeout = 777");
     JdbcSchema.of(pool).create();
@@ -129,9 +129,9 @@ final class MariaInboxLevelIT {
       // The pool tests a connection that has rested, which a busy machine can cause at any time.
       int fewest = Integer.MAX_VALUE;
       for (int i = 0; i < 10; i++) {
-        int before = AnswerCountingSockets.roundTrips();
+        int before = CountedSockets.roundTrips();
         inbox.handler(handler).handle(message("m" + i));
-        fewest = Math.min(fewest, AnswerCountingSockets.roundTrips() - before);
+        fewest = Math.min(fewest, CountedSockets.roundTrips() - before);
       }
       assertEquals(8, fewest);
     }
