@@ -21,6 +21,8 @@ public final class HandlerCallContext {
 
     void recordHandlerSkipped();
 
+    void recordHandlerReturned();
+
     void recordDatabaseFailure(String description);
 
     void recordPossibleLockWait();

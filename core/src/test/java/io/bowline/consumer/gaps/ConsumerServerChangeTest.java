@@ -119,6 +119,34 @@ class ConsumerServerChangeTest {
   }
 
   @Test
+  void aMemberThatHandlesSomeMessagesWithoutItsInboxRepeatsNothing() throws InterruptedException {
+    Handler inbox = new FakeDatabase().inbox(this::handle);
+    consumer =
+        fixture.builder.start(
+            message -> {
+              if (message.text().equals("1")) {
+                inbox.handle(message);
+              }
+            });
+    ScriptedSubscription member = fixture.broker.nextSubscription();
+
+    failOverBetweenTwoMessages(member);
+
+    assertEquals(List.of("1", "2"), member.accepted());
+    assertEquals(List.of("1"), askedOfInbox);
+  }
+
+  @Test
+  void aFilterInFrontOfAWrappedInboxKeepsTheProtection() throws InterruptedException {
+    fixture.builder.filter(message -> !message.text().equals("2"));
+    ScriptedSubscription member = startWithWrappedInbox();
+
+    failOverBetweenTwoMessages(member);
+
+    assertEquals(List.of("1"), member.accepted());
+  }
+
+  @Test
   void aFailoverBeforeTheFirstSaveIsNoticedToo() throws InterruptedException {
     ScriptedSubscription member = startWithInbox();
     ConsumerFixture.turns(member, 2);

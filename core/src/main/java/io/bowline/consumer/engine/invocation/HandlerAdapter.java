@@ -104,9 +104,12 @@ public final class HandlerAdapter {
       Function<HandlerInvocation, HandlerCallContext.CallingConsumer> checks) {
     Invoker checked =
         call -> {
-          HandlerCallContext.set(checks.apply(call));
+          HandlerCallContext.CallingConsumer consumer = checks.apply(call);
+          HandlerCallContext.set(consumer);
           try {
-            return invoker.invokeHandler(call);
+            CompletionStage<?> completion = invoker.invokeHandler(call);
+            consumer.recordHandlerReturned();
+            return completion;
           } finally {
             HandlerCallContext.set(null);
           }

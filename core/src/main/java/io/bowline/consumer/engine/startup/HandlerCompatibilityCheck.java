@@ -67,7 +67,8 @@ public final class HandlerCompatibilityCheck {
   private final AtomicBoolean hasWarnedOfSeparateTransaction = new AtomicBoolean();
   private Consumer<RequiredStore> databaseListener = store -> {};
   private boolean closed;
-  private volatile boolean hasInbox;
+  private volatile boolean hasCalledInbox;
+  private volatile boolean hasBypassedInbox;
   private volatile boolean hasVersionGuard;
   private volatile @Nullable String versionGuardWarning;
 
@@ -87,7 +88,6 @@ public final class HandlerCompatibilityCheck {
     if (refusal.isPresent()) {
       throw new IllegalStateException(describeConsumer() + " is not started: " + refusal.get());
     }
-    hasInbox = handler.isInbox();
     if (handler.database() != null) {
       handler.database().store().checkAtStart();
       registerWith(handler, handler.database());
@@ -112,16 +112,19 @@ public final class HandlerCompatibilityCheck {
         database.consumers().registerConsumer(settings.topic(), settings.group()));
     stores.addAll(List.of(database.store(), database.purge()));
     if (handler.isInbox()) {
-      hasInbox = true;
+      hasCalledInbox = true;
     }
     if (handler.isVersionGuard() && !hasVersionGuard) {
       recordVersionGuard();
     }
   }
 
-  /** Whether the handler is an inbox, or has called one. */
+  /**
+   * Whether the handler is an inbox, or has called one for each message so far, so that a
+   * redelivery repeats no effect.
+   */
   public boolean hasInbox() {
-    return hasInbox;
+    return settings.invocation().handlerStores().isInbox() || (hasCalledInbox && !hasBypassedInbox);
   }
 
   /** Reports the database of each inbox or version guard, as soon as it is known. */
@@ -324,6 +327,13 @@ public final class HandlerCompatibilityCheck {
       @Override
       public void recordHandlerSkipped() {
         call.handlerSkipped = true;
+      }
+
+      @Override
+      public void recordHandlerReturned() {
+        if (handlerDatabase == null && !call.handlerSkipped && !hasBypassedInbox) {
+          hasBypassedInbox = true;
+        }
       }
 
       @Override
