@@ -5,7 +5,6 @@ import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
-import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.transaction.GuardedConnection;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
@@ -166,7 +165,7 @@ final class HandlerInvocation {
    */
   private boolean isConnectionBroken() {
     try {
-      return !connection.isValid(TransactionTimeouts.STATEMENT_TIMEOUT_SECONDS);
+      return !databaseInfo.dialect().transactionControl().isValidInTransaction(connection);
     } catch (SQLException | RuntimeException refused) {
       return false; // a manager may refuse all calls in a transaction that it will roll back
     }

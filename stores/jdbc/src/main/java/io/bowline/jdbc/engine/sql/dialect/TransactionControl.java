@@ -211,6 +211,11 @@ public abstract class TransactionControl {
     return true;
   }
 
+  /** Whether a connection answers. Its open transaction can still be rolled back afterwards. */
+  public boolean isValidInTransaction(Connection connection) throws SQLException {
+    return connection.isValid(TransactionTimeouts.STATEMENT_TIMEOUT_SECONDS);
+  }
+
   /** Whether a batch may continue after a failure, and report only that first one. */
   public boolean hidesFailuresInBatch() {
     return false;
