@@ -48,17 +48,22 @@ final class ReconcileCostIT {
     }
   }
 
+  /** Uses no table of sequences and no {@code md5}, since MySQL has neither. */
   private static void fill(CountingSession session) throws SQLException {
-    String rows = " from seq_1_to_" + ROWS;
+    String rows =
+        (" from (with recursive d (n) as (select 0 union all select n + 1 from d where n < 199)"
+                + " select 1 + a.n + 200 * b.n as seq from d a, d b) s where seq <= ")
+            + ROWS;
     session.run(
-        "insert into bowline_outbox_sent select seq, 'shop', 0, unhex(md5(seq % 500)), seq,"
-            + " 'orders', 'anna', seq, '', seq, seq"
+        "insert into bowline_outbox_sent select seq, 'shop', 0, unhex(left(sha2(seq % 500, 256),"
+            + " 32)), seq, 'orders', 'anna', seq, '', seq, seq"
             + rows);
     session.run(
-        "insert into bowline_outbox_number select unhex(md5(seq % 16)), seq, 'shop', seq, seq"
+        "insert into bowline_outbox_number select unhex(left(sha2(seq % 16, 256), 32)), seq,"
+            + " 'shop', seq, seq"
             + rows);
     session.run(
-        "insert into bowline_inbox select unhex(md5(seq)), x'%s', 'orders', 'billing', seq, seq%s"
+        "insert into bowline_inbox select unhex(left(sha2(seq, 256), 32)), x'%s', 'orders', 'billing', seq, seq%s"
             .formatted(HexFormat.of().formatHex(RowKey.of("billing", 2)), rows));
     session.analyze();
   }
