@@ -4,14 +4,12 @@ package io.bowline.rabbitmq;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Predicate;
@@ -24,8 +22,6 @@ public final class RabbitManagement {
 
   private static final Pattern ANY_NAME = Pattern.compile("\"name\":\"([^\"]*)\"");
 
-  private final HttpClient client =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final String base;
 
   public RabbitManagement(String base) {
@@ -167,25 +163,34 @@ public final class RabbitManagement {
     call("PUT", "/api/user-limits/" + user + "/max-channels", "{\"value\":" + most + "}");
   }
 
+  /**
+   * Uses a connection for one request. The broker closes one that is idle for five seconds, and a
+   * change that is sent at that moment would fail.
+   */
   private String call(String method, String path, String body) {
     String guest = Base64.getEncoder().encodeToString("guest:guest".getBytes(UTF_8));
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(base + path))
-            .header("authorization", "Basic " + guest)
-            .header("content-type", "application/json")
-            .method(method, BodyPublishers.ofString(body))
-            .build();
     try {
-      HttpResponse<String> response = client.send(request, BodyHandlers.ofString());
-      if (response.statusCode() >= 300) {
-        throw new IllegalStateException(method + " " + path + " answered " + response);
+      HttpURLConnection http = (HttpURLConnection) URI.create(base + path).toURL().openConnection();
+      http.setRequestMethod(method);
+      http.setRequestProperty("Connection", "close");
+      http.setRequestProperty("Authorization", "Basic " + guest);
+      http.setRequestProperty("Accept", "*/*");
+      http.setRequestProperty("Content-Type", "application/json");
+      if (!body.isEmpty()) {
+        http.setDoOutput(true);
+        try (OutputStream request = http.getOutputStream()) {
+          request.write(body.getBytes(UTF_8));
+        }
       }
-      return response.body();
+      if (http.getResponseCode() >= 300) {
+        throw new IllegalStateException(
+            method + " " + path + " answered " + http.getResponseCode());
+      }
+      try (InputStream response = http.getInputStream()) {
+        return new String(response.readAllBytes(), UTF_8);
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted at " + path, e);
     }
   }
 

@@ -35,9 +35,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 class LocalRabbitIT {
 
-  private static final HttpClient HTTP =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-
   enum Choice {
     NEWEST,
     OLDEST;
@@ -182,6 +179,8 @@ class LocalRabbitIT {
             .header("Content-Type", "application/json")
             .timeout(Patience.limit())
             .build();
-    return HTTP.send(request, BodyHandlers.ofString());
+    // A shared client could reuse a connection just as the broker closes it for being idle.
+    HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    return client.send(request, BodyHandlers.ofString());
   }
 }
