@@ -143,6 +143,7 @@
     <!-- The line with long-term support, which Spring Boot 4 sets. -->
     <jackson.version>3.1.10</jackson.version>
     <jackson2.version>2.23.1</jackson2.version>
+    <nanojson.version>1.10</nanojson.version>
     <picocli.version>4.7.7</picocli.version>
     <mustache.version>0.9.14</mustache.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -303,6 +304,11 @@
         <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.grack</groupId>
+        <artifactId>nanojson</artifactId>
+        <version>${nanojson.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -4,6 +4,7 @@
 @SuppressWarnings("requires-automatic")
 module io.bowline.rabbitmq {
   requires transitive io.bowline.core;
+  requires com.grack.nanojson;
   requires com.rabbitmq.client;
   requires java.net.http;
   requires org.slf4j;

@@ -61,7 +61,7 @@ final class ModulesTest {
   private static final Pattern LIBRARIES =
       Pattern.compile(
           "(slf4j-api|jspecify|micrometer-(core|commons|observation)|jackson-annotations|h2"
-              + "|amqp-client|lettuce-core|redis-authx-core|reactor-core|reactive-streams"
+              + "|amqp-client|nanojson|lettuce-core|redis-authx-core|reactor-core|reactive-streams"
               + "|netty-(common|buffer|handler|transport|transport-native-unix-common)"
               + "|netty-(codec-base|codec-dns|resolver|resolver-dns))-\\d.*"
               + "|jackson-(core|databind)-3.*");

@@ -284,7 +284,7 @@ final class ManagementApi {
       if (refused.status != HEALTH_CHECK_FAILED_STATUS) {
         throw refused;
       }
-      return new ParsedJsonValue(JsonReader.read(refused.body))
+      return ParsedJsonValue.parse(refused.body)
           .get("alarms")
           .elements()
           .map(alarm -> alarm.get("node").text())

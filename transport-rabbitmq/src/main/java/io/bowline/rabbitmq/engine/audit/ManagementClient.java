@@ -156,7 +156,7 @@ final class ManagementClient {
     if (answer.statusCode() != OK) {
       throw new Refused(answer.statusCode(), answer.body());
     }
-    return new ParsedJsonValue(JsonReader.read(answer.body()));
+    return ParsedJsonValue.parse(answer.body());
   }
 
   /**

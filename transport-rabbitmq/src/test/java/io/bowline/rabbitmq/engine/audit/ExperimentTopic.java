@@ -182,7 +182,7 @@ final class ExperimentTopic implements AutoCloseable {
   }
 
   private Optional<ParsedJsonValue> describe(String queueName) {
-    return new ParsedJsonValue(JsonReader.read(management.queues()))
+    return ParsedJsonValue.parse(management.queues())
         .elements()
         .filter(one -> one.get("name").text().equals(queueName))
         .findAny();

@@ -399,7 +399,7 @@ final class RabbitAuditIT {
 
   /** A proxy or another service at that address must not look like a broker without problems. */
   @ParameterizedTest
-  @CsvSource({"<html>", "{}", "[{}]"})
+  @CsvSource({"<html>", "{}", "[{}]", "[{\"name\":\"cut"})
   void anAnswerOfAnotherServiceVerifiesNothing(String body) throws IOException {
     HttpServer other =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
