@@ -9,6 +9,7 @@ import io.bowline.cli.console.Store;
 import io.bowline.cli.find.SearchRequest.Leniency;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
+import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.MessageView;
 import io.bowline.cli.terminal.ProgressLine;
@@ -146,6 +147,8 @@ public final class FindCommand extends Subcommand.BrokerCommand {
               + " by default. N times --limit may be 16 MiB.")
   private @Nullable Integer bodyBytes;
 
+  @Mixin private final CredentialsOption credentials = new CredentialsOption();
+
   @Mixin private final EscapedArgumentOption escapes = new EscapedArgumentOption();
 
   @Option(
@@ -212,7 +215,8 @@ public final class FindCommand extends Subcommand.BrokerCommand {
       if (stores.isEmpty() && found.sightings().isEmpty()) {
         unchecked.add(new SkippedCheck("outboxes, retry stores and inboxes", "give --store"));
       }
-      new FindReport(output, request, found, unchecked, notesOn(found, stores)).print();
+      new FindReport(output, credentials, request, found, unchecked, notesOn(found, stores))
+          .print();
       return found.exitStatus();
     }
   }

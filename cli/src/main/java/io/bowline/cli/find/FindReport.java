@@ -2,6 +2,7 @@
 package io.bowline.cli.find;
 
 import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.text.BodyExcerpt;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Prints the result of {@code bowline find}, as a table or as JSON. */
 final class FindReport {
   private final CommandOutput output;
+  private final CredentialsOption credentials;
   private final String topic;
   private final ZoneId zone;
   private final SearchResult found;
@@ -34,11 +36,13 @@ final class FindReport {
 
   FindReport(
       CommandOutput output,
+      CredentialsOption credentials,
       SearchRequest request,
       SearchResult found,
       List<SkippedCheck> unchecked,
       List<String> notes) {
     this.output = output;
+    this.credentials = credentials;
     this.topic = request.topic();
     TimeRange time = request.criteria().time();
     this.zone = time.isBounded() ? time.zone() : ZoneOffset.UTC;
@@ -138,7 +142,7 @@ final class FindReport {
                     one.place().describe(),
                     excerpt == null ? body.description() : excerpt.description()));
         if (content.matchingHeader() != null) {
-          output.print("  header " + content.matchingHeader());
+          output.print("  header " + credentials.shownLine(content.matchingHeader()));
         }
         (excerpt == null ? body.shown() : excerpt.text())
             .lines()
@@ -194,7 +198,8 @@ final class FindReport {
             content.type());
     if (content.body() != null) {
       fields.putAll(content.body().toJson());
-      fields.put("header", content.matchingHeader());
+      String header = content.matchingHeader();
+      fields.put("header", header == null ? null : credentials.shownLine(header));
     }
     if (content.excerpt() != null) {
       fields.put("excerpt", content.excerpt().text());

@@ -3,6 +3,7 @@ package io.bowline.cli.letters;
 
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.MessageView;
 import io.bowline.cli.terminal.Terminal;
@@ -39,6 +40,8 @@ public final class DeadLetterShowCommand extends Subcommand {
       description = "Shows up to N bytes of the body, ${DEFAULT-VALUE} by default.")
   private int maxBodyBytes;
 
+  @Mixin private final CredentialsOption credentials = new CredentialsOption();
+
   public DeadLetterShowCommand(Terminal terminal) {
     super(terminal);
     deadLetterOptions = new DeadLetterCommandOptions(terminal, output);
@@ -61,7 +64,7 @@ public final class DeadLetterShowCommand extends Subcommand {
                   CommandOutput.escapeControls(id)));
       return ExitStatus.PROBLEMS_FOUND;
     }
-    MessageView view = new MessageView(found.get(0), maxBodyBytes);
+    MessageView view = new MessageView(found.get(0), maxBodyBytes, credentials);
     if (output.isJson()) {
       output.printMessageJson(view, true);
     } else {

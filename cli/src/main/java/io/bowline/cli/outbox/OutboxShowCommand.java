@@ -2,6 +2,7 @@
 package io.bowline.cli.outbox;
 
 import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.MessageView;
 import io.bowline.cli.terminal.Terminal;
@@ -10,6 +11,7 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -45,6 +47,8 @@ public final class OutboxShowCommand extends OutboxCommand {
       description = "Prints up to N bytes of a body, ${DEFAULT-VALUE} by default.")
   private int maxBodyBytes;
 
+  @Mixin private final CredentialsOption credentials = new CredentialsOption();
+
   public OutboxShowCommand(Terminal terminal) {
     super(terminal);
   }
@@ -57,7 +61,10 @@ public final class OutboxShowCommand extends OutboxCommand {
     long size = rows.stream().mapToLong(row -> row.message().body().length).sum();
     boolean complete = rows.size() <= limit && size < MAX_TOTAL_BODY_BYTES;
     List<MessageView> shown =
-        rows.stream().limit(limit).map(row -> new MessageView(row, maxBodyBytes)).toList();
+        rows.stream()
+            .limit(limit)
+            .map(row -> new MessageView(row, maxBodyBytes, credentials))
+            .toList();
     output.printResult(
         CommandOutput.fields(
             "outbox",

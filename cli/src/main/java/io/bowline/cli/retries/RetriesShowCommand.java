@@ -2,6 +2,7 @@
 package io.bowline.cli.retries;
 
 import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.MessageView;
@@ -62,6 +63,8 @@ public final class RetriesShowCommand extends RetriesCommand.SingleGroupCommand 
               + MessageView.DEFAULT_SHOWN_BODY_BYTES
               + " by default.")
   private @Nullable Integer maxBodyBytes;
+
+  @Mixin private final CredentialsOption credentials = new CredentialsOption();
 
   public RetriesShowCommand(Terminal terminal) {
     super(terminal);
@@ -128,7 +131,8 @@ public final class RetriesShowCommand extends RetriesCommand.SingleGroupCommand 
         message,
         maxBodyBytes == null
             ? Integer.parseInt(MessageView.DEFAULT_SHOWN_BODY_BYTES)
-            : maxBodyBytes);
+            : maxBodyBytes,
+        credentials);
   }
 
   private Optional<MessageView> editedView(StoredMessage stored) {

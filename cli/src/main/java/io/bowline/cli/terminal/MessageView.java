@@ -27,12 +27,12 @@ public final class MessageView {
 
   private final Map<String, String> locationLines = new LinkedHashMap<>();
 
-  public MessageView(Received message, int maxShownBytes) {
+  public MessageView(Received message, int maxShownBytes, CredentialsOption credentials) {
     this(
         message.id(),
         message.key().orElse(null),
         message.topic(),
-        message.headers(),
+        credentials.shownHeaders(message.headers()),
         message.body(),
         maxShownBytes);
     Received.Origin origin = message.origin();
@@ -44,12 +44,12 @@ public final class MessageView {
   }
 
   /** A message that waits in an outbox. */
-  public MessageView(OutboxRow row, int maxShownBytes) {
+  public MessageView(OutboxRow row, int maxShownBytes, CredentialsOption credentials) {
     this(
         row.message().id().orElseThrow(),
         row.message().key().orElse(null),
         row.message().topic(),
-        row.message().headers(),
+        credentials.shownHeaders(row.message().headers()),
         row.message().body(),
         maxShownBytes);
     locationFields.put("number", row.number() == 0 ? null : row.number());

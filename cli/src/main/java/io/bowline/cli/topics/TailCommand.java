@@ -5,6 +5,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
+import io.bowline.cli.terminal.CredentialsOption;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.MessageView;
 import io.bowline.cli.terminal.Terminal;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -111,6 +113,8 @@ public final class TailCommand extends Subcommand.BrokerCommand {
       defaultValue = MessageView.DEFAULT_SHOWN_BODY_BYTES,
       description = "Prints up to N bytes of a body, ${DEFAULT-VALUE} by default.")
   private int maxBodyBytes;
+
+  @Mixin private final CredentialsOption credentials = new CredentialsOption();
 
   private final AtomicLong printedCount = new AtomicLong();
   private volatile long lastMessageNanos;
@@ -239,7 +243,7 @@ public final class TailCommand extends Subcommand.BrokerCommand {
   }
 
   private void printMessage(Received message) {
-    MessageView view = new MessageView(message, maxBodyBytes);
+    MessageView view = new MessageView(message, maxBodyBytes, credentials);
     if (output.isJson()) {
       output.printMessageJson(view, false);
     } else {

@@ -48,6 +48,9 @@ final class MessageViewTest {
 
   private static MessageView view(byte[] body, int bytes) {
     Received.Origin origin = new Received.Origin("beans", 0, "1", "n");
-    return new MessageView(Received.of(origin, "user-7", Map.of("kind", "test"), body), bytes);
+    return new MessageView(
+        Received.of(origin, "user-7", Map.of("kind", "test"), body),
+        bytes,
+        new CredentialsOption());
   }
 }
