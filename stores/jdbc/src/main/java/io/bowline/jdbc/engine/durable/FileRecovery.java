@@ -28,7 +28,7 @@ final class FileRecovery {
    * leaves the producer room on the disk, and keeps an earlier copy, so that copies do not pile up.
    */
   static void keepCopy(Path file) {
-    Path copy = Path.of(file.toString().replaceFirst("\\.mv\\.db$", ".incomplete.mv.db"));
+    Path copy = copyOf(file);
     try {
       if (file.toFile().getUsableSpace() < 2 * Files.size(file)) {
         throw new IOException("The disk has too little room");
@@ -45,6 +45,11 @@ final class FileRecovery {
           copy,
           failure.toString());
     }
+  }
+
+  /** Where {@link #keepCopy} puts the copy of a file. */
+  static Path copyOf(Path file) {
+    return Path.of(file.toString().replaceFirst("\\.mv\\.db$", ".incomplete.mv.db"));
   }
 
   /** Writes bytes, given by position, into a file that H2 has not opened yet. */

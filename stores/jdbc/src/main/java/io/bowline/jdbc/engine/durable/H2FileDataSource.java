@@ -253,12 +253,16 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
 
   private Connection checkForDamageAndOpen() throws SQLException {
     List<Path> folders = FileRecovery.foldersToForce(path);
+    Path file = Path.of(path + ".mv.db");
+    PrivateFiles.tighten(file);
+    PrivateFiles.tighten(FileRecovery.copyOf(file));
     Findings findings =
         FileDamageDetector.checkBeforeOpening(
-            Path.of(path + ".mv.db"),
+            file,
             () -> connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;ACCESS_MODE_DATA=r"));
     damage = findings.problems();
     FileRecovery.write(UNORDERED_FILE_SYSTEM + path + ".mv.db", findings.recoveryWrites());
+    PrivateFiles.createIfAbsent(file);
     Connection connection = open();
     folders.forEach(FileRecovery::forceFolder);
     return connection;

@@ -244,6 +244,8 @@ public final class Transaction implements StatementRunner {
         statement.getMoreResults();
       }
       return resultReader.readFrom(statement);
+    } catch (SQLException failure) {
+      throw QuotedValues.removeFrom(failure);
     }
   }
 
@@ -255,6 +257,8 @@ public final class Transaction implements StatementRunner {
     try (PreparedStatement statement = prepare(sql, values)) {
       // Before execute() and executeBatch(), MySQL's driver asks whether the session is read-only.
       return statement.executeUpdate();
+    } catch (SQLException failure) {
+      throw QuotedValues.removeFrom(failure);
     }
   }
 
@@ -281,6 +285,8 @@ public final class Transaction implements StatementRunner {
     }
     try (PreparedStatement statement = prepare(sql)) {
       return runBatch(statement, items, values);
+    } catch (SQLException failure) {
+      throw QuotedValues.removeFrom(failure);
     }
   }
 
@@ -291,6 +297,8 @@ public final class Transaction implements StatementRunner {
     try (PreparedStatement statement = prepareReturningGeneratedKeys(sql)) {
       runBatch(statement, items, values);
       consumeRows(statement.getGeneratedKeys(), keys);
+    } catch (SQLException failure) {
+      throw QuotedValues.removeFrom(failure);
     }
   }
 
