@@ -55,7 +55,8 @@ final class ManagementClient {
   }
 
   /**
-   * Uses the login and the certificates that the broker's connections would use now.
+   * Uses the login and the certificates that the broker's connections would use now, unless the
+   * address has a login of its own.
    *
    * @throws IllegalArgumentException if the address is invalid
    */
@@ -73,8 +74,7 @@ final class ManagementClient {
                   + " IP address"
               : "Property management must be an address such as http://127.0.0.1:15672");
     }
-    Credentials user = settings.login();
-    byte[] login = (user.user() + ":" + user.password()).getBytes(UTF_8);
+    byte[] login = chooseLogin(URI.create(apiBaseUrl), settings).getBytes(UTF_8);
     requestTemplate
         .timeout(settings.connectTimeout())
         .header("authorization", "Basic " + Base64.getEncoder().encodeToString(login));
@@ -86,6 +86,14 @@ final class ManagementClient {
       client.sslContext(tls.reloadContext());
     }
     http = client.build();
+  }
+
+  private static String chooseLogin(URI api, RabbitSettings settings) {
+    if (api.getUserInfo() != null) {
+      return api.getUserInfo();
+    }
+    Credentials ofBroker = settings.login();
+    return ofBroker.user() + ":" + ofBroker.password();
   }
 
   private ManagementClient(ManagementClient original) {

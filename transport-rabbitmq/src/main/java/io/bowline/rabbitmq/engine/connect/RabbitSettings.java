@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The checked settings of an address, each with its default. Immutable. */
@@ -40,6 +41,11 @@ public final class RabbitSettings {
 
   /** The scheme of addresses with TLS. */
   public static final String TLS_SCHEME = "amqps";
+
+  /** Matches a management address without TLS that has no login of its own and is not loopback. */
+  private static final Pattern REMOTE_HTTP_WITHOUT_LOGIN =
+      Pattern.compile(
+          "(?is)http://(?![^/?#]*@|(localhost|127(\\.\\d+){3}|\\[::1])(:\\d+)?(/|$)).*");
 
   private static final int DEFAULT_PORT = 5672;
   private static final int TLS_PORT = 5671;
@@ -170,6 +176,13 @@ public final class RabbitSettings {
     boolean stores = trustStore() != null || keyStore() != null;
     if (!usesTls() && (stores || !verified || usesCertificateLogin())) {
       throw invalidSettingFailure("ssl.… and sasl.mechanism=EXTERNAL need an amqps:// address");
+    }
+    if (usesTls()
+        && managementAddress().filter(REMOTE_HTTP_WITHOUT_LOGIN.asMatchPredicate()).isPresent()) {
+      throw invalidSettingFailure(
+          "the address is amqps://, but management=http://… would send its password unencrypted."
+              + " Write management=https://HOST:15671, or give that address a login of its own, as"
+              + " in http://USER:PASSWORD@HOST:15672");
     }
     if (usesCertificateLogin()
         && config.credentials().isPresent()
