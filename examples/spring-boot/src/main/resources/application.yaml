@@ -33,13 +33,15 @@ bowline:
         exceptions: [java.net.ConnectException, java.net.NoRouteToHostException, java.net.UnknownHostException]
 management:
   server.port: 9081 # no Service or Ingress may expose this port
-  endpoints.web.exposure.include: health,prometheus,bowline,bowlinelisteners,threaddump
+  endpoints.web.exposure.include: health,prometheus
   endpoint:
     health:
-      show-details: always
+      show-details: when-authorized
+      roles: OPERATOR
       probes.enabled: true
       group:
         liveness: { include: "livenessState,bowline", show-details: never }
         readiness: { include: readinessState, show-details: never }
 --- # Turn this on only together with a login, as in Logins.java.
+management.endpoints.web.exposure.include: health,prometheus,bowline,bowlinelisteners,threaddump
 management.endpoint.bowlinelisteners.access: unrestricted

@@ -45,12 +45,21 @@ final class OnCallSampleTest {
         "/health",
         exchange -> {
           try (exchange) {
-            Health health = bowline.health();
-            exchange.sendResponseHeaders(health.status() == Health.Status.STUCK ? 503 : 200, 0);
-            String text = health.status() + " " + health.reason() + "\n";
-            exchange.getResponseBody().write(text.getBytes(UTF_8));
+            boolean isStuck = bowline.health().status() == Health.Status.STUCK;
+            exchange.sendResponseHeaders(isStuck ? 503 : 200, -1);
           }
         });
+    HttpContext reasons =
+        server.createContext(
+            "/reasons",
+            exchange -> {
+              try (exchange) {
+                Health health = bowline.health();
+                exchange.sendResponseHeaders(200, 0);
+                String text = health.status() + " " + health.reason() + "\n";
+                exchange.getResponseBody().write(text.getBytes(UTF_8));
+              }
+            });
     HttpContext pause =
         server.createContext(
             "/pause",
@@ -66,14 +75,16 @@ final class OnCallSampleTest {
                 exchange.getResponseBody().write(text.getBytes(UTF_8));
               }
             });
-    pause.setAuthenticator(
+    BasicAuthenticator operator =
         new BasicAuthenticator("operator") {
           @Override
           public boolean checkCredentials(String user, String password) {
             return user.equals("operator")
                 && MessageDigest.isEqual(operatorPassword, password.getBytes(UTF_8));
           }
-        });
+        };
+    reasons.setAuthenticator(operator);
+    pause.setAuthenticator(operator);
     server.start();
   }
 
@@ -88,8 +99,13 @@ final class OnCallSampleTest {
     assertEquals("paused: true\n", send("PUT", "/pause", "operator:on-call").body());
     Patience.until(
         "health has the reason",
-        () -> send("GET", "/health", ":").body().matches("(?s)DEGRADED.*by an operator.*"));
+        () ->
+            send("GET", "/reasons", "operator:on-call")
+                .body()
+                .matches("(?s)DEGRADED.*by an operator.*"));
     assertEquals(200, send("GET", "/health", ":").statusCode());
+    assertEquals("", send("GET", "/health", ":").body());
+    assertEquals(401, send("GET", "/reasons", ":").statusCode());
     assertTrue(consumer.isPaused());
 
     assertEquals("paused: false\n", send("DELETE", "/pause", "operator:on-call").body());

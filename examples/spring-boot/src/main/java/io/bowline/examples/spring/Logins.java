@@ -26,7 +26,7 @@ class Logins {
     var operator =
         User.withUsername("operator").password("{noop}" + password).roles("OPERATOR").build();
     var logins = new DaoAuthenticationProvider(new InMemoryUserDetailsManager(operator));
-    var open = EndpointRequest.to("health", "prometheus", "bowline");
+    var open = EndpointRequest.to("health", "prometheus");
     return http.securityMatcher(EndpointRequest.toAnyEndpoint())
         .authorizeHttpRequests(
             paths -> paths.requestMatchers(open).permitAll().anyRequest().hasRole("OPERATOR"))

@@ -57,8 +57,6 @@ final class ActuatorPathsTest {
     arguments.add("--management.server.port=" + port);
     if (ownPort) {
       arguments.add("--management.server.address=127.0.0.1");
-    } else {
-      arguments.add("--management.endpoint.health.show-details=when-authorized");
     }
     List.of(settings.split(" ")).forEach(setting -> arguments.add("--" + setting));
     try (var service =
@@ -71,13 +69,14 @@ final class ActuatorPathsTest {
 
       assertEquals(401, pause.send().statusCode());
       assertFalse(billing.isPaused());
-      for (String open : List.of("/health/liveness", "/health/readiness", "/bowline")) {
+      for (String open : List.of("/health/liveness", "/health/readiness")) {
         assertEquals(200, new Request(port, base + open).send().statusCode(), open);
       }
       assertEquals(200, pause.login("operator", "on-call").send().statusCode());
       assertTrue(billing.isPaused());
       Request health = new Request(port, base + "/health/bowline");
-      assertEquals(ownPort, health.send().body().contains("billing"), "details without a login");
+      assertFalse(health.send().body().contains("billing"), "details without a login");
+      assertEquals(401, new Request(port, base + "/bowline").send().statusCode());
       assertTrue(health.login("operator", "on-call").send().body().contains("billing"));
     }
   }

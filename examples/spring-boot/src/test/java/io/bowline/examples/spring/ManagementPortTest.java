@@ -50,7 +50,7 @@ final class ManagementPortTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/actuator/health", "/actuator/health/bowline", "/actuator/bowline"})
-  void onlyTheManagementPortSaysWhyTheServiceIsDegraded(String path) {
+  void onlyTheOperatorReadsWhyTheServiceIsDegraded(String path) {
     listeners.pause("billing", REASON);
     awaitReason(path);
 
@@ -60,6 +60,13 @@ final class ManagementPortTest {
       HttpResponse<String> answer = stranger.send();
       assertEquals(4, answer.statusCode() / 100);
       assertFalse(answer.body().contains(REASON), answer.body());
+    }
+    for (Request stranger :
+        List.of(
+            new Request(managementPort, path),
+            new Request(managementPort, path).login("user", "demo"))) {
+      String answer = stranger.send().body();
+      assertFalse(answer.contains(REASON), answer);
     }
   }
 
@@ -124,7 +131,7 @@ final class ManagementPortTest {
   }
 
   private void awaitReason(String path) {
-    Request request = new Request(managementPort, path);
+    Request request = new Request(managementPort, path).login("operator", "on-call");
     Patience.until(
         path + " shows the reason",
         () -> request.send().body().matches("(?s).*DEGRADED.*" + REASON + ".*"),

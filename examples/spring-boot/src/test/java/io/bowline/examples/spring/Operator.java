@@ -27,7 +27,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Somebody on call, who has a shell and refuses every step that the runbook does not name. */
 final class Operator {
-  static final String READ_HEALTH = "curl -sS localhost:9081/actuator/health/bowline";
+  static final String READ_HEALTH = "curl -sS -u operator localhost:9081/actuator/health/bowline";
 
   private static final Logger log = LoggerFactory.getLogger(Operator.class);
   private static final String TRIAGE = "Find the cause";

@@ -137,7 +137,10 @@ final class Replica implements AutoCloseable {
   }
 
   private String health() {
-    return new Request(managementPort(), "/actuator/health/bowline").send().body();
+    return new Request(managementPort(), "/actuator/health/bowline")
+        .login("operator", OPERATOR_PASSWORD)
+        .send()
+        .body();
   }
 
   /** Sends SIGTERM, and waits for the end. */
