@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
+
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Absent;
 import io.bowline.gap.ChainState.Extent;
@@ -16,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 
 /** Puts into stores what members and relays would. */
-@SuppressWarnings("deprecation") // read is the shortest way to list a lane
 public final class Stores {
   private static final Duration LEASE = Duration.ofMinutes(1);
 
@@ -70,7 +71,7 @@ public final class Stores {
 
   public static void parkAll(OutboxStore outbox, String reason) {
     for (LaneLease lease : outbox.take("relay-1", outbox.lanes(), LEASE)) {
-      for (OutboxRow row : outbox.read(lease, 10, 1_000)) {
+      for (OutboxRow row : readLane(outbox, lease, 10, 1_000)) {
         if (!outbox.park(lease, row, reason)) {
           throw new IllegalStateException("Lease lost: " + lease);
         }

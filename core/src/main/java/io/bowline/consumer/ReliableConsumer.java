@@ -45,13 +45,8 @@ public interface ReliableConsumer extends AutoCloseable {
   /** Whether this consumer is paused. */
   boolean isPaused();
 
-  /**
-   * The current {@linkplain ConsumerBuilder#concurrency concurrency}; 0 in another implementation
-   * that does not report it.
-   */
-  default int concurrency() {
-    return 0;
-  }
+  /** The current {@linkplain ConsumerBuilder#concurrency concurrency}. */
+  int concurrency();
 
   /**
    * Changes the most calls of the handler that run at the same time in this member, until it is
@@ -61,20 +56,14 @@ public interface ReliableConsumer extends AutoCloseable {
    * @throws IllegalArgumentException if it is less than 1
    * @throws IllegalStateException if it exceeds the limit that the topics of a Spring listener
    *     share
-   * @throws UnsupportedOperationException in another implementation that cannot change it
    */
-  default void setConcurrency(int handlers) {
-    throw new UnsupportedOperationException(
-        getClass().getName() + " cannot change its concurrency");
-  }
+  void setConcurrency(int handlers);
 
   /**
    * The current {@linkplain ConsumerBuilder#rateLimit rate limit} in calls per second; empty if
    * there is none.
    */
-  default OptionalDouble rateLimit() {
-    return OptionalDouble.empty();
-  }
+  OptionalDouble rateLimit();
 
   /**
    * Sets or changes the most calls of the handler per second in this member, until it is closed.
@@ -83,20 +72,11 @@ public interface ReliableConsumer extends AutoCloseable {
    * @throws IllegalArgumentException unless it is above 0 and at most a million
    * @throws IllegalStateException if it belongs to a Spring listener whose messages share
    *     transactions
-   * @throws UnsupportedOperationException in another implementation that cannot change it
    */
-  default void setRateLimit(double perSecond) {
-    throw new UnsupportedOperationException(getClass().getName() + " cannot change its rate limit");
-  }
+  void setRateLimit(double perSecond);
 
-  /**
-   * Removes the rate limit, also one that the builder has set; without one it does nothing.
-   *
-   * @throws UnsupportedOperationException in another implementation that cannot change it
-   */
-  default void removeRateLimit() {
-    throw new UnsupportedOperationException(getClass().getName() + " cannot change its rate limit");
-  }
+  /** Removes the rate limit, also one that the builder has set; without one it does nothing. */
+  void removeRateLimit();
 
   /**
    * The current status with its reasons. It is STUCK where a restart may help: a call of the
@@ -126,9 +106,7 @@ public interface ReliableConsumer extends AutoCloseable {
    *
    * @return empty unless the backlog is high by the policy of {@link ConsumerBuilder#onBacklog}
    */
-  default Optional<BacklogAdvice> backlogAdvice() {
-    return Optional.empty();
-  }
+  Optional<BacklogAdvice> backlogAdvice();
 
   /**
    * The gaps that are open in the lanes of this member: reported gaps first, then suspected ones,

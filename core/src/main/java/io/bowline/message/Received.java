@@ -224,8 +224,8 @@ public final class Received {
 
   /**
    * The id that versions up to 1.4.0 give this message, if that is not its {@link #id}. They take a
-   * stamp for another spelling of the topic as mismatched. Stores record both ids, so that each
-   * version recognises what the other has processed.
+   * stamp for another spelling of the topic as mismatched. Stores look it up, to recognise what
+   * those versions have processed.
    *
    * @hidden for Bowline's stores
    */

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The result of {@link SeekableOutboxStore#readFrom}. Only the authors of a store need it.
+ * The result of {@link OutboxStore#readFrom}. Only the authors of a store need it.
  *
  * @param rows the rows of each lane that has any. A lane's list is empty if the bytes did not
  *     suffice for it, or if rows of parked keys hid its other rows; the relay then reads it again

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The request for the rows of one lane, in {@link SeekableOutboxStore#readFrom}. Only the authors
- * of a store need it.
+ * The request for the rows of one lane, in {@link OutboxStore#readFrom}. Only the authors of a
+ * store need it.
  *
  * @param read the lane, the rows to leave out, and the most rows to return
  * @param from the lowest id to return; 0 for the start of the lane

@@ -140,8 +140,7 @@ public interface BrokerAdmin {
   /**
    * Gives a topic more lanes while it is in use, and keeps the order of each key. It takes 2 min on
    * Kafka, in which producers move to the new lanes without being stopped. After a failure or an
-   * interrupt, call it again. Run one growth of a topic at a time, and upgrade all consumers and
-   * relays of the topic first: released versions ignore the protocol.
+   * interrupt, call it again. Run one growth of a topic at a time.
    *
    * <p>Messages that are stored already stay in their lanes, and a new lane waits until the group
    * has finished those of its keys: this does not drain a backlog.

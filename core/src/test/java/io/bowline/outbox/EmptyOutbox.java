@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox;
 
+import io.bowline.message.Message;
+import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /** An outbox in which nothing ever waits. */
-@SuppressWarnings("deprecation") // stores with the superseded methods must keep working
 public class EmptyOutbox implements OutboxStore {
 
   @Override
@@ -40,13 +43,36 @@ public class EmptyOutbox implements OutboxStore {
   }
 
   @Override
-  public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    return List.of();
+  public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+    return new LanePages(Map.of(), Map.of());
   }
 
   @Override
-  public boolean finish(LaneLease lease, List<Long> ids) {
-    return true;
+  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+    return Set.of();
+  }
+
+  /** Answers a read of the only lane, which has these rows. */
+  protected static LanePages pageOf(List<OutboxRow> rows, List<LaneSeek> lanes) {
+    LaneSeek seek = lanes.get(0);
+    List<OutboxRow> page =
+        rows.stream()
+            .filter(row -> row.id() >= seek.from() && !seek.read().knows(row))
+            .filter(row -> !seek.except().contains(keyOf(row.message())))
+            .limit(seek.read().most())
+            .toList();
+    Map<LaneLease, List<OutboxRow>> found = page.isEmpty() ? Map.of() : Map.of(seek.lease(), page);
+    List<Long> known = seek.knownBefore();
+    long sum =
+        rows.stream()
+            .mapToLong(OutboxRow::id)
+            .filter(id -> id <= seek.from() && !known.contains(id))
+            .sum();
+    return new LanePages(found, seek.needsSum(found) ? Map.of(seek.lease(), sum) : Map.of());
+  }
+
+  private static SequenceKey keyOf(Message message) {
+    return new SequenceKey(message.topic(), message.key().orElseThrow());
   }
 
   @Override

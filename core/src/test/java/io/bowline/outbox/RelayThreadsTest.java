@@ -9,6 +9,8 @@ import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -20,7 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A relay uses few threads, and none of them makes one destination wait for another. */
 final class RelayThreadsTest {
   /** Has one lane, which is leased to the relay under test. */
-  @SuppressWarnings("deprecation") // the superseded methods are the shortest to implement
   private static final class LeasedOutbox extends EmptyOutbox {
     final List<OutboxRow> rows = new CopyOnWriteArrayList<>();
     private final AtomicLong ids = new AtomicLong();
@@ -45,14 +46,14 @@ final class RelayThreadsTest {
     }
 
     @Override
-    public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-      return rows.stream().limit(most).toList();
+    public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+      return pageOf(rows, lanes);
     }
 
     @Override
-    public boolean finish(LaneLease lease, List<Long> sent) {
-      rows.removeIf(row -> sent.contains(row.id()));
-      return true;
+    public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+      confirmed.values().forEach(sent -> rows.removeIf(row -> sent.containsKey(row.id())));
+      return Set.of();
     }
   }
 

@@ -37,7 +37,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** What RabbitMQ does to those who consume, beyond what every broker does. */
-@SuppressWarnings("deprecation") // tests release
 final class RabbitReceivingIT {
   private final RabbitEnvironment env = new RabbitEnvironment();
 
@@ -74,23 +73,17 @@ final class RabbitReceivingIT {
     Subscription subscription = mine.subscribe(new SubscriptionSpec(env.topic(), "g", 10), diary);
     env.confirmed(env.message(1, "held"));
     Delivery held = RabbitEnvironment.next(subscription);
-    assertTrue(subscription.release(held, Duration.ZERO));
-    Delivery second = RabbitEnvironment.next(subscription);
-    assertTrue(subscription.release(second, Duration.ZERO));
-    Delivery third = RabbitEnvironment.next(subscription);
-    assertEquals(List.of(1, 2, 3), List.of(held.attempt(), second.attempt(), third.attempt()));
     Patience.until(
         "the management API knows the connection",
         () -> env.management().closeConnections(name + " consuming") > 0);
     Patience.until(
         "the lane is reported lost",
         () -> polledNone(subscription) && diary.entries.contains("lost [1]"));
-    assertFalse(subscription.accept(third), "the tag means nothing on another channel");
-    assertFalse(subscription.release(third, Duration.ZERO));
+    assertFalse(subscription.accept(held), "the tag means nothing on another channel");
     Delivery again = RabbitEnvironment.next(subscription);
     assertEquals("held", RabbitEnvironment.text(again));
-    assertFalse(subscription.accept(third), "a tag of the same number is now another delivery");
-    assertTrue(again.attempt() >= 3, "attempt fell to " + again.attempt());
+    assertFalse(subscription.accept(held), "a tag of the same number is now another delivery");
+    assertEquals(List.of(1, 2), List.of(held.attempt(), again.attempt()));
     assertTrue(subscription.accept(again));
     assertEquals(List.of("assigned [1]", "lost [1]", "assigned [1]"), diary.entries);
     subscription.close();

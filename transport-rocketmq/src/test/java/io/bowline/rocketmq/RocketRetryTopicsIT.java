@@ -41,7 +41,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Messages that a broker keeps for a group beside its topic: retries and its own dead letters. */
-@SuppressWarnings("deprecation") // tests release
 final class RocketRetryTopicsIT {
   private static final String ADDRESS = Servers.rocketmq().address();
 
@@ -160,11 +159,7 @@ final class RocketRetryTopicsIT {
     try (Subscription first = subscribe(topic)) {
       List<Delivery> got = polled(first, 3);
       assertTrue(first.accept(got.get(0)));
-      assertTrue(first.release(got.get(1), Duration.ZERO));
       assertTrue(first.accept(got.get(2)));
-      assertFalse(first.accept(got.get(1)), "it is settled");
-      Delivery again = polled(first, 1).get(0);
-      assertEquals("b 3", Reading.text(again) + " " + again.attempt());
     }
     try (Subscription second = subscribe(topic)) {
       assertEquals(List.of("b", "c"), texts(Reading.receive(second, some -> some.size() >= 2)));

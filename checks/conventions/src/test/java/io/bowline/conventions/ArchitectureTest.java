@@ -15,7 +15,6 @@ import com.github.javaparser.ast.CompilationUnit;
 import com.github.javaparser.ast.body.BodyDeclaration;
 import com.github.javaparser.ast.comments.Comment;
 import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -570,37 +569,6 @@ final class ArchitectureTest {
   }
 
   @Test
-  void mainCodeUsesNoForwarder() {
-    assertTrue(isForwarder(ALL.get("io.bowline.gap.GapDetector")));
-    unused(ArchitectureTest::isForwarder).check(ALL);
-  }
-
-  @Test
-  void aUsedForwarderIsCaught() {
-    assertTrue(unused(type -> type.getSimpleName().equals("Names")).evaluate(ALL).hasViolation());
-  }
-
-  /** A deprecated class that calls a class of the same name in an engine. */
-  private static boolean isForwarder(JavaClass type) {
-    return type.isAnnotatedWith(Deprecated.class)
-        && type.getDirectDependenciesFromSelf().stream()
-            .map(Dependency::getTargetClass)
-            .anyMatch(
-                target ->
-                    isEngine(target.getPackageName())
-                        && target.getSimpleName().equals(type.getSimpleName()));
-  }
-
-  private static ArchRule unused(Predicate<JavaClass> types) {
-    return noClasses()
-        .that()
-        .areNotAnnotatedWith(Deprecated.class)
-        .should()
-        .dependOnClassesThat(DescribedPredicate.describe("only forward", types))
-        .because("forwarders exist for programs written against a release");
-  }
-
-  @Test
   void internalElementsAreMarkedAndHiddenFromTheJavadoc() {
     List<String> halfMarked =
         Repository.files().stream()
@@ -615,7 +583,6 @@ final class ArchitectureTest {
 
   @Test
   void aHalfMarkedElementIsCaught() {
-    assertTrue(isHalfMarked(StaticJavaParser.parse("/** @deprecated internal */ class A {}")));
     assertTrue(isHalfMarked(StaticJavaParser.parse("@Internal class A {}")));
     assertTrue(isHalfMarked(StaticJavaParser.parse("class A { /** @hidden */ void b() {} }")));
   }
@@ -627,8 +594,7 @@ final class ArchitectureTest {
   private static boolean isHalfMarked(BodyDeclaration<?> element) {
     String javadoc = element.getComment().map(Comment::getContent).orElse("");
     boolean hidden = javadoc.contains("@hidden");
-    return hidden != element.isAnnotationPresent("Internal")
-        || (!hidden && javadoc.contains("@deprecated internal"));
+    return hidden != element.isAnnotationPresent("Internal");
   }
 
   @Test
@@ -637,9 +603,6 @@ final class ArchitectureTest {
         .matching("io.bowline.(*)..")
         .should()
         .beFreeOfCycles()
-        .ignoreDependency(
-            DescribedPredicate.describe("forwarders", ArchitectureTest::isForwarder),
-            DescribedPredicate.alwaysTrue())
         .ignoreDependency(
             DescribedPredicate.alwaysTrue(),
             JavaClass.Predicates.belongToAnyOf(Internal.class, CheckReturnValue.class))

@@ -91,7 +91,6 @@ final class DocRules {
     return file.isJava()
         && file.isMain()
         && !file.path().contains("/engine/")
-        && !file.text().contains("\n * @deprecated internal")
         && !file.text().contains("\n * @hidden internal")
         && !module.equals("examples")
         && !module.equals("cli")

@@ -34,7 +34,7 @@ final class SettingsReference {
   }
 
   private void add(String outer, TypeDeclaration<?> type) {
-    if (type.isPublic() && !type.isAnnotationPresent("Deprecated")) {
+    if (type.isPublic()) {
       String name = outer + type.getName();
       types.put(name, type);
       type.getMembers()
@@ -56,7 +56,7 @@ final class SettingsReference {
   private Stream<MethodDeclaration> settings(String name) {
     TypeDeclaration<?> type = type(name);
     return type.getMethods().stream()
-        .filter(method -> method.isPublic() && !method.isAnnotationPresent("Deprecated"))
+        .filter(method -> method.isPublic())
         .filter(method -> method.getTypeAsString().matches(type.getName() + "(<.*>)?"))
         .filter(method -> !method.getJavadocComment().toString().contains("@hidden"))
         .filter(method -> !method.isStatic() || statesDefault(method));

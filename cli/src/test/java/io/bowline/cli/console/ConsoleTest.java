@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -22,7 +24,6 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
-import io.bowline.outbox.OutboxRow;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.testkit.Patience;
@@ -324,7 +325,7 @@ final class ConsoleTest {
     Message message = Message.to("beans").key("user-7").text("1");
     outbox.inTransaction(connection -> outbox.append(connection, Collections.nCopies(7, message)));
     for (LaneLease lease : outbox.take("relay", outbox.lanes(), Patience.limit())) {
-      outbox.finish(lease, outbox.read(lease, 100, 1_000).stream().map(OutboxRow::id).toList());
+      deleteRows(outbox, lease, readLane(outbox, lease, 100, 1_000));
     }
     GapStore gaps = JdbcGapStore.in(database);
     Stores.miss(gaps, "beans", "service", true, 6);
@@ -368,7 +369,7 @@ final class ConsoleTest {
     outbox.inTransaction(connection -> outbox.append(connection, Collections.nCopies(7, message)));
     outbox.beat("relay", Patience.limit());
     for (LaneLease lease : outbox.take("relay", outbox.lanes(), Patience.limit())) {
-      outbox.finish(lease, outbox.read(lease, 100, 1_000).stream().map(OutboxRow::id).toList());
+      deleteRows(outbox, lease, readLane(outbox, lease, 100, 1_000));
     }
     Stores.miss(JdbcGapStore.in(database), "beans", "service", true, 6);
     try (ConsoleVisit console = changing(broker.address())) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.repair;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -88,9 +90,9 @@ final class RepairCommandsTest {
     List<LaneLease> leases = outbox.take("relay", outbox.lanes(), LEASE);
     Stream.Builder<Message> sent = Stream.builder();
     for (LaneLease lease : leases) {
-      List<OutboxRow> rows = outbox.read(lease, 100, 1_000);
+      List<OutboxRow> rows = readLane(outbox, lease, 100, 1_000);
       rows.forEach(row -> sent.add(row.message()));
-      outbox.finish(lease, rows.stream().map(OutboxRow::id).toList());
+      deleteRows(outbox, lease, rows);
     }
     outbox.leave("relay");
     return sent.build().filter(message -> message.key().equals(Optional.of("user-7"))).toList();

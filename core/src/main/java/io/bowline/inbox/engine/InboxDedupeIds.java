@@ -5,23 +5,21 @@ import io.bowline.message.Received;
 import io.bowline.message.engine.CloudEventId;
 import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.message.engine.MissingIdWarning;
-import java.util.List;
 import java.util.Optional;
 
 /**
- * The ids under which every inbox records a message, within its topic and group. The message is
- * skipped if its own id is recorded. Otherwise that is recorded, and the message is still skipped
- * if its sent id is, or after that the id of its event.
+ * The ids by which every inbox knows a message, within its topic and group. The message is skipped
+ * if its own id is recorded. Otherwise that is recorded, and the message is still skipped if its
+ * former id is, or after that the id of its event.
  *
- * @param ownId its {@linkplain Received#formerId former id} or else its id, or the value of the
- *     consumer's id header
- * @param sentId its id, if the own id is the former one
+ * @param ownId its id, or the value of the consumer's id header
+ * @param formerId its {@linkplain Received#formerId former id}, which is only looked up
  * @param eventId the id that all publications of a CloudEvent share
  */
-public record InboxDedupeIds(String ownId, Optional<String> sentId, Optional<String> eventId) {
-  /** The ids of a message without a former id. */
-  public InboxDedupeIds(String ownId, Optional<String> eventId) {
-    this(ownId, Optional.empty(), eventId);
+public record InboxDedupeIds(String ownId, Optional<String> formerId, Optional<String> eventId) {
+  /** A single id, without a former id or that of an event. */
+  public static InboxDedupeIds only(String id) {
+    return new InboxDedupeIds(id, Optional.empty(), Optional.empty());
   }
 
   /**
@@ -29,13 +27,12 @@ public record InboxDedupeIds(String ownId, Optional<String> sentId, Optional<Str
    * consumer.
    */
   public static InboxDedupeIds of(Received message) {
-    List<String> ids =
-        new DedupeIdResolver(HandlerCallContext.dedupeIdHeader()).allDedupeIdsOf(message);
+    DedupeIdResolver resolver = new DedupeIdResolver(HandlerCallContext.dedupeIdHeader());
+    String ownId = resolver.dedupeIdOf(message);
     Optional<String> eventId = CloudEventId.of(message).map(CloudEventId::deriveEventId);
     if (eventId.isEmpty()) {
-      MissingIdWarning.checkId(message, ids.get(0));
+      MissingIdWarning.checkId(message, ownId);
     }
-    return new InboxDedupeIds(
-        ids.get(0), ids.size() > 1 ? Optional.of(ids.get(1)) : Optional.empty(), eventId);
+    return new InboxDedupeIds(ownId, resolver.formerDedupeIdOf(message), eventId);
   }
 }

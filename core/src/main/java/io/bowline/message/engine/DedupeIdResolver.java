@@ -2,8 +2,8 @@
 package io.bowline.message.engine;
 
 import io.bowline.message.Received;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,16 +36,11 @@ public record DedupeIdResolver(@Nullable String idHeader) {
   }
 
   /**
-   * All ids under which a message is recorded: its {@linkplain Received#formerId former id} if that
-   * applies, and then {@link #dedupeIdOf(Received)}. It is a duplicate if any of them is known.
+   * The {@linkplain Received#formerId former id} of a message, unless a header identifies it. The
+   * message is a duplicate also if a store knows this id.
    */
-  public List<String> allDedupeIdsOf(Received message) {
-    String id = dedupeIdOf(message);
-    return message
-        .formerId()
-        .filter(former -> id.equals(message.id()))
-        .map(former -> List.of(former, id))
-        .orElseGet(() -> List.of(id));
+  public Optional<String> formerDedupeIdOf(Received message) {
+    return message.formerId().filter(former -> dedupeIdOf(message).equals(message.id()));
   }
 
   private static boolean hasReplacementCharacter(String value) {

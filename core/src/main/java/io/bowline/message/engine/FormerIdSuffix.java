@@ -7,9 +7,8 @@ import java.util.Map;
 
 /**
  * Lets a dead letter and its replay carry both the id and the {@linkplain Received#formerId former
- * id} of a message. The stamp has the former id, since other groups may have recorded only that,
- * and versions up to 1.4.0 read nothing else. A header names the suffix that is no part of the id.
- * Pure.
+ * id} of a message. The stamp has the former id, since other groups may have recorded only that. A
+ * header names the suffix that is no part of the id. Pure.
  */
 public final class FormerIdSuffix {
   public static final String HEADER = "bowline-id-suffix";

@@ -24,10 +24,7 @@ import java.util.stream.Collectors;
 public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) {
   private static final Pattern LOOPBACK = Pattern.compile("(localhost|127\\.0\\.0\\.1):(\\d+)");
 
-  /**
-   * The kinds of broker on which two namespaces may lead to the same topics. The namespace is still
-   * stored for them, because instances of version 1.0.0 compare it.
-   */
+  /** The kinds of broker on which two namespaces may lead to the same topics. */
   private static final Set<String> SYSTEMS_THAT_MAY_IGNORE_NAMESPACES = Set.of("rocketmq");
 
   /** How sure it is that two identities mean one broker, in rising order. */

@@ -36,8 +36,6 @@ import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
 import io.bowline.outbox.engine.sending.RelaySendStall;
 import io.bowline.outbox.engine.sending.UnroutableKeyRetrier;
 import io.bowline.outbox.engine.store.OutboxAgeMeters;
-import io.bowline.outbox.engine.store.RelayStore;
-import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.SequenceKey;
@@ -103,7 +101,6 @@ public final class RelayEngine implements AutoCloseable {
   private final OutboxMeters meters;
   private final OutboxAgeMeters ageMeters;
   private final RelayBrokerChangeHold brokerChangeHold;
-  private final RelayStore relayStore;
   private final OutboxReadScheduler readScheduler;
   private final RelayDestinationRegistry destinations;
   private final RelayBrokerReachability brokerReachability;
@@ -163,10 +160,9 @@ public final class RelayEngine implements AutoCloseable {
         RelayBrokerChangeHold.of(
             settings.producer().broker(), PlacementStore.of(store), store.name(), outboxLabel);
 
-    this.relayStore = new RelayStoreAdapter(outboxLabel, store);
     this.relayLog = new RelayWarningLog(outboxLabel, clock::nanos);
     this.readScheduler = new OutboxReadScheduler(settings.minPollPause(), clock.nanos());
-    SentLaneNumberRecorder numbers = new SentLaneNumberRecorder(relayStore, clock::nanos);
+    SentLaneNumberRecorder numbers = new SentLaneNumberRecorder(outboxLabel, store, clock::nanos);
     OutboxRowSender sender = new OutboxRowSender(store, settings.producer(), producer, numbers);
     this.destinations = createDestinations(settings, sender);
     this.brokerReachability =
@@ -189,7 +185,7 @@ public final class RelayEngine implements AutoCloseable {
                 shared.withFallback(lanePool), shared.withFallback(senderPool));
     RelayLaneContext context =
         new RelayLaneContext(
-            relayStore,
+            store,
             term,
             readScheduler,
             memory,
@@ -208,7 +204,8 @@ public final class RelayEngine implements AutoCloseable {
     this.leases =
         new RelayLeaseCoordinator(
             relayId,
-            relayStore,
+            outboxLabel,
+            store,
             leaseDuration,
             machine,
             clock,
@@ -221,7 +218,7 @@ public final class RelayEngine implements AutoCloseable {
             lanes);
     OutboxBatchReader reads =
         new OutboxBatchReader(
-            relayStore,
+            store,
             lanes,
             readScheduler,
             memory::isFull,
@@ -507,7 +504,8 @@ public final class RelayEngine implements AutoCloseable {
             clock,
             closer,
             producer,
-            relayStore,
+            outboxLabel,
+            store,
             relayLog,
             this::readSoon,
             leases,

@@ -3,11 +3,11 @@ package io.bowline.outbox.engine;
 
 import io.bowline.machine.Machine;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.engine.lane.RelayLane;
 import io.bowline.outbox.engine.lane.RelayWarningLog;
 import io.bowline.outbox.engine.leases.RelayLeaseCoordinator;
 import io.bowline.outbox.engine.sending.RelayDestination;
-import io.bowline.outbox.engine.store.RelayStore;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -50,7 +50,8 @@ final class RelayShutdownDrain {
   private final SteadyClock clock;
   private final Executor storeExecutor;
   private final RelayProducer producer;
-  private final RelayStore store;
+  private final String outboxLabel;
+  private final OutboxStore store;
   private final RelayWarningLog relayLog;
   private final Runnable wakeReader;
   private final RelayLeaseCoordinator leases;
@@ -68,7 +69,8 @@ final class RelayShutdownDrain {
       SteadyClock clock,
       Executor storeExecutor,
       RelayProducer producer,
-      RelayStore store,
+      String outboxLabel,
+      OutboxStore store,
       RelayWarningLog relayLog,
       Runnable wakeReader,
       RelayLeaseCoordinator leases,
@@ -78,6 +80,7 @@ final class RelayShutdownDrain {
     this.clock = clock;
     this.storeExecutor = storeExecutor;
     this.producer = producer;
+    this.outboxLabel = outboxLabel;
     this.store = store;
     this.relayLog = relayLog;
     this.wakeReader = wakeReader;
@@ -107,7 +110,7 @@ final class RelayShutdownDrain {
    */
   private boolean drainUnlessEmpty(long deadlineNanos) {
     BooleanSupplier answered = producer.completionCheckOfOpenSends();
-    if (store.countPending(1).rows() == 0) {
+    if (store.pending(1).rows() == 0) {
       return true;
     }
     // Only a new renewal of the leases shows whether another relay has just left.
@@ -155,7 +158,7 @@ final class RelayShutdownDrain {
             .filter(lane -> lanes.get(lane).isLeasedAndNotReleasing())
             .boxed()
             .toList();
-    List<Integer> ready = store.findLanesWithRows(relayId);
+    List<Integer> ready = store.ready(relayId);
     return kept.stream().filter(lane -> !ready.contains(lane)).toList();
   }
 
@@ -180,7 +183,7 @@ final class RelayShutdownDrain {
     boolean interrupted = Thread.interrupted(); // it still waits, since the process may end next
     try {
       machine.get(
-          CompletableFuture.runAsync(() -> store.deregister(relayId), storeExecutor),
+          CompletableFuture.runAsync(() -> store.leave(relayId), storeExecutor),
           Collections.max(List.of(timeLeft, MIN_DEREGISTER_TIMEOUT)));
     } catch (InterruptedException again) {
       interrupted = true;
@@ -189,7 +192,7 @@ final class RelayShutdownDrain {
           "The lanes of relay {} of outbox {} could not be released, and wait for their leases to"
               + " end",
           relayId,
-          store.name(),
+          outboxLabel,
           failure);
     }
     if (interrupted) {
@@ -213,7 +216,7 @@ final class RelayShutdownDrain {
                   + " runs again: {}"
               : "A relay of outbox {} has closed before it got a lane, perhaps because a killed"
                   + " relay still has the leases. Messages that wait for another relay: {}",
-          store.name(),
+          outboxLabel,
           rows < 0
               ? "unknown, since the store did not answer"
               : rows + (rows == MAX_COUNTED_ROWS ? " or more" : ""));
@@ -227,7 +230,7 @@ final class RelayShutdownDrain {
    */
   private long countRowsIfNoRelayRemains() {
     boolean last = !leases.hasPeers() || leases.checkIfPeersHaveLeft();
-    return last ? store.countPending(MAX_COUNTED_ROWS).rows() : 0;
+    return last ? store.pending(MAX_COUNTED_ROWS).rows() : 0;
   }
 
   /** Waits until the condition holds; returns false if the time for draining ends first. */
@@ -256,7 +259,7 @@ final class RelayShutdownDrain {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException failure) {
-      log.debug("Relay {} of outbox {} goes on closing", relayId, store.name(), failure);
+      log.debug("Relay {} of outbox {} goes on closing", relayId, outboxLabel, failure);
     }
     return Optional.empty();
   }

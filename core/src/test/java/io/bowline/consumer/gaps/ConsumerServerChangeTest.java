@@ -12,7 +12,7 @@ import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.consumer.engine.gap.GapProgressSaver;
+import io.bowline.consumer.engine.gap.LostCommitGuard;
 import io.bowline.gap.ChainState;
 import io.bowline.message.Received;
 import io.bowline.transport.Await;
@@ -34,10 +34,10 @@ import org.slf4j.LoggerFactory;
 /** Another server answers for the database of a running member's gap store. */
 @Isolated("reads the log")
 class ConsumerServerChangeTest {
-  private final Logger logger = (Logger) LoggerFactory.getLogger(GapProgressSaver.class);
+  private final Logger logger = (Logger) LoggerFactory.getLogger(LostCommitGuard.class);
   private final ConsumerFixture fixture = new ConsumerFixture();
   private final RestorableGapStore store = new RestorableGapStore();
-  private final LoggedLines log = new LoggedLines(GapProgressSaver.class.getName());
+  private final LoggedLines log = new LoggedLines(LostCommitGuard.class.getName());
   private final List<String> askedOfInbox = new CopyOnWriteArrayList<>();
   private final Semaphore slowCallMayEnd = new Semaphore(0);
   private @Nullable ReliableConsumer consumer;

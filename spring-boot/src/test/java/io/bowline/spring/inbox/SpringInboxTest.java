@@ -17,7 +17,7 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.spring.Shop;
 import io.bowline.spring.Shop.Trades;
-import io.bowline.spring.SpringTransactions;
+import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -108,7 +108,7 @@ final class SpringInboxTest {
   @Test
   void aTransactionBesideThatOfTheInboxIsLogged() {
     ListAppender<ILoggingEvent> warnings = new ListAppender<>();
-    Logger log = (Logger) LoggerFactory.getLogger(SpringTransactions.class);
+    Logger log = (Logger) LoggerFactory.getLogger(PlatformTransactionRunner.class);
     log.addAppender(warnings);
     warnings.start();
     try {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
+import static io.bowline.testkit.engine.store.RelayCalls.readLanes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -221,16 +224,16 @@ public final class AllStores {
     List<LaneLease> lanes = outbox.take("relay", outbox.lanes(), MINUTE);
     assertEquals(outbox.lanes(), outbox.beat("relay", MINUTE).mine().size());
     assertTrue(outbox.isUnchanged("relay", outbox.beat("relay", MINUTE)));
-    Map<LaneLease, List<OutboxRow>> first = outbox.readFirst(lanes, 9, 1_000);
+    Map<LaneLease, List<OutboxRow>> first = readLanes(outbox, lanes, 9, 1_000);
     LaneLease lane = first.keySet().iterator().next();
     List<OutboxRow> rows = first.getOrDefault(lane, List.of());
     assertEquals(List.of("1", "2", "3"), ids(rows));
     outbox.recordNumbers(Map.of(new SentChain("beans", 0, "shop", 1), Map.of(1L, "1")));
-    assertTrue(outbox.finish(lane, List.of(rows.get(0).id())));
+    assertTrue(deleteRows(outbox, lane, List.of(rows.get(0))));
     assertTrue(outbox.park(lane, rows.get(1), "a test"));
-    assertEquals(List.of(), outbox.read(lane, 9, 1_000));
+    assertEquals(List.of(), readLane(outbox, lane, 9, 1_000));
     assertTrue(outbox.unpark(outbox.parked(9).get(0).token()));
-    assertEquals(List.of("2", "3"), ids(outbox.read(lane, 9, 1_000)));
+    assertEquals(List.of("2", "3"), ids(readLane(outbox, lane, 9, 1_000)));
     assertEquals(List.of("1"), outbox.sent().resend(List.of("1")).resent());
     assertEquals(3, outbox.pending().rows());
     Message due = Message.to("beans").key("user-9");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
+import static io.bowline.testkit.engine.store.RelayCalls.readLanes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -119,13 +121,13 @@ final class OutboxCostIT {
     append(outbox, "healthy", 1);
     Map<String, Runnable> calls = new LinkedHashMap<>();
     calls.put("ready", () -> outbox.ready("relay"));
-    calls.put("read a lane", () -> outbox.read(leases.get(0), 10, Long.MAX_VALUE));
+    calls.put("read a lane", () -> readLane(outbox, leases.get(0), 10, Long.MAX_VALUE));
     calls.put("read all lanes, and delete a row", this::sendOne);
     return calls;
   }
 
   private void sendOne() {
-    var lane = outbox.readFirst(leases, 2, Long.MAX_VALUE).entrySet().iterator().next();
+    var lane = readLanes(outbox, leases, 2, Long.MAX_VALUE).entrySet().iterator().next();
     OutboxRow row = lane.getValue().get(0);
     Map<Long, String> confirmed = Map.of(row.id(), row.message().id().orElseThrow());
     assertTrue(outbox.finishMessages(Map.of(lane.getKey(), confirmed)).isEmpty());

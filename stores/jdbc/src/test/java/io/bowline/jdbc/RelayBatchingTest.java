@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +11,6 @@ import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
-import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -73,7 +74,7 @@ final class RelayBatchingTest {
         IntStream.range(0, 16).mapToObj(i -> Message.to("orders").key("k" + i).text("x")).toList();
     Action traffic =
         method -> {
-          if (method.equals("readUnknown")) {
+          if (method.equals("readFrom")) {
             append(small);
           }
         };
@@ -103,7 +104,7 @@ final class RelayBatchingTest {
         Patience.until("it deletes", () -> blocked.getCount() == 0);
         outbox.releaseAllLaneLeases();
         for (LaneLease lease : outbox.take("other", outbox.lanes(), Duration.ofHours(1))) {
-          outbox.finish(lease, outbox.read(lease, 9, 999).stream().map(OutboxRow::id).toList());
+          deleteRows(outbox, lease, readLane(outbox, lease, 9, 999));
         }
         Patience.until("it has lost its lanes", () -> relay.lanes() == 0);
         outbox.leave("other");

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static io.bowline.jdbc.scheduled.ScheduleFixture.FUTURE;
 import static io.bowline.jdbc.scheduled.ScheduleFixture.PAST;
 import static io.bowline.jdbc.scheduled.ScheduleFixture.message;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -195,7 +196,7 @@ final class ScheduledSendsIT {
     fixture.releaseAll();
     List<String> read =
         outbox.take("relay", outbox.lanes(), Duration.ofMinutes(10)).stream()
-            .flatMap(lease -> outbox.read(lease, 9, 999).stream())
+            .flatMap(lease -> readLane(outbox, lease, 9, 999).stream())
             .map(row -> row.message().id().orElseThrow())
             .sorted()
             .toList();

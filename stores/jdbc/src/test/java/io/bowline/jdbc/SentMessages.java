@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Comparator.reverseOrder;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -72,15 +74,15 @@ abstract class SentMessages {
 
   private List<OutboxRow> waiting() {
     List<OutboxRow> rows = new ArrayList<>();
-    leases().forEach(lease -> rows.addAll(outbox.read(lease, 10_000, Long.MAX_VALUE)));
+    leases().forEach(lease -> rows.addAll(readLane(outbox, lease, 10_000, Long.MAX_VALUE)));
     return rows;
   }
 
   /** As a relay does once the broker has all. */
   private void send(JdbcOutbox by) {
     for (LaneLease lease : leases()) {
-      List<OutboxRow> rows = by.read(lease, 10_000, Long.MAX_VALUE);
-      assertTrue(by.finish(lease, rows.stream().map(OutboxRow::id).toList()));
+      List<OutboxRow> rows = readLane(by, lease, 10_000, Long.MAX_VALUE);
+      assertTrue(deleteRows(by, lease, rows));
     }
   }
 
@@ -169,9 +171,10 @@ abstract class SentMessages {
         "update bowline_outbox set appended_at = 1 where outbox = ? and key_number < 700";
     new JdbcTransactionRunner(database).run("Moving rows", t -> t.update(update, name));
     for (LaneLease lease : leases()) {
-      List<OutboxRow> rows = outbox.read(lease, 10_000, Long.MAX_VALUE);
-      List<Long> newestFirst = rows.stream().map(OutboxRow::id).sorted(reverseOrder()).toList();
-      assertTrue(outbox.finish(lease, newestFirst));
+      List<OutboxRow> rows = readLane(outbox, lease, 10_000, Long.MAX_VALUE);
+      List<OutboxRow> newestFirst =
+          rows.stream().sorted(Comparator.comparingLong(OutboxRow::id).reversed()).toList();
+      assertTrue(deleteRows(outbox, lease, newestFirst));
     }
     assertIterableEquals(ids, outbox.sent().resend(ids).resent());
     assertIterableEquals(ids, ids(waiting()));
@@ -182,12 +185,12 @@ abstract class SentMessages {
     append("k", "1");
     LaneLease lane =
         leases().stream()
-            .filter(one -> !outbox.read(one, 9, 9).isEmpty())
+            .filter(one -> !readLane(outbox, one, 9, 9).isEmpty())
             .findFirst()
             .orElseThrow();
-    List<Long> ids = outbox.read(lane, 9, 9).stream().map(OutboxRow::id).toList();
+    List<OutboxRow> rows = readLane(outbox, lane, 9, 9);
     outbox.giveBack(List.of(lane));
-    assertEquals(false, outbox.finish(lane, ids));
+    assertEquals(false, deleteRows(outbox, lane, rows));
     assertEquals(List.of("1"), outbox.sent().resend(List.of("1")).waiting());
   }
 
@@ -200,7 +203,7 @@ abstract class SentMessages {
     OutboxRow refused = waiting().get(0);
     LaneLease lane =
         leases().stream()
-            .filter(one -> !outbox.read(one, 9, 9).isEmpty())
+            .filter(one -> !readLane(outbox, one, 9, 9).isEmpty())
             .findFirst()
             .orElseThrow();
     assertTrue(outbox.park(lane, refused, "a test"));
@@ -216,8 +219,8 @@ abstract class SentMessages {
     other.inTransaction(c -> other.append(c, message("k", "theirs")));
     other.beat("relay", LONG);
     for (LaneLease lease : other.take("relay", other.lanes(), LONG)) {
-      List<Long> ids = other.read(lease, 9, 999).stream().map(OutboxRow::id).toList();
-      assertTrue(other.finish(lease, ids));
+      List<OutboxRow> rows = readLane(other, lease, 9, 999);
+      assertTrue(deleteRows(other, lease, rows));
     }
     List<Message> many = new ArrayList<>();
     for (int i = 0; i < ExpiredRowSweeper.DEFAULT_PAGE_SIZE + 5; i++) {

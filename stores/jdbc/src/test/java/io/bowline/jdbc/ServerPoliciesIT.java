@@ -14,6 +14,7 @@ import io.bowline.Bowline;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Health;
+import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.inbox.InboxFixture;
 import io.bowline.message.Message;
@@ -210,7 +211,7 @@ final class ServerPoliciesIT {
     String address = POSTGRESQL.server().address().replaceFirst("(//[^/]+/)[^?]*", "$1" + name);
     DataSource database = with(new UrlDataSource(address), "set synchronous_commit = off");
     JdbcSchema.of(database).create();
-    try (Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.UnsafeDatabase")) {
+    try (Warnings warnings = new Warnings(UnsafeDatabase.class)) {
       append(database);
       assertTrue(warnings.contain(name + " is a risk: synchronous_commit is off"));
       assertTrue(warnings.contain(name + " is a risk: server_encoding is LATIN1"));
@@ -250,7 +251,7 @@ final class ServerPoliciesIT {
                 + name);
     DataSource database = with(owner, "set role " + name);
     List<String> handled = new CopyOnWriteArrayList<>();
-    try (Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.UnsafeDatabase");
+    try (Warnings warnings = new Warnings(UnsafeDatabase.class);
         JdbcInbox inbox = JdbcInbox.in(database, "billing").open();
         Bowline bowline = Bowline.connect("memory://" + name)) {
       bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
@@ -292,7 +293,7 @@ final class ServerPoliciesIT {
     assertNames("alter table bowline_outbox engine=InnoDB", () -> append(database));
     assertEquals("0", value(database, "select count(*) from bowline_outbox"));
     assertNames("table bowline_fence", () -> new AllStores(database).fence(1));
-    try (Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.UnsafeDatabase")) {
+    try (Warnings warnings = new Warnings(UnsafeDatabase.class)) {
       for (Map.Entry<String, AllStores.Use> store : new AllStores(database).uses().entrySet()) {
         if (List.of("JdbcDedupeStore", "JdbcAttemptStore").contains(store.getKey())) {
           store.getValue().run();
@@ -351,7 +352,7 @@ final class ServerPoliciesIT {
                 "--server-id=1",
                 "--binlog-format=STATEMENT",
                 "--innodb-flush-log-at-trx-commit=0");
-        Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.UnsafeDatabase")) {
+        Warnings warnings = new Warnings(UnsafeDatabase.class)) {
       DataSource database = TestDatabases.source(server);
       JdbcSchema.of(database).create();
       assertNames("binlog_format is STATEMENT", () -> startInbox(database));

@@ -4,6 +4,8 @@ package io.bowline.mongodb;
 import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
 import static com.mongodb.client.model.Filters.gt;
+import static io.bowline.testkit.engine.store.RelayCalls.readLanes;
+import static io.bowline.testkit.engine.store.RelayCalls.readUnknownRows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -52,7 +54,7 @@ final class MongoCostIT {
 
   /** Reads the first rows of all lanes, and deletes one. */
   private void sendOne(List<LaneLease> leases) {
-    var lane = outbox.readFirst(leases, 2, Long.MAX_VALUE).entrySet().iterator().next();
+    var lane = readLanes(outbox, leases, 2, Long.MAX_VALUE).entrySet().iterator().next();
     OutboxRow row = lane.getValue().get(0);
     assertEquals(
         Set.of(),
@@ -64,14 +66,14 @@ final class MongoCostIT {
   void documentsThatARelayKnowsAreNotFetchedAgain() throws Exception {
     List<Message> ofOneKey = Collections.nCopies(SOME, Message.to("orders").key("k"));
     outbox.inTransaction(session -> outbox.append(session, ofOneKey));
-    var lane = outbox.readFirst(leases(), SOME, Long.MAX_VALUE).entrySet().iterator().next();
+    var lane = readLanes(outbox, leases(), SOME, Long.MAX_VALUE).entrySet().iterator().next();
     List<OutboxRow> rows = lane.getValue();
     Map<Long, String> known = new HashMap<>();
     rows.subList(1, SOME - 2).forEach(row -> known.put(row.id(), row.message().id().orElseThrow()));
 
     long before = TestDatabase.documentsRead();
     var found =
-        outbox.readUnknown(List.of(new LaneRead(lane.getKey(), known, 0, 2)), Long.MAX_VALUE);
+        readUnknownRows(outbox, List.of(new LaneRead(lane.getKey(), known, 0, 2)), Long.MAX_VALUE);
     long fetched = TestDatabase.documentsRead() - before;
 
     assertEquals(

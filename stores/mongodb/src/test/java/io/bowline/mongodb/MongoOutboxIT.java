@@ -3,6 +3,7 @@ package io.bowline.mongodb;
 
 import static com.mongodb.client.model.Filters.and;
 import static com.mongodb.client.model.Filters.eq;
+import static io.bowline.testkit.engine.store.RelayCalls.readLanes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -290,7 +291,7 @@ final class MongoOutboxIT {
   void aRowIsDeletedOnlyWhileItHoldsTheConfirmedMessage() throws Exception {
     append(outbox, message("a", "unsent"));
     List<LaneLease> leases = outbox.take("one", outbox.lanes(), Duration.ofMinutes(10));
-    var lane = outbox.readFirst(leases, 1, Long.MAX_VALUE).entrySet().iterator().next();
+    var lane = readLanes(outbox, leases, 1, Long.MAX_VALUE).entrySet().iterator().next();
     long row = lane.getValue().get(0).id();
     outbox.finishMessages(Map.of(lane.getKey(), Map.of(row, "confirmed")));
     assertEquals(1, outbox.pending().rows());

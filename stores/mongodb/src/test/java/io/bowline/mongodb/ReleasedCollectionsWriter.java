@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.mongodb;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -163,14 +165,14 @@ final class ReleasedCollectionsWriter {
     trades.beat("ended", YEAR);
     List<LaneLease> leases = trades.take("ended", trades.lanes(), YEAR);
     for (LaneLease lease : leases) {
-      for (OutboxRow row : trades.read(lease, 100, 1_000_000)) {
+      for (OutboxRow row : readLane(trades, lease, 100, 1_000_000)) {
         switch (row.message().id().orElseThrow()) {
           case "refused" -> assertTrue(trades.park(lease, row, "too large for the broker"));
           case "behind-refused" -> {} // put aside when the lane is read again
-          default -> assertTrue(trades.finish(lease, List.of(row.id())));
+          default -> assertTrue(deleteRows(trades, lease, List.of(row)));
         }
       }
-      assertEquals(List.of(), trades.read(lease, 100, 1_000_000));
+      assertEquals(List.of(), readLane(trades, lease, 100, 1_000_000));
     }
     trades.leave("ended");
     append(trades, message("user-1", "pending-3"), message("user-2", "after-parking"));

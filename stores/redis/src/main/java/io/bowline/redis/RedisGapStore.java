@@ -41,8 +41,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
 
   /**
    * The sorted-set score of a chain with missing numbers, which is above the age scores of all
-   * other chains. Such chains are found by this score, and earlier versions, which remove the
-   * lowest scores, keep them too.
+   * other chains. Such chains are found by this score.
    */
   private static final long SORT_SCORE_OF_CHAIN_WITH_GAPS = 1L << 52;
 

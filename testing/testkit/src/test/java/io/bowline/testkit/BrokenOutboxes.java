@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LanePages;
@@ -28,16 +30,30 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** Outboxes with one defect each. */
-@SuppressWarnings("deprecation") // stores with the superseded methods must keep working
 final class BrokenOutboxes {
   private BrokenOutboxes() {}
 
   /** A healthy one, of which a defect overrides a part. */
   static class Healthy implements SeekableOutboxStore {
-    final SeekableOutboxStore behind;
+    final OutboxStore behind;
 
-    Healthy(SeekableOutboxStore behind) {
+    Healthy(OutboxStore behind) {
       this.behind = behind;
+    }
+
+    static LaneSeek seekFrom(LaneSeek lane, long from) {
+      return new LaneSeek(lane.read(), from, lane.except(), lane.sum());
+    }
+
+    LanePages readWholeLanes(List<LaneSeek> lanes) {
+      return behind.readFrom(
+          lanes.stream()
+              .map(
+                  lane ->
+                      LaneSeek.fromStart(
+                          new LaneRead(lane.lease(), Map.of(), 0, Integer.MAX_VALUE)))
+              .toList(),
+          Long.MAX_VALUE);
     }
 
     @Override
@@ -76,24 +92,13 @@ final class BrokenOutboxes {
     }
 
     @Override
-    public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-      return behind.read(lease, most, bytes);
+    public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+      return behind.readFrom(lanes, bytes);
     }
 
     @Override
-    public Map<LaneLease, List<OutboxRow>> readAfter(
-        Map<LaneLease, Long> positions, int most, long bytes) {
-      return behind.readAfter(positions, most, bytes);
-    }
-
-    @Override
-    public long sumOfIds(LaneLease lease, long last) {
-      return behind.sumOfIds(lease, last);
-    }
-
-    @Override
-    public boolean finish(LaneLease lease, List<Long> ids) {
-      return behind.finish(lease, ids);
+    public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+      return behind.finishMessages(confirmed);
     }
 
     @Override
@@ -197,9 +202,9 @@ final class BrokenOutboxes {
           memory ->
               new Healthy(memory) {
                 @Override
-                public boolean finish(LaneLease lease, List<Long> ids) {
-                  memory.lose(ids);
-                  return true;
+                public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+                  confirmed.values().forEach(rows -> memory.lose(List.copyOf(rows.keySet())));
+                  return Set.of();
                 }
               });
     }
@@ -277,16 +282,16 @@ final class BrokenOutboxes {
   }
 
   /** Reads from the start of a lane, whatever the position. */
-  @CaughtBy({"aLaneIsReadBehindAnId", "deprecatedMethodsWorkIfTheyAreImplemented"})
+  @CaughtBy("aLaneIsReadBehindAnId")
   static final class IgnoresPositions extends Shared {
     IgnoresPositions() {
       super(
           behind ->
               new Healthy(behind) {
                 @Override
-                public Map<LaneLease, List<OutboxRow>> readAfter(
-                    Map<LaneLease, Long> positions, int most, long bytes) {
-                  return readFirst(List.copyOf(positions.keySet()), most, bytes);
+                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+                  return behind.readFrom(
+                      lanes.stream().map(lane -> seekFrom(lane, 0)).toList(), bytes);
                 }
               });
     }
@@ -300,8 +305,13 @@ final class BrokenOutboxes {
           behind ->
               new Healthy(behind) {
                 @Override
-                public long sumOfIds(LaneLease lease, long last) {
-                  return super.sumOfIds(lease, last - 1);
+                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+                  List<LaneSeek> earlier =
+                      lanes.stream()
+                          .map(lane -> seekFrom(lane, Math.max(0, lane.from() - 1)))
+                          .toList();
+                  return new LanePages(
+                      behind.readFrom(lanes, bytes).rows(), behind.readFrom(earlier, bytes).sums());
                 }
               });
     }
@@ -317,9 +327,15 @@ final class BrokenOutboxes {
                 @Override
                 public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
                   LaneSeek lane = lanes.get(0);
+                  LaneSeek all =
+                      new LaneSeek(
+                          new LaneRead(lane.lease(), Map.of(), 0, 1),
+                          lane.from(),
+                          Set.of(),
+                          LaneSeek.Sum.ALWAYS);
                   return new LanePages(
                       behind.readFrom(lanes, bytes).rows(),
-                      Map.of(lane.lease(), sumOfIds(lane.lease(), lane.from())));
+                      behind.readFrom(List.of(all), bytes).sums());
                 }
               });
     }
@@ -335,14 +351,21 @@ final class BrokenOutboxes {
                 private final Map<Integer, Long> last = new HashMap<>();
 
                 @Override
-                public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-                  long from = last.getOrDefault(lease.lane(), 0L);
-                  List<OutboxRow> rows =
-                      super.read(lease, most, bytes).stream()
-                          .filter(row -> row.id() > from)
-                          .toList();
-                  rows.forEach(row -> last.put(lease.lane(), row.id()));
-                  return rows;
+                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+                  LanePages pages =
+                      behind.readFrom(
+                          lanes.stream()
+                              .map(
+                                  lane ->
+                                      seekFrom(
+                                          lane, last.getOrDefault(lane.lease().lane(), 0L) + 1))
+                              .toList(),
+                          bytes);
+                  pages
+                      .rows()
+                      .forEach(
+                          (lease, rows) -> rows.forEach(row -> last.put(lease.lane(), row.id())));
+                  return pages;
                 }
               });
     }
@@ -356,16 +379,17 @@ final class BrokenOutboxes {
           behind ->
               new Healthy(behind) {
                 @Override
-                public Map<LaneLease, List<OutboxRow>> readUnknown(
-                    List<LaneRead> lanes, long bytes) {
-                  Map<LaneLease, List<OutboxRow>> found = behind.readUnknown(lanes, bytes);
-                  for (LaneRead lane : lanes) {
-                    long last = lane.known().keySet().stream().reduce(0L, Math::max);
-                    found.computeIfPresent(
-                        lane.lease(),
-                        (same, rows) -> rows.stream().filter(row -> row.id() > last).toList());
-                  }
-                  return found;
+                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+                  return behind.readFrom(
+                      lanes.stream()
+                          .map(
+                              lane ->
+                                  seekFrom(
+                                      lane,
+                                      lane.read().known().keySet().stream()
+                                          .reduce(lane.from(), Math::max)))
+                          .toList(),
+                      bytes);
                 }
               });
     }
@@ -397,7 +421,7 @@ final class BrokenOutboxes {
               new Healthy(behind) {
                 @Override
                 public boolean park(LaneLease lease, OutboxRow row, String reason) {
-                  return super.finish(lease, List.of(row.id()));
+                  return deleteRows(behind, lease, List.of(row));
                 }
               });
     }
@@ -426,8 +450,8 @@ final class BrokenOutboxes {
           behind ->
               new Healthy(behind) {
                 @Override
-                public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-                  return super.read(lease, Integer.MAX_VALUE, Long.MAX_VALUE);
+                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+                  return readWholeLanes(lanes);
                 }
               });
     }
@@ -602,11 +626,11 @@ final class BrokenOutboxes {
 
     @Override
     protected OutboxStore open(String name) {
-      return new Healthy((SeekableOutboxStore) super.open(name)) {
+      return new Healthy(super.open(name)) {
         @Override
-        public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-          reads.addAndGet(behind.read(lease, Integer.MAX_VALUE, Long.MAX_VALUE).size());
-          return behind.read(lease, most, bytes);
+        public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+          readWholeLanes(lanes).rows().values().forEach(rows -> reads.addAndGet(rows.size()));
+          return behind.readFrom(lanes, bytes);
         }
       };
     }

@@ -17,7 +17,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Transports that settle wrongly, one defect each. */
-@SuppressWarnings("deprecation") // tests release
 final class BrokenSettlements {
   private BrokenSettlements() {}
 
@@ -40,12 +39,6 @@ final class BrokenSettlements {
     public boolean accept(Delivery delivery) {
       held.remove(delivery);
       return healthy.accept(delivery);
-    }
-
-    @Override
-    public boolean release(Delivery delivery, Duration delay) {
-      held.remove(delivery);
-      return healthy.release(delivery, delay);
     }
   }
 
@@ -119,47 +112,6 @@ final class BrokenSettlements {
     }
   }
 
-  @CaughtBy("releasedComesBackNotBeforeItsDelay")
-  static final class IgnoresTheDelay extends BrokenKit {
-    @Override
-    Subscription broken(Subscription healthy) {
-      return new Reading(healthy) {
-        @Override
-        public boolean release(Delivery delivery, Duration delay) {
-          return healthy.release(delivery, Duration.ZERO);
-        }
-      };
-    }
-  }
-
-  @CaughtBy({"releasedComesBackNotBeforeItsDelay", "attemptsNeverFall"})
-  static final class LosesWhatIsReleased extends BrokenKit {
-    @Override
-    Subscription broken(Subscription healthy) {
-      return new Reading(healthy) {
-        @Override
-        public boolean release(Delivery delivery, Duration delay) {
-          return healthy.accept(delivery);
-        }
-      };
-    }
-  }
-
-  @CaughtBy("releasingOneMovesNoOther")
-  static final class ReleasesTheRestToo extends BrokenKit {
-    @Override
-    Subscription broken(Subscription healthy) {
-      return new Holding(healthy) {
-        @Override
-        public boolean release(Delivery delivery, Duration delay) {
-          boolean ours = super.release(delivery, delay);
-          List.copyOf(held).forEach(other -> super.release(other, delay));
-          return ours;
-        }
-      };
-    }
-  }
-
   @CaughtBy({"aDeliverySettlesOnce", "settlingAfterOwnershipWasLostReturnsFalse"})
   static final class AlwaysSaysYes extends BrokenKit {
     @Override
@@ -168,11 +120,6 @@ final class BrokenSettlements {
         @Override
         public boolean accept(Delivery delivery) {
           return healthy.accept(delivery) || delivery.attempt() > 0;
-        }
-
-        @Override
-        public boolean release(Delivery delivery, Duration delay) {
-          return healthy.release(delivery, delay) || delivery.attempt() > 0;
         }
       };
     }
@@ -192,15 +139,6 @@ final class BrokenSettlements {
           return healthy.accept(delivery) || first;
         }
       };
-    }
-  }
-
-  @CaughtBy("attemptsNeverFall")
-  static final class CountsDown extends BrokenKit {
-    @Override
-    Subscription broken(Subscription healthy) {
-      return new Altering(
-          healthy, real -> new Altered(real, Math.max(1, 100 - real.attempt()), real.headers()));
     }
   }
 
@@ -276,11 +214,6 @@ final class BrokenSettlements {
     @Override
     public boolean accept(Delivery delivery) {
       return real.accept(((Altered) delivery).counted);
-    }
-
-    @Override
-    public boolean release(Delivery delivery, Duration delay) {
-      return real.release(((Altered) delivery).counted, delay);
     }
   }
 

@@ -97,12 +97,6 @@ class Forwarding implements Transport, GroupStarting {
     }
 
     @Override
-    @SuppressWarnings("deprecation")
-    public boolean release(Delivery delivery, Duration delay) {
-      return healthy.release(delivery, delay);
-    }
-
-    @Override
     public boolean holdsLanesAlone() {
       return healthy.holdsLanesAlone();
     }

@@ -19,9 +19,7 @@ import org.slf4j.LoggerFactory;
  * polling thread.
  */
 public final class LostCommitGuard {
-  /** Users may have alerts on the warnings of this logger. */
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.consumer.engine.gap.GapProgressSaver");
+  private static final Logger log = LoggerFactory.getLogger(LostCommitGuard.class);
 
   private final GapSettings settings;
   private final BooleanSupplier hasInbox;

@@ -117,7 +117,7 @@ public final class AttemptCounter {
   private AttemptKey toAttemptKey(InFlightMessage inFlight) {
     Received message = inFlight.message;
     String database = databaseOf.apply(message);
-    String id = message.formerId().orElseGet(message::id); // all versions share one count
+    String id = message.formerId().orElseGet(message::id); // as the stored counts are
     return new AttemptKey(message.topic(), group, database.isEmpty() ? id : database + " " + id);
   }
 }

@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -42,10 +43,10 @@ public final class DedupeClaimTracker {
 
   /**
    * The claims by which this consumer has reserved messages in the dedupe store. Each stays here
-   * while its handler runs, and until the store has recorded the message as processed. A message
-   * has one claim for each of its ids, and only messages in memory have any.
+   * while its handler runs, and until the store has recorded the message as processed. Only
+   * messages in memory have one.
    */
-  private final Map<InFlightMessage, List<Claim>> claimsByMessage = new ConcurrentHashMap<>();
+  private final Map<InFlightMessage, Claim> claimsByMessage = new ConcurrentHashMap<>();
 
   /**
    * The claimed messages whose handlers have succeeded, but which the store has not yet recorded as
@@ -85,8 +86,8 @@ public final class DedupeClaimTracker {
     if (handledButUnrecordedMessages.contains(inFlight)) {
       return false;
     }
-    releaseClaims(inFlight); // of a call that was broken off
-    Answer answer = claimAllIdsOrNone(inFlight);
+    releaseHeldClaim(inFlight); // of a call that was broken off
+    Answer answer = claim(inFlight);
     if (answer instanceof Answer.Mine) {
       if (inFlight.attempts.lastFailureClass() == ClaimBusy.class
           || inFlight.attempts.lastFailureClass() == DedupeFailed.class) {
@@ -104,28 +105,32 @@ public final class DedupeClaimTracker {
     return false;
   }
 
-  /** Returns the first answer that grants no claim, or else the last one. */
-  private Answer claimAllIdsOrNone(InFlightMessage inFlight) {
+  private Answer claim(InFlightMessage inFlight) {
     Received message = inFlight.message;
-    List<Claim> granted = new ArrayList<>(1);
     try {
-      Answer answer = null;
-      for (String id : identity.allDedupeIdsOf(message)) {
-        MissingIdWarning.checkId(message, id);
-        DedupeKey key = new DedupeKey(message.topic(), group, id);
-        answer = Objects.requireNonNull(store.claim(key), "it answered nothing");
-        if (!(answer instanceof Answer.Mine mine)) {
-          granted.forEach(claim -> releaseClaim(inFlight, claim));
-          return answer;
+      Optional<String> formerId = identity.formerDedupeIdOf(message);
+      if (formerId.isPresent()) {
+        // A store can look up an id only by claiming it.
+        Answer former = claimId(message, formerId.get());
+        if (!(former instanceof Answer.Mine mine)) {
+          return former;
         }
-        granted.add(mine.claim());
+        releaseClaim(inFlight, mine.claim());
       }
-      claimsByMessage.put(inFlight, granted);
-      return Objects.requireNonNull(answer);
+      Answer answer = claimId(message, identity.dedupeIdOf(message));
+      if (answer instanceof Answer.Mine mine) {
+        claimsByMessage.put(inFlight, mine.claim());
+      }
+      return answer;
     } catch (RuntimeException | Error failure) { // the store may be user code
-      granted.forEach(claim -> releaseClaim(inFlight, claim));
       throw DedupeFailed.claimFailure(failure);
     }
+  }
+
+  private Answer claimId(Received message, String id) {
+    MissingIdWarning.checkId(message, id);
+    DedupeKey key = new DedupeKey(message.topic(), group, id);
+    return Objects.requireNonNull(store.claim(key), "it answered nothing");
   }
 
   /**
@@ -134,20 +139,18 @@ public final class DedupeClaimTracker {
    * @return why the message must not be acknowledged yet; null if it may be
    */
   public @Nullable Throwable completeClaim(InFlightMessage inFlight, @Nullable Throwable failure) {
-    List<Claim> claims = claimsByMessage.get(inFlight);
-    if (claims == null) {
+    Claim claim = claimsByMessage.get(inFlight);
+    if (claim == null) {
       return failure;
     }
     if (failure != null || handlersStopped.getAsBoolean()) {
-      releaseClaims(inFlight);
+      releaseHeldClaim(inFlight);
       return failure;
     }
     handledButUnrecordedMessages.add(inFlight);
-    boolean ours = true;
+    boolean ours;
     try {
-      for (Claim claim : claims) {
-        ours &= store.done(claim);
-      }
+      ours = store.done(claim);
     } catch (RuntimeException | Error unknown) { // the store may be user code
       return DedupeFailed.completionFailure(unknown);
     }
@@ -170,10 +173,10 @@ public final class DedupeClaimTracker {
         store.lease());
   }
 
-  private void releaseClaims(InFlightMessage inFlight) {
-    List<Claim> claims = claimsByMessage.remove(inFlight);
-    if (claims != null) {
-      claims.forEach(claim -> releaseClaim(inFlight, claim));
+  private void releaseHeldClaim(InFlightMessage inFlight) {
+    Claim claim = claimsByMessage.remove(inFlight);
+    if (claim != null) {
+      releaseClaim(inFlight, claim);
     }
   }
 
@@ -199,16 +202,14 @@ public final class DedupeClaimTracker {
     Set<Claim> now = new HashSet<>();
     List<Claim> lasting = new ArrayList<>();
     claimsByMessage.forEach(
-        (inFlight, claims) -> {
+        (inFlight, claim) -> {
           if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
             handledButUnrecordedMessages.remove(inFlight);
-            claimsByMessage.remove(inFlight, claims); // no handler here will continue with it
+            claimsByMessage.remove(inFlight, claim); // no handler here will continue with it
             return;
           }
-          for (Claim claim : claims) {
-            if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
-              lasting.add(claim);
-            }
+          if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
+            lasting.add(claim);
           }
         });
     claimsAtLastExtension = now;

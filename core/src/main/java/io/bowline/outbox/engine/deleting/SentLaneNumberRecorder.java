@@ -5,7 +5,7 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
-import io.bowline.outbox.engine.store.RelayStore;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentMark.SentChain;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +34,8 @@ public final class SentLaneNumberRecorder {
   /** How long no lane numbers are recorded after their table was found missing: 1 min. */
   private static final long MISSING_TABLE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final RelayStore store;
+  private final String outboxLabel;
+  private final OutboxStore store;
   private final LongSupplier nanoClock;
   private final BlockingQueue<ConfirmedLaneNumber> unrecordedNumbers =
       new LinkedBlockingQueue<>(MAX_UNRECORDED_NUMBERS);
@@ -44,7 +45,8 @@ public final class SentLaneNumberRecorder {
 
   private record ConfirmedLaneNumber(SentChain chain, long number, String messageId) {}
 
-  public SentLaneNumberRecorder(RelayStore store, LongSupplier nanoClock) {
+  public SentLaneNumberRecorder(String outboxLabel, OutboxStore store, LongSupplier nanoClock) {
+    this.outboxLabel = outboxLabel;
     this.store = store;
     this.nanoClock = nanoClock;
     this.recordingPausedUntilNanos = nanoClock.getAsLong();
@@ -63,7 +65,7 @@ public final class SentLaneNumberRecorder {
     Optional<RuntimeException> failure =
         taken.isEmpty() ? Optional.empty() : tryRecordNumbers(taken);
     try {
-      Set<LaneLease> lost = store.deleteConfirmed(rows);
+      Set<LaneLease> lost = store.finishMessages(rows);
       // The store may be back.
       failure.flatMap(first -> tryRecordNumbers(taken)).ifPresent(this::onRecordingFailed);
       return lost;
@@ -79,7 +81,7 @@ public final class SentLaneNumberRecorder {
       chains.computeIfAbsent(one.chain, any -> new HashMap<>()).put(one.number, one.messageId);
     }
     try {
-      store.recordLaneNumbers(chains);
+      store.recordNumbers(chains);
       return Optional.empty();
     } catch (RuntimeException failure) {
       return Optional.of(failure);
@@ -102,7 +104,7 @@ public final class SentLaneNumberRecorder {
     log.warn(
         "Outbox {} keeps sent messages without their lane numbers, so a gap among them can be"
             + " resent only by key or time: {}",
-        store.name(),
+        outboxLabel,
         cause);
   }
 }

@@ -72,11 +72,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
     this.queue = new OutboxLaneQueue(relay.destinations()::destinationOf);
     this.readPlanner =
         new OutboxLaneReadPlanner(
-            queue,
-            relay.destinations(),
-            relay.readScheduler(),
-            relay.store().canSeek(),
-            stallsCheckedAtNanos);
+            queue, relay.destinations(), relay.readScheduler(), stallsCheckedAtNanos);
   }
 
   public @Nullable LaneLease lease() {
@@ -313,7 +309,7 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
       try {
         if (heldLease != null) {
           lease = null;
-          relay.store().releaseLane(heldLease);
+          relay.store().giveBack(List.of(heldLease));
         }
       } finally {
         if (relayClosing) {

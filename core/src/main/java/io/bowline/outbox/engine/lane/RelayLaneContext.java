@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.lane;
 
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
 import io.bowline.outbox.engine.reading.OutboxReadScheduler;
 import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
-import io.bowline.outbox.engine.store.RelayStore;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  * @param wakeReader notifies the reader of a request that should not wait for its next poll
  */
 public record RelayLaneContext(
-    RelayStore store,
+    OutboxStore store,
     RelayLeaseValidity leaseValidity,
     OutboxReadScheduler readScheduler,
     RelayMemoryLimit memory,

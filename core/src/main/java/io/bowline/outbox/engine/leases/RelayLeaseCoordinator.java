@@ -8,6 +8,7 @@ import io.bowline.machine.Machine;
 import io.bowline.move.engine.RelayBrokerChangeHold;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.engine.lane.RelayLane;
 import io.bowline.outbox.engine.lane.RelayLeaseValidity;
@@ -15,7 +16,6 @@ import io.bowline.outbox.engine.lane.RelayWarningLog;
 import io.bowline.outbox.engine.reading.OutboxReadScheduler;
 import io.bowline.outbox.engine.sending.RelayBrokerReachability;
 import io.bowline.outbox.engine.sending.RelaySendStall;
-import io.bowline.outbox.engine.store.RelayStore;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
@@ -60,7 +60,8 @@ public final class RelayLeaseCoordinator {
   private static final long HUNG_RENEWAL_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String relayId;
-  private final RelayStore store;
+  private final String outboxLabel;
+  private final OutboxStore store;
   private final Duration leaseDuration;
   private final Machine machine;
   private final SteadyClock clock;
@@ -106,7 +107,8 @@ public final class RelayLeaseCoordinator {
    */
   public RelayLeaseCoordinator(
       String relayId,
-      RelayStore store,
+      String outboxLabel,
+      OutboxStore store,
       Duration leaseDuration,
       Machine machine,
       SteadyClock clock,
@@ -118,6 +120,7 @@ public final class RelayLeaseCoordinator {
       RelayWarningLog relayLog,
       List<RelayLane> lanes) {
     this.relayId = relayId;
+    this.outboxLabel = outboxLabel;
     this.store = store;
     this.leaseDuration = leaseDuration;
     this.machine = machine;
@@ -165,10 +168,9 @@ public final class RelayLeaseCoordinator {
       return false;
     }
     try {
-      return countLeasedLanes() == lanes.size()
-          || store.isLaneDistributionUnchanged(relayId, known);
+      return countLeasedLanes() == lanes.size() || store.isUnchanged(relayId, known);
     } catch (RuntimeException | Error failure) {
-      log.debug("The leases of outbox {} could not be read", store.name(), failure);
+      log.debug("The leases of outbox {} could not be read", outboxLabel, failure);
       return false;
     }
   }
@@ -211,8 +213,8 @@ public final class RelayLeaseCoordinator {
 
   /** Asks the store whether no other relay is registered. Only for a relay that has closed. */
   public boolean checkIfPeersHaveLeft() {
-    Standing standing = store.renewLeases(relayId, PEER_CHECK_LEASE);
-    store.deregister(relayId);
+    Standing standing = store.beat(relayId, PEER_CHECK_LEASE);
+    store.leave(relayId);
     return standing.relays() <= 1;
   }
 
@@ -264,7 +266,7 @@ public final class RelayLeaseCoordinator {
         return;
       }
       long begun = clock.nanos();
-      Standing standing = store.renewLeases(relayId, leaseDuration);
+      Standing standing = store.beat(relayId, leaseDuration);
       // A topic's move proceeds once no relay is registered, so a relay that registers again must
       // check for a move.
       boolean waits = brokerChangeHold.mustWait(deregistered || !leaseValidity.isValid());
@@ -302,7 +304,7 @@ public final class RelayLeaseCoordinator {
               + " after they expire, it sends nothing. Check the database. Logged at most once a"
               + " minute",
           relayId,
-          store.name(),
+          outboxLabel,
           leaseDuration.dividedBy(RENEWALS_PER_LEASE),
           failure);
     }
@@ -325,7 +327,7 @@ public final class RelayLeaseCoordinator {
     log.warn(
         "Relay {} of outbox {}: {}",
         relayId,
-        store.name(),
+        outboxLabel,
         brokerReachability.reasonToYieldLanes().orElse(""));
     lanes.forEach(RelayLane::loseLease);
     producer.withdrawSends();
@@ -344,15 +346,15 @@ public final class RelayLeaseCoordinator {
     }
     nextPeerCheckNanos =
         clock.nanos() + IDLE_RENEWAL_INTERVAL_FACTOR * leaseDuration.toNanos() / RENEWALS_PER_LEASE;
-    brokerReachability.endBackoffIfCauseIsGone(() -> store.countPending(1).oldest(), clock.nanos());
-    Standing standing = store.renewLeases(relayId, PEER_CHECK_LEASE);
+    brokerReachability.endBackoffIfCauseIsGone(() -> store.pending(1).oldest(), clock.nanos());
+    Standing standing = store.beat(relayId, PEER_CHECK_LEASE);
     return standing.relays() <= 1 && standing.free() > 0;
   }
 
   /** Deregisters, so that the other relays get all lanes. */
   private void deregisterRelay() {
     lanes.forEach(RelayLane::loseLease);
-    store.deregister(relayId);
+    store.leave(relayId);
     deregistered = true;
     starting = false;
   }
@@ -377,7 +379,7 @@ public final class RelayLeaseCoordinator {
     for (LaneLease lent : standing.mine()) {
       RelayLane lane = lanes.get(lent.lane());
       if (lane.lease() == null && lane.isReleasing()) {
-        store.releaseLane(lent);
+        store.giveBack(List.of(lent));
       } else if (lane.lease() == null) {
         grantLeases(List.of(lent));
       } else if (lane.isReleasing()) {
@@ -393,12 +395,12 @@ public final class RelayLeaseCoordinator {
     RelayRebalancePlan share = RelayRebalancePlan.of(lanes.size(), mine, standing);
     List<LaneLease> taken =
         share.lanesToTake() > 0
-            ? store.acquireLanes(relayId, share.lanesToTake(), leaseDuration)
+            ? store.take(relayId, share.lanesToTake(), leaseDuration)
             : List.of();
     if (!taken.isEmpty()) {
       grantLeases(taken);
       log.info(
-          "Relay {} took {} of outbox {}", relayId, Plural.of(taken.size(), "lane"), store.name());
+          "Relay {} took {} of outbox {}", relayId, Plural.of(taken.size(), "lane"), outboxLabel);
     }
     consecutiveLaneShortfalls =
         taken.size() < share.lanesToTake()
@@ -406,7 +408,7 @@ public final class RelayLeaseCoordinator {
             : 0;
     lockedLanesProblem =
         consecutiveLaneShortfalls == SHORTFALLS_BEFORE_LOCK_CHECK
-            ? store.describeLockedLanes()
+            ? store.lockedLanes()
             : Optional.empty();
     if (lockedLanesProblem.isPresent()) {
       throttledLog.warn("{}. Logged at most once a minute", lockedLanesProblem.get());

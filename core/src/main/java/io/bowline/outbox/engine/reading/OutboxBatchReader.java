@@ -6,10 +6,10 @@ import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
+import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.engine.reading.OutboxReadRequest.ReadResult;
 import io.bowline.outbox.engine.reading.OutboxReadScheduler.ReadOutcome;
 import io.bowline.outbox.engine.sending.OutboxRowAccessors;
-import io.bowline.outbox.engine.store.RelayStore;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,7 +39,7 @@ public final class OutboxBatchReader {
   private static final long BYTES_PER_READ =
       BACKLOGGED_LANES_PER_READ * OutboxLaneReadPlanner.TARGET_BYTES_PER_READ;
 
-  private final RelayStore store;
+  private final OutboxStore store;
   private final List<? extends RelayLaneReadCallbacks> lanes;
   private final OutboxReadScheduler readScheduler;
   private final BooleanSupplier memoryIsFull;
@@ -72,7 +72,7 @@ public final class OutboxBatchReader {
    * @param answerDeliveryExecutor runs the passing of one read to its lanes, on the calling thread
    */
   public OutboxBatchReader(
-      RelayStore store,
+      OutboxStore store,
       List<? extends RelayLaneReadCallbacks> lanes,
       OutboxReadScheduler readScheduler,
       BooleanSupplier memoryIsFull,
@@ -124,7 +124,7 @@ public final class OutboxBatchReader {
         requests.stream().filter(OutboxReadRequest::excludesBusyKeys).toList();
     LanePages pages;
     try {
-      pages = store.readLanes(seeks, BYTES_PER_READ);
+      pages = store.readFrom(seeks, BYTES_PER_READ);
     } catch (RuntimeException | Error failure) {
       seeks.forEach(
           seek -> maxLanesPerReadByLane[seek.lease().lane()] = Math.max(1, seeks.size() / 2));

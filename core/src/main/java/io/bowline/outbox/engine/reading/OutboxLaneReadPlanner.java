@@ -54,7 +54,6 @@ public final class OutboxLaneReadPlanner {
 
   private final OutboxLaneQueue queue;
   private final StalledRowSkipper stalledRowSkipper;
-  private final boolean storeCanSeek;
 
   private volatile @Nullable OutboxReadRequest openRequest;
 
@@ -76,18 +75,13 @@ public final class OutboxLaneReadPlanner {
   /** The average size of the messages that were read last; 0 if there were none yet. */
   private long averageBodyBytes;
 
-  /**
-   * @param storeCanSeek whether the store can begin a read at a position, and leave out keys
-   */
   public OutboxLaneReadPlanner(
       OutboxLaneQueue queue,
       RelayDestinationRegistry destinations,
       OutboxReadScheduler pace,
-      boolean storeCanSeek,
       long now) {
     this.queue = queue;
     this.stalledRowSkipper = new StalledRowSkipper(queue, destinations, pace, now);
-    this.storeCanSeek = storeCanSeek;
     this.nextReadNanos = now;
     this.lastProgressNanos = now;
     this.nextOtherKeysSearchNanos = now + OutboxReadScheduler.NO_PROGRESS_PAUSE_NANOS;
@@ -152,7 +146,7 @@ public final class OutboxLaneReadPlanner {
   /** Skips the rows of stalled destinations and keys, and rereads the rows of recovered ones. */
   public void skipStalledGroups(
       OutboxLaneQueue.StallSummary stalls, boolean memoryFull, long nowNanos) {
-    if (storeCanSeek && stalledRowSkipper.updateSkippedGroups(stalls, memoryFull, nowNanos)) {
+    if (stalledRowSkipper.updateSkippedGroups(stalls, memoryFull, nowNanos)) {
       withdrawRequest();
       markBehind();
     }
@@ -233,8 +227,7 @@ public final class OutboxLaneReadPlanner {
 
   /** Returns the busy keys to leave out of a search for other keys' rows; empty if none is due. */
   private Set<SequenceKey> beginSearchPastBusyKeys(long nowNanos) {
-    if (!storeCanSeek
-        || !mayHaveBacklog
+    if (!mayHaveBacklog
         || stalledRowSkipper.didLastReadSkipAll()
         || nowNanos - nextOtherKeysSearchNanos < 0
         || !OutboxLaneQueue.canDelayOthers(queue.unconfirmedCount(), queue.unconfirmedBytes())) {

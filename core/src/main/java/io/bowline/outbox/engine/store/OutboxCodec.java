@@ -27,7 +27,7 @@ import java.util.Set;
  *
  * <p>Only a message with binary, null or repeated headers or without a body has further fields:
  * whether it has a body, the number of such headers, and their names and bytes; null has the length
- * -1. Older relays ignore these fields, and send the headers as text.
+ * -1.
  */
 public final class OutboxCodec {
   private static final int VERSION = 1;

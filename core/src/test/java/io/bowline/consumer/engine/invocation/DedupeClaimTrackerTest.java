@@ -120,16 +120,15 @@ class DedupeClaimTrackerTest {
   }
 
   @Test
-  void aMessageWithAFormerIdIsRecordedUnderBothIds() {
+  void aMessageWithAFormerIdIsRecordedUnderItsIdAlone() {
     InFlightMessage order = respelled("N1");
     assertTrue(claims.claimUnlessProcessed(order));
     assertNull(claims.completeClaim(order, null));
-    Map<String, String> both =
-        Map.of("m", MemoryDedupe.DONE, order.message.formerId().orElseThrow(), MemoryDedupe.DONE);
-    assertEquals(both, store.states);
+    Map<String, String> recorded = Map.of("m", MemoryDedupe.DONE);
+    assertEquals(recorded, store.states);
 
     assertFalse(claims.claimUnlessProcessed(respelled("sent again")));
-    assertEquals(both, store.states, "a claim was left behind");
+    assertEquals(recorded, store.states, "a claim was left behind");
   }
 
   @Test

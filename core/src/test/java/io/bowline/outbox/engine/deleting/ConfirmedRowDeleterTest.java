@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxStore;
-import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -26,7 +25,7 @@ final class ConfirmedRowDeleterTest {
   private boolean failing;
   private final ConfirmedRowDeleter deletes =
       new ConfirmedRowDeleter(
-          new SentLaneNumberRecorder(new RelayStoreAdapter("shop", store()), () -> now),
+          new SentLaneNumberRecorder("shop", store(), () -> now),
           Runnable::run,
           () -> now,
           took -> {});

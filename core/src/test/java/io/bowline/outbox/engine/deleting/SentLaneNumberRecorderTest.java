@@ -6,10 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.LaneLease;
-import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.report.SentMark.SentChain;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -21,7 +19,7 @@ final class SentLaneNumberRecorderTest {
 
   private final Map<Long, String> recorded = new HashMap<>();
   private final SentLaneNumberRecorder numbers =
-      new SentLaneNumberRecorder(new RelayStoreAdapter("shop", new Unreliable()), () -> 0);
+      new SentLaneNumberRecorder("shop", new Unreliable(), () -> 0);
   private int failingCalls;
 
   private final class Unreliable extends EmptyOutbox {
@@ -32,9 +30,9 @@ final class SentLaneNumberRecorderTest {
     }
 
     @Override
-    public boolean finish(LaneLease lease, List<Long> ids) {
+    public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
       call();
-      return false;
+      return confirmed.keySet();
     }
 
     private void call() {

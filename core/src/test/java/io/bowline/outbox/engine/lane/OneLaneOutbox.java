@@ -6,17 +6,17 @@ import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Pending;
-import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.engine.sending.OutboxRowAccessors;
 import io.bowline.outbox.engine.sending.RowOrderingKey;
-import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,8 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The store of a {@link SteppedRelay}. Confined to the thread of the test. */
-@SuppressWarnings("deprecation") // stores with the superseded methods must keep working
-public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxStore {
+public final class OneLaneOutbox extends EmptyOutbox {
   public final Placements placements = new Placements();
   final List<String> parked = new ArrayList<>();
   public @Nullable LaneLease lease;
@@ -122,29 +121,8 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
   }
 
   @Override
-  public List<OutboxRow> read(LaneLease reader, int most, long bytes) {
-    return rows.stream().limit(most).toList();
-  }
-
-  @Override
-  public Map<LaneLease, List<OutboxRow>> readAfter(
-      Map<LaneLease, Long> positions, int most, long bytes) {
-    Map<LaneLease, List<OutboxRow>> found = new HashMap<>();
-    positions.forEach(
-        (reader, after) ->
-            found.put(reader, rows.stream().filter(row -> row.id() > after).limit(most).toList()));
-    found.values().removeIf(List::isEmpty);
-    return found;
-  }
-
-  @Override
-  public List<OutboxRow> readExcept(
-      LaneLease reader, Set<SequenceKey> keys, long after, int most, long bytes) {
-    return rows.stream()
-        .filter(row -> row.id() > after)
-        .filter(row -> !keys.contains(new SequenceKey("orders", row.message().key().orElseThrow())))
-        .limit(most)
-        .toList();
+  public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+    return pageOf(rows, lanes);
   }
 
   @Override
@@ -155,11 +133,6 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
   @Override
   public boolean numbered() {
     return numbered;
-  }
-
-  @Override
-  public long sumOfIds(LaneLease reader, long last) {
-    return rows.stream().mapToLong(OutboxRow::id).filter(id -> id <= last).sum();
   }
 
   @Override
@@ -189,14 +162,16 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
   }
 
   @Override
-  public boolean finish(LaneLease holder, List<Long> confirmed) {
+  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
     if (failingDeletions-- > 0) {
       throw new IllegalStateException("the database is unavailable");
     }
-    if (holder.equals(lease)) {
-      rows.removeIf(row -> confirmed.contains(row.id()));
+    Set<LaneLease> lost = new HashSet<>(confirmed.keySet());
+    if (lost.remove(lease)) {
+      Map<Long, String> messageIds = confirmed.getOrDefault(lease, Map.of());
+      rows.removeIf(row -> OutboxRowAccessors.messageId(row).equals(messageIds.get(row.id())));
     }
-    return holder.equals(lease);
+    return lost;
   }
 
   @Override

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
 import io.bowline.outbox.engine.sending.OutboxRowSender;
 import io.bowline.outbox.engine.sending.StartedRowSend;
-import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.Retry;
@@ -32,7 +31,7 @@ final class OutboxRowSenderTest {
             relay.outbox,
             builder,
             throwing(),
-            new SentLaneNumberRecorder(new RelayStoreAdapter("shop", relay.outbox), () -> 0));
+            new SentLaneNumberRecorder("shop", relay.outbox, () -> 0));
 
     List<StartedRowSend> results = sender.sendWithoutBlocking(List.copyOf(relay.attemptsOfARun()));
 
@@ -46,8 +45,7 @@ final class OutboxRowSenderTest {
     ProducerBuilder builder = new ProducerBuilder(new ScriptedTransport().connected(), "trades");
     RelayProducer producer = builder.openForRelay(Retry.forever(), false);
     try {
-      var numbers =
-          new SentLaneNumberRecorder(new RelayStoreAdapter("shop", relay.outbox), () -> 0);
+      var numbers = new SentLaneNumberRecorder("shop", relay.outbox, () -> 0);
       assertFalse(
           new OutboxRowSender(relay.outbox, builder, producer, numbers).canPipelineWithinKey());
     } finally {

@@ -24,8 +24,6 @@ import io.bowline.outbox.engine.sending.RelayBrokerReachability;
 import io.bowline.outbox.engine.sending.RelayDestination;
 import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
 import io.bowline.outbox.engine.sending.TestDestinations;
-import io.bowline.outbox.engine.store.RelayStore;
-import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.send.KeyPipelinePosition;
@@ -65,7 +63,6 @@ public final class SteppedRelay implements AutoCloseable {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> handOvers = new ConcurrentLinkedQueue<>();
   private final RelayProducer producer;
-  private final RelayStore store = new RelayStoreAdapter("shop", outbox);
   private final OutboxReadScheduler pace = new OutboxReadScheduler(Duration.ZERO, 0);
   private final RelayLeaseValidity term = new RelayLeaseValidity(nanos::get);
   private final RelayWarningLog log = new RelayWarningLog(outbox.name(), nanos::get);
@@ -89,7 +86,7 @@ public final class SteppedRelay implements AutoCloseable {
     hold =
         RelayBrokerChangeHold.of(
             connected, Optional.of(outbox.placements), outbox.name(), outbox.name());
-    SentLaneNumberRecorder numbers = new SentLaneNumberRecorder(store, nanos::get);
+    SentLaneNumberRecorder numbers = new SentLaneNumberRecorder("shop", outbox, nanos::get);
     OutboxRowSender sender = new OutboxRowSender(outbox, builder, producer, numbers);
     destinations =
         new RelayDestinationRegistry(
@@ -109,7 +106,8 @@ public final class SteppedRelay implements AutoCloseable {
     leases =
         new RelayLeaseCoordinator(
             "relay",
-            store,
+            "shop",
+            outbox,
             LEASE,
             connected.machine(),
             clock,
@@ -126,7 +124,7 @@ public final class SteppedRelay implements AutoCloseable {
     OutboxMeters meters = new OutboxMeters(null, outbox.name());
     RelayLaneContext context =
         new RelayLaneContext(
-            store,
+            outbox,
             term,
             pace,
             memory,
@@ -222,13 +220,7 @@ public final class SteppedRelay implements AutoCloseable {
   }
 
   public OutboxBatchReader reader(OutboxStore store, List<RelayLane> lanes) {
-    return new OutboxBatchReader(
-        new RelayStoreAdapter("shop", store),
-        lanes,
-        pace,
-        memory::isFull,
-        Runnable::run,
-        nanos::get);
+    return new OutboxBatchReader(store, lanes, pace, memory::isFull, Runnable::run, nanos::get);
   }
 
   public void useUpMemory() {

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.message.Message;
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.lane.SteppedRelay;
 import java.time.Duration;
@@ -21,7 +23,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Every lane is read, whatever happens to the others. Each of the four has one row. */
-@SuppressWarnings("deprecation") // its store cannot seek
 final class OutboxBatchReaderTest {
   @AutoClose private final SteppedRelay relay = new SteppedRelay();
   private final Set<Integer> returned = new TreeSet<>();
@@ -37,7 +38,8 @@ final class OutboxBatchReaderTest {
 
   private final class FourRows extends EmptyOutbox {
     @Override
-    public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> reads, long bytes) {
+    public LanePages readFrom(List<LaneSeek> seeks, long bytes) {
+      List<LaneRead> reads = seeks.stream().map(LaneSeek::read).toList();
       if (reads.stream().anyMatch(read -> read.lease().lane() == unreadable)) {
         throw new IllegalStateException("a row is damaged");
       }
@@ -49,7 +51,7 @@ final class OutboxBatchReaderTest {
           found.put(read.lease(), List.of(new OutboxRow(lane + 1, 0, message)));
         }
       }
-      return found;
+      return new LanePages(found, Map.of());
     }
   }
 

@@ -25,7 +25,7 @@ final class OutboxLaneReadPlannerTest {
   private final OutboxLaneQueue queue = TestDestinations.queue();
   private final OutboxLaneReadPlanner reads =
       new OutboxLaneReadPlanner(
-          queue, TestDestinations.all(), new OutboxReadScheduler(Duration.ZERO, 0), false, 0);
+          queue, TestDestinations.all(), new OutboxReadScheduler(Duration.ZERO, 0), 0);
 
   private static List<OutboxRow> rows(int count, int bytes) {
     List<OutboxRow> rows = new ArrayList<>();

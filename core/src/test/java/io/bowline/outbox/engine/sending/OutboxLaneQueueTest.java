@@ -249,7 +249,7 @@ final class OutboxLaneQueueTest {
     final LaneLease lease = new LaneLease(0, "r", 1);
     final OutboxLaneReadPlanner requests =
         new OutboxLaneReadPlanner(
-            queue, TestDestinations.all(), new OutboxReadScheduler(Duration.ZERO, 0), false, 0);
+            queue, TestDestinations.all(), new OutboxReadScheduler(Duration.ZERO, 0), 0);
 
     /** The request that the store has answered, and its rows, which the lane has not seen yet. */
     @Nullable OutboxReadRequest answered;

@@ -34,9 +34,7 @@ import org.slf4j.LoggerFactory;
  * background, and only warn. Thread-safe.
  */
 public final class ServiceTopicAuditor {
-  /** Users' logging configurations refer to the name of the auto-configuration. */
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.spring.BowlineAutoConfiguration");
+  private static final Logger log = LoggerFactory.getLogger(ServiceTopicAuditor.class);
 
   /** How long the start waits for audits in the background: 5 s. */
   private static final Duration MAX_START_DELAY = Duration.ofSeconds(5);

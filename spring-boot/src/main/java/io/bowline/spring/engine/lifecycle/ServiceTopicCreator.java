@@ -34,12 +34,7 @@ import org.slf4j.LoggerFactory;
  * bowline.create-topics} allows, what its listeners and events still lack. Thread-safe.
  */
 public final class ServiceTopicCreator {
-  /**
-   * The logger has the name of the auto-configuration, which users' logging configurations refer
-   * to.
-   */
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.spring.BowlineAutoConfiguration");
+  private static final Logger log = LoggerFactory.getLogger(ServiceTopicCreator.class);
 
   private final BowlineProperties settings;
   private final TopicProperties properties;

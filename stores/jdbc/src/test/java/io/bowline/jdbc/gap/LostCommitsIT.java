@@ -51,7 +51,7 @@ final class LostCommitsIT {
   private final String group = "billing-" + UUID.randomUUID();
   private final InMemoryBroker broker = InMemoryBroker.named(group);
   private final Bowline bowline = Bowline.connect(broker.address());
-  private final Warnings saverWarnings = new Warnings(GapProgressSaver.class);
+  private final Warnings saverWarnings = new Warnings(GapProgressSaver.class.getPackageName());
   private final Warnings engineWarnings = new Warnings(ReceiveEngine.class);
   private final AtomicBoolean dropsAnswerOfNextSave = new AtomicBoolean();
   private final List<String> statements = new CopyOnWriteArrayList<>();

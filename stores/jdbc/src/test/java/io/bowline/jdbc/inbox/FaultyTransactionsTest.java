@@ -113,7 +113,7 @@ final class FaultyTransactionsTest {
           throw planned;
         };
 
-    try (Warnings errors = new Warnings(InboxTransactionRunner.class);
+    try (Warnings errors = new Warnings(InboxTransactionRunner.class.getPackageName());
         JdbcInbox inbox =
             JdbcInbox.in(fixture.database, "billing").transactions(manager(Defect.NONE)).open()) {
       assertSame(

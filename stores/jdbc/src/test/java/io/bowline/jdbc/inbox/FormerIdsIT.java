@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Messages that are read under another spelling of their topic, beside versions up to 1.4.0. */
+/** Messages that are read under another spelling of their topic, after versions up to 1.4.0. */
 @ParameterizedClass(name = "{0}")
 @EnumSource(names = {"POSTGRESQL", "MARIADB", "H2"})
 final class FormerIdsIT {
@@ -32,7 +32,7 @@ final class FormerIdsIT {
   }
 
   @Test
-  void anInboxAppliesEachOnceWhicheverVersionHasItFirst() throws Exception {
+  void anInboxAppliesEachOnceAlsoIfAnEarlierVersionHadItFirst() throws Exception {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").purgeByHand().open()) {
       assertEachIsAppliedOnce(inbox.handler((order, connection) -> handled.add(order.text())));
     }
@@ -42,7 +42,7 @@ final class FormerIdsIT {
   void aVersionGuardAppliesEachOnceAndRefusesNone() throws Exception {
     JdbcVersionGuard guard = JdbcVersionGuard.in(database, "billing").open();
     assertEachIsAppliedOnce(guard.handler((order, connection) -> handled.add(order.text())));
-    assertEquals(3, guard.duplicates());
+    assertEquals(2, guard.duplicates());
   }
 
   private void assertEachIsAppliedOnce(Handler handler) throws Exception {
@@ -54,11 +54,9 @@ final class FormerIdsIT {
 
     handler.handle(earlier.apply("before the upgrade", "N1"));
     handler.handle(current.apply("before the upgrade", "N1"));
-    handler.handle(current.apply("side by side", "N2"));
-    handler.handle(earlier.apply("side by side", "N2"));
     handler.handle(current.apply("sent twice", "N3"));
     handler.handle(current.apply("sent twice", "N4"));
 
-    assertEquals(List.of("before the upgrade", "side by side", "sent twice"), handled);
+    assertEquals(List.of("before the upgrade", "sent twice"), handled);
   }
 }

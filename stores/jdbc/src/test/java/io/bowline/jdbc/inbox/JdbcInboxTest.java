@@ -20,6 +20,7 @@ import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.UrlDataSource;
 import io.bowline.jdbc.Warnings;
 import io.bowline.jdbc.engine.sql.purge.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Codec;
 import io.bowline.message.LaneNumber;
@@ -304,7 +305,7 @@ final class JdbcInboxTest {
     try (Bowline bowline = Bowline.at("memory://" + fixture.topic).metrics(meters).connect();
         JdbcInbox purging =
             JdbcInbox.in(fixture.database, "g").purgeEvery(Duration.ofMillis(5)).open();
-        Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.PurgeScheduler")) {
+        Warnings warnings = new Warnings(PurgeScheduler.class)) {
       bowline.admin().ensure(TopicSpec.of(fixture.topic).groups("g"));
       var unused = bowline.consumer(fixture.topic, "g").start(purging.handler(fixture::deduct));
       Gauge lag = meters.get("bowline.consumer.purge.lag").gauge();

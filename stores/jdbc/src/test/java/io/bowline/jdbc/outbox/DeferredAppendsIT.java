@@ -12,6 +12,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.UrlDataSource;
 import io.bowline.jdbc.Warnings;
+import io.bowline.jdbc.engine.deferred.DeferringOutboxAppender;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.message.Message;
 import java.sql.Connection;
@@ -41,7 +42,7 @@ final class DeferredAppendsIT extends DeferredAppending {
   private void assertLocksAtOnceAndWarnsOnce(String reason, String... alterations)
       throws SQLException {
     try (HikariDataSource pool = new HikariDataSource();
-        Warnings warnings = new Warnings(JdbcOutbox.class)) {
+        Warnings warnings = new Warnings(DeferringOutboxAppender.class)) {
       pool.setDataSource(kind.empty());
       pool.setMaximumPoolSize(1);
       JdbcSchema.of(pool).only("outbox").create();
@@ -87,7 +88,7 @@ final class DeferredAppendsIT extends DeferredAppending {
     assumeTrue(kind == TestDatabases.POSTGRESQL, "only it has a search path");
     DataSource database = kind.pooled();
     JdbcOutbox outbox = outboxIn(database);
-    try (Warnings warnings = new Warnings(JdbcOutbox.class);
+    try (Warnings warnings = new Warnings(DeferringOutboxAppender.class);
         DeferringTransaction open = new DeferringTransaction(database);
         DeferringTransaction switching = new DeferringTransaction(database);
         DeferringTransaction alsoSwitching = new DeferringTransaction(database)) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.outbox;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -35,7 +37,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ParameterizedClass(name = "{0}")
 @MethodSource(KitDatabases.OF_TIER)
 @Tag("contract")
-@SuppressWarnings("deprecation") // read is the shortest way to list a lane
 final class JdbcOutboxIT extends OutboxStoreConformance {
   private static final Duration LONG = Duration.ofMinutes(10);
 
@@ -105,7 +106,7 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
 
   private static List<String> waiting(OutboxStore store, List<LaneLease> leases) {
     List<OutboxRow> rows = new ArrayList<>();
-    leases.forEach(lease -> rows.addAll(store.read(lease, 10_000, Long.MAX_VALUE)));
+    leases.forEach(lease -> rows.addAll(readLane(store, lease, 10_000, Long.MAX_VALUE)));
     return rows.stream().map(row -> row.message().id().orElseThrow()).sorted().toList();
   }
 
@@ -126,8 +127,8 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
       quick.commit();
       assertEquals(List.of("second"), waiting(outbox, leases));
       for (LaneLease lease : leases) {
-        List<Long> ids = outbox.read(lease, 9, 9).stream().map(OutboxRow::id).toList();
-        assertTrue(outbox.finish(lease, ids));
+        List<OutboxRow> rows = readLane(outbox, lease, 9, 9);
+        assertTrue(deleteRows(outbox, lease, rows));
       }
       slow.commit();
       assertEquals(List.of("first"), waiting(outbox, leases));
@@ -143,7 +144,7 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
     new JdbcTemplate(database)
         .update("update bowline_outbox set message_id = 'other' where outbox = ?", own);
     for (LaneLease lease : leases) {
-      for (OutboxRow row : outbox.read(lease, 9, 9)) {
+      for (OutboxRow row : readLane(outbox, lease, 9, 9)) {
         assertEquals(Set.of(), outbox.finishMessages(Map.of(lease, Map.of(row.id(), "sent"))));
       }
     }
@@ -162,8 +163,11 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
     assertEquals(List.of(), waiting(outbox, leases));
     append(own, List.of(message("k", "2")));
     LaneLease lane =
-        leases.stream().filter(one -> !outbox.read(one, 9, 9).isEmpty()).findFirst().orElseThrow();
-    assertEquals(1, outbox.read(lane, 9, 9).get(0).number(), "no number was spent");
+        leases.stream()
+            .filter(one -> !readLane(outbox, one, 9, 9).isEmpty())
+            .findFirst()
+            .orElseThrow();
+    assertEquals(1, readLane(outbox, lane, 9, 9).get(0).number(), "no number was spent");
   }
 
   /** With numbers: the second one waits for the first, so that ids are in the order of commits. */
@@ -182,8 +186,11 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
       assertTrue(second.get(Patience.limit().toSeconds(), TimeUnit.SECONDS));
     }
     LaneLease lane =
-        leases.stream().filter(one -> !outbox.read(one, 9, 9).isEmpty()).findFirst().orElseThrow();
-    List<OutboxRow> rows = outbox.read(lane, 9, 99);
+        leases.stream()
+            .filter(one -> !readLane(outbox, one, 9, 9).isEmpty())
+            .findFirst()
+            .orElseThrow();
+    List<OutboxRow> rows = readLane(outbox, lane, 9, 99);
     assertEquals(List.of(1L, 2L, 3L), rows.stream().map(OutboxRow::number).toList());
     assertEquals("2", rows.get(2).message().id().orElseThrow());
   }

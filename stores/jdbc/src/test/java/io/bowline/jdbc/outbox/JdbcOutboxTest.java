@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.outbox;
 
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -96,15 +97,6 @@ final class JdbcOutboxTest {
     append(outbox.warnWhenFull().maxPending(2), message("k", "3"));
     assertEquals(3, outbox.pending().rows());
     assertThrows(IllegalArgumentException.class, () -> outbox.maxPending(0));
-  }
-
-  @Test
-  @SuppressWarnings("deprecation")
-  void theDeprecatedLimitRefusesOrWarnsByItsFlag() throws Exception {
-    append(outbox, message("k", "1"));
-    append(outbox.mostPending(1, false), message("k", "2"));
-    JdbcOutbox strict = outbox.warnWhenFull().mostPending(1, true);
-    assertThrows(OutboxFull.class, () -> append(strict, message("k", "3")));
   }
 
   @Test
@@ -205,7 +197,7 @@ final class JdbcOutboxTest {
     outbox.beat("relay", Duration.ofMinutes(1));
     outbox.take("relay", outbox.lanes(), Duration.ofMinutes(1));
     return outbox.beat("relay", Duration.ofMinutes(1)).mine().stream()
-        .flatMap(lease -> outbox.read(lease, 10, 1_000).stream())
+        .flatMap(lease -> readLane(outbox, lease, 10, 1_000).stream())
         .map(row -> new String(row.message().body(), UTF_8))
         .sorted()
         .toList();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.outbox;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -141,8 +143,8 @@ final class OutboxRacesTest {
       List<String> ids = List.of(append(outbox));
       LaneLease lane =
           outbox.take("relay", outbox.lanes(), LEASE).get(Lanes.of(name, outbox.lanes()));
-      List<Long> row = List.of(read(outbox, lane).get(0).id());
-      SteppedSource slow = new SteppedSource(database, step, open -> outbox.finish(lane, row));
+      List<OutboxRow> row = List.of(read(outbox, lane).get(0));
+      SteppedSource slow = new SteppedSource(database, step, open -> deleteRows(outbox, lane, row));
 
       Resent<String> result = JdbcOutbox.in(slow.source(), name).keepSent(LEASE).sent().resend(ids);
 
@@ -161,7 +163,7 @@ final class OutboxRacesTest {
   }
 
   private static List<OutboxRow> read(JdbcOutbox outbox, LaneLease lane) {
-    return outbox.read(lane, 10, Long.MAX_VALUE);
+    return readLane(outbox, lane, 10, Long.MAX_VALUE);
   }
 
   /** The other process runs on the same thread, so it must not wait for a lock. */

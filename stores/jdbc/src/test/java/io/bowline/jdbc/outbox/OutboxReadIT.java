@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.outbox;
 
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
+import static io.bowline.testkit.engine.store.RelayCalls.readLanes;
+import static io.bowline.testkit.engine.store.RelayCalls.readUnknownRows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -65,7 +68,7 @@ final class OutboxReadIT {
   }
 
   private static List<String> first(JdbcOutbox of, List<LaneLease> lanes, long bytes) {
-    Map<LaneLease, List<OutboxRow>> first = of.readFirst(lanes, 9, bytes);
+    Map<LaneLease, List<OutboxRow>> first = readLanes(of, lanes, 9, bytes);
     return first.values().stream().flatMap(rows -> ids(rows).stream()).toList();
   }
 
@@ -83,7 +86,7 @@ final class OutboxReadIT {
     assertEquals(List.of("1", "2", "3", "4", "5"), first(outbox, lanes, 3 * MEGABYTE));
     assertEquals(List.of("1"), first(outbox, lanes, 1));
     for (LaneLease lane : lanes) {
-      List<OutboxRow> rows = outbox.read(lane, 9, 3 * MEGABYTE);
+      List<OutboxRow> rows = readLane(outbox, lane, 9, 3 * MEGABYTE);
       if (!rows.isEmpty()) {
         assertEquals(
             List.of(10, MEGABYTE, 20, MEGABYTE, 30),
@@ -96,7 +99,7 @@ final class OutboxReadIT {
   void knownMessagesAreNotFetchedAgain() throws Exception {
     append(
         outbox, message("1", MEGABYTE), message("2", 10), message("3", 10), message("4", MEGABYTE));
-    var lane = outbox.readFirst(lanes(outbox), 2, 2 * MEGABYTE).entrySet().iterator().next();
+    var lane = readLanes(outbox, lanes(outbox), 2, 2 * MEGABYTE).entrySet().iterator().next();
     Map<Long, String> known =
         Map.of(lane.getValue().get(0).id(), "1", lane.getValue().get(1).id(), "2");
     List<String> statements = new ArrayList<>();
@@ -104,7 +107,7 @@ final class OutboxReadIT {
     LaneRead read = new LaneRead(lane.getKey(), known, MEGABYTE + 10, 9);
     assertEquals(
         List.of("3"),
-        ids(relays.readUnknown(List.of(read), 10_000).getOrDefault(lane.getKey(), List.of())));
+        ids(readUnknownRows(relays, List.of(read), 10_000).getOrDefault(lane.getKey(), List.of())));
     assertEquals(List.of(), statements.stream().filter(sql -> sql.contains("id in (")).toList());
   }
 
@@ -120,7 +123,7 @@ final class OutboxReadIT {
       edit.setString(1, name);
       assertEquals(1, edit.executeUpdate());
     }
-    var lane = outbox.readFirst(lanes(outbox), 2, MEGABYTE).entrySet().iterator().next();
+    var lane = readLanes(outbox, lanes(outbox), 2, MEGABYTE).entrySet().iterator().next();
     List<OutboxRow> rows = lane.getValue();
     outbox.finishMessages(
         Map.of(lane.getKey(), Map.of(rows.get(0).id(), "1", rows.get(1).id(), "2")));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.outbox;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -79,7 +81,7 @@ final class UnparkingIT {
   }
 
   private List<OutboxRow> read(LaneLease lease) {
-    return outbox.read(lease, 10 * ROWS, Long.MAX_VALUE);
+    return readLane(outbox, lease, 10 * ROWS, Long.MAX_VALUE);
   }
 
   private UnparkProgress unparkSome(@Nullable UnparkProgress before) {
@@ -94,7 +96,7 @@ final class UnparkingIT {
   }
 
   private void finish(List<OutboxRow> rows) {
-    assertTrue(outbox.finish(lane, rows.stream().map(OutboxRow::id).toList()));
+    assertTrue(deleteRows(outbox, lane, rows));
   }
 
   @Test

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.relay;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLanes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,7 +19,6 @@ import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
-import io.bowline.outbox.OutboxRow;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
@@ -96,11 +97,8 @@ final class LockedLaneIT {
         outbox.inTransaction(
             connection -> outbox.append(connection, Collections.nCopies(count, message)));
         outbox.append(open, message);
-        keeping
-            .readFirst(leases, count, Long.MAX_VALUE)
-            .forEach(
-                (lease, rows) ->
-                    assertTrue(keeping.finish(lease, rows.stream().map(OutboxRow::id).toList())));
+        readLanes(keeping, leases, count, Long.MAX_VALUE)
+            .forEach((lease, rows) -> assertTrue(deleteRows(keeping, lease, rows)));
         assertEquals(0, outbox.pending().rows());
       }
     }
@@ -116,7 +114,7 @@ final class LockedLaneIT {
         connection -> taken.addAll(outbox.take("other", outbox.lanes(), Duration.ofHours(1))));
 
     JdbcOutbox.in(source.source(), name)
-        .finishAll(Map.of(leases.get(2), List.of(), leases.get(LANE), List.of()));
+        .finishMessages(Map.of(leases.get(2), Map.of(), leases.get(LANE), Map.of()));
 
     assertEquals(outbox.lanes() - 2, taken.size());
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.relay;
 
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
+import static io.bowline.testkit.engine.store.RelayCalls.readLanes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -118,10 +120,10 @@ final class OutboxRestoreIT {
     append(outbox, "old");
     outbox.beat("relay", Duration.ofMinutes(10));
     List<LaneLease> leases = outbox.take("relay", outbox.lanes(), Duration.ofMinutes(10));
-    var read = outbox.readFirst(leases, 10, Long.MAX_VALUE).entrySet().iterator().next();
+    var read = readLanes(outbox, leases, 10, Long.MAX_VALUE).entrySet().iterator().next();
     replaceRowBy(message("b", "new"));
     assertTrue(outbox.park(read.getKey(), read.getValue().get(0), "too large"));
-    List<OutboxRow> rows = outbox.read(read.getKey(), 10, Long.MAX_VALUE);
+    List<OutboxRow> rows = readLane(outbox, read.getKey(), 10, Long.MAX_VALUE);
     assertEquals(
         List.of("new"), rows.stream().map(row -> row.message().id().orElseThrow()).toList());
   }

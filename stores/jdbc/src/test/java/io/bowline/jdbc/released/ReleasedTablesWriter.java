@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.released;
 
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -56,7 +58,6 @@ import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
-import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
@@ -87,6 +88,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -348,14 +350,14 @@ public final class ReleasedTablesWriter {
   private static void relay(JdbcOutbox outbox) {
     outbox.beat(OLD_RELAY, Duration.ZERO);
     for (LaneLease lease : outbox.take(OLD_RELAY, outbox.lanes(), Duration.ZERO)) {
-      for (OutboxRow row : outbox.read(lease, 100, 1_000_000)) {
+      for (OutboxRow row : readLane(outbox, lease, 100, 1_000_000)) {
         switch (row.message().id().orElseThrow()) {
           case "refused" -> assertTrue(outbox.park(lease, row, "too large for the broker"));
           case "behind-refused" -> {} // put aside when the lane is read again
-          default -> assertTrue(outbox.finish(lease, List.of(row.id())));
+          default -> assertTrue(deleteRows(outbox, lease, List.of(row)));
         }
       }
-      assertEquals(List.of(), outbox.read(lease, 100, 1_000_000));
+      assertEquals(List.of(), readLane(outbox, lease, 100, 1_000_000));
     }
   }
 
@@ -581,7 +583,7 @@ public final class ReleasedTablesWriter {
   }
 
   static List<DedupeKey> dedupeKeys(Received message) {
-    return DedupeIdResolver.BY_MESSAGE_ID.allDedupeIdsOf(message).stream()
+    return Stream.concat(message.formerId().stream(), Stream.of(message.id()))
         .map(id -> new DedupeKey(message.topic(), RESPELLING_GROUP, id))
         .toList();
   }

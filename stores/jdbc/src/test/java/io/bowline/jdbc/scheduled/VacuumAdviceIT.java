@@ -7,6 +7,7 @@ import io.bowline.jdbc.CountingSession;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.Warnings;
+import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ public final class VacuumAdviceIT {
   @Test
   void aStoreSuggestsThemOnlyForALargeTableWithoutASettingOfItsOwn() throws SQLException {
     try (CountingSession session = new CountingSession(TestDatabases.POSTGRESQL, List.of(TABLE));
-        Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.UnsafeDatabase")) {
+        Warnings warnings = new Warnings(UnsafeDatabase.class)) {
       Runnable start = () -> JdbcOutbox.in(session.source(), "shop").scheduling().overdue();
       start.run();
       session.run("update pg_class set reltuples = 1e6 where oid = '" + TABLE + "'::regclass");

@@ -4,6 +4,8 @@ package io.bowline.jdbc.tables;
 import static io.bowline.jdbc.tables.History.GROUP;
 import static io.bowline.jdbc.tables.History.OUTBOX;
 import static io.bowline.jdbc.tables.History.TOPIC;
+import static io.bowline.testkit.engine.store.RelayCalls.deleteRows;
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -287,6 +289,6 @@ final class AgedStoresIT {
             .filter(one -> one.lane() == Lanes.of("k", outbox.lanes()))
             .findAny()
             .orElseThrow();
-    assertTrue(outbox.finish(ofKey, List.of(outbox.read(ofKey, 1, 1_000).get(0).id())));
+    assertTrue(deleteRows(outbox, ofKey, List.of(readLane(outbox, ofKey, 1, 1_000).get(0))));
   }
 }

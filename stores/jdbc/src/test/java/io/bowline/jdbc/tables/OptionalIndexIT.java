@@ -29,7 +29,7 @@ final class OptionalIndexIT {
     OptionalIndex missing = new OptionalIndex("bowline_inbox_new", "bowline_inbox", cost);
     assertTrue(transactions.run("Looking", present::exists));
     assertFalse(transactions.run("Looking", missing::exists));
-    try (Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.OptionalIndex")) {
+    try (Warnings warnings = new Warnings(OptionalIndex.class)) {
       for (OptionalIndex index : List.of(present, missing, missing)) {
         transactions.run(
             "Suggesting",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.tables;
 
+import static io.bowline.testkit.engine.store.RelayCalls.readLane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -43,7 +44,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** An update or a deletion changes only its own rows, in cases that no store's kit can set up. */
-@SuppressWarnings("deprecation") // read is the shortest way to list a lane
 final class UnrelatedRowsTest {
   private static final Duration HOUR = Duration.ofHours(1);
   private static final byte[] KEY_DIGEST = OutboxMessages.keyDigest("beans", "k");
@@ -73,7 +73,7 @@ final class UnrelatedRowsTest {
   }
 
   private List<OutboxRow> read(LaneLease lane) {
-    return outbox.read(lane, 1_000, Long.MAX_VALUE);
+    return readLane(outbox, lane, 1_000, Long.MAX_VALUE);
   }
 
   @Test

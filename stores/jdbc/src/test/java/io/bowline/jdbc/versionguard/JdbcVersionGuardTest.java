@@ -349,7 +349,7 @@ final class JdbcVersionGuardTest {
     account.setURL(fixture.database.unwrap(JdbcDataSource.class).getURL().replaceAll(";.*", ""));
     account.setUser("service");
     Handler handler = JdbcVersionGuard.in(account, "billing").open().handler(fixture::apply);
-    try (Warnings warnings = new Warnings("io.bowline.jdbc.engine.sql.PurgeScheduler")) {
+    try (Warnings warnings = new Warnings(PurgeScheduler.class)) {
       for (int use = 0; use < PurgeScheduler.STORE_USES_BEFORE_FIRST_PASS; use++) {
         handler.handle(fixture.message("a", 2));
       }

@@ -61,7 +61,7 @@ final class BlockedRelayTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"finishMessages", "readUnknown"})
+  @ValueSource(strings = {"finishMessages", "readFrom"})
   void itIsDegradedOnceItsMessagesAreOld(String hanging) {
     system.faultRates.endFaults();
     OutboxRelay relay = startWithHanging(hanging);

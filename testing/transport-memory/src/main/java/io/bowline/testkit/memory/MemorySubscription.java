@@ -195,7 +195,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   }
 
   /** Whether this member could still accept a delivery. */
-  boolean isUnsettled(Delivery delivery) {
+  private boolean isUnsettled(Delivery delivery) {
     MemoryDelivery ours = asMemoryDelivery(delivery);
     return !closed
         && !ours.settled

@@ -15,11 +15,9 @@ import io.bowline.transport.ConsumingConnection;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
-import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import io.bowline.transport.engine.ReleasingSubscription;
 import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +45,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A subscription on Kafka's own stand-in for a consumer, for what a broker does seldom. */
-@SuppressWarnings("deprecation") // tests release
 final class KafkaSubscriptionTest {
   private static final TopicPartition LANE_0 = new TopicPartition("orders", 0);
   private static final TopicPartition LANE_1 = new TopicPartition("orders", 1);
@@ -78,9 +75,7 @@ final class KafkaSubscriptionTest {
   private final ScriptedConsumer consumer = new ScriptedConsumer();
   private final ScriptedConsumer second = new ScriptedConsumer();
   private final SubscriptionSpec billing = new SubscriptionSpec("orders", "billing", 100, MAX_SPAN);
-  private final KafkaSubscription member = subscription(billing, lanes, consumer, second);
-  private final Subscription subscription =
-      new ReleasingSubscription(member, member::isUnsettled, billing);
+  private final KafkaSubscription subscription = subscription(billing, lanes, consumer, second);
 
   private KafkaSubscription subscription(
       SubscriptionSpec spec, LaneListener listener, ScriptedConsumer... clients) {
@@ -106,7 +101,7 @@ final class KafkaSubscriptionTest {
   @BeforeEach
   void join() {
     broker.commit = new OffsetAndMetadata(0, watch.commitMetadata(TOPIC));
-    member.start();
+    subscription.start();
     consumer.updateBeginningOffsets(Map.of(LANE_0, 0L, LANE_1, 0L));
     consumer.schedulePollTask(() -> consumer.rebalance(List.of(LANE_0, LANE_1)));
     assertEquals(List.of(), subscription.poll(10, SHORT));
@@ -145,10 +140,9 @@ final class KafkaSubscriptionTest {
   }
 
   @Test
-  void aCommitNeverPassesWhatWasReleased() {
+  void aCommitNeverPassesAnUnsettledMessage() {
     store(LANE_0, 0, 3);
     List<Delivery> three = subscription.poll(10, PATIENCE);
-    assertTrue(subscription.release(three.get(0), Duration.ofHours(1)));
     assertTrue(subscription.accept(three.get(1)));
     assertTrue(subscription.accept(three.get(2)));
     subscription.poll(0, Duration.ZERO);
@@ -197,17 +191,6 @@ final class KafkaSubscriptionTest {
     assertTrue(client.commits <= 1, client.commits + " commits");
     assertEquals(List.of(), rarely.poll(10, Duration.ZERO));
     assertEquals(offset(LANE_0, 1_000), client.lastCommit);
-  }
-
-  @Test
-  void aReleasedDeliveryIsSettled() {
-    store(LANE_0, 0, 1);
-    Delivery one = subscription.poll(10, PATIENCE).get(0);
-    assertTrue(subscription.release(one, Duration.ofHours(1)));
-    assertFalse(subscription.accept(one));
-    assertFalse(subscription.release(one, Duration.ZERO));
-    subscription.poll(0, Duration.ZERO);
-    assertEquals(Map.of(), consumer.lastCommit);
   }
 
   @Test
@@ -262,23 +245,6 @@ final class KafkaSubscriptionTest {
     assertEquals(
         List.of("0/3", "1/2", "1/3"), places(subscription.poll(9, lane -> lane + 1, PATIENCE)));
     assertEquals(2, TransportCapabilityLookup.lanePausing(subscription).laneCount());
-  }
-
-  @Test
-  void aReleasedMessageUsesTheRoomOfItsLane() {
-    store(LANE_0, 0, 4);
-    subscription.poll(2, PATIENCE).forEach(one -> subscription.release(one, Duration.ZERO));
-    assertEquals(List.of(), subscription.poll(9, lane -> 0, SHORT));
-    assertEquals(List.of("0/0"), places(subscription.poll(9, lane -> 1, PATIENCE)));
-    assertEquals(List.of("0/1", "0/2"), places(subscription.poll(9, lane -> 2, PATIENCE)));
-  }
-
-  @Test
-  void releasedMessagesAtTheirBoundStopOnlyTheirLane() {
-    store(LANE_0, 0, 101);
-    subscription.poll(100, PATIENCE).forEach(one -> subscription.release(one, Duration.ofHours(1)));
-    store(LANE_1, 0, 1);
-    assertEquals(List.of("1/0"), places(subscription.poll(9, PATIENCE)));
   }
 
   @Test
@@ -465,21 +431,7 @@ final class KafkaSubscriptionTest {
     subscription.poll(10, SHORT);
     assertEquals(offset(LANE_1, 1), consumer.lastCommit);
     assertFalse(subscription.accept(two.get(1)), "no longer ours");
-    assertFalse(subscription.release(two.get(1), Duration.ZERO), "no longer ours");
     assertEquals(List.of("assigned [0, 1]", "revoking [1]"), lanes.heard);
-  }
-
-  @Test
-  void attemptsDoNotFallWhenALaneComesBack() {
-    store(LANE_1, 0, 1);
-    subscription.release(subscription.poll(10, PATIENCE).get(0), Duration.ZERO);
-    assertEquals(2, subscription.poll(10, PATIENCE).get(0).attempt());
-    consumer.schedulePollTask(() -> consumer.rebalance(List.of(LANE_0)));
-    subscription.poll(10, SHORT);
-    consumer.schedulePollTask(() -> consumer.rebalance(List.of(LANE_0, LANE_1)));
-    subscription.poll(0, SHORT);
-    store(LANE_1, 0, 1);
-    assertEquals(3, subscription.poll(10, PATIENCE).get(0).attempt());
   }
 
   @Test
@@ -487,7 +439,7 @@ final class KafkaSubscriptionTest {
     store(LANE_1, 0, 2);
     List<Delivery> two = subscription.poll(10, PATIENCE);
     subscription.accept(two.get(0));
-    lanes.whileLost = () -> assertFalse(subscription.release(two.get(1), Duration.ZERO));
+    lanes.whileLost = () -> assertFalse(subscription.accept(two.get(1)));
     consumer.schedulePollTask(() -> consumer.lose(LANE_1));
     consumer.commitFailures.add(new CommitFailedException());
     subscription.poll(10, SHORT);

@@ -27,9 +27,6 @@ import org.slf4j.LoggerFactory;
 public final class TagFilterBinder {
   private static final Logger log = LoggerFactory.getLogger(TagFilterBinder.class);
 
-  /** The key by which replays of earlier versions reach a queue that is not bound for their tag. */
-  private static final String LEGACY_REPLAY_KEY = "bowline.replay.for.one.group";
-
   private final RabbitTopicLookup topics;
   private final boolean routesByTag;
   private final boolean routesByLane;
@@ -122,7 +119,6 @@ public final class TagFilterBinder {
       return false;
     }
     if (canBindByTagsOnly()) {
-      bindQueue(channels, exchange, LEGACY_REPLAY_KEY);
       return true;
     }
     bindQueue(channels, exchange, RabbitNames.routingKey(0));

@@ -37,7 +37,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each lane has a prefetch of its own, and what stops one lane stops no other. */
-@SuppressWarnings("deprecation") // tests release
 final class RabbitLaneFlowIT {
   private static final Duration WAIT = Duration.ofMillis(50);
   private static final int MAX_UNSETTLED = 32_000;
@@ -58,12 +57,11 @@ final class RabbitLaneFlowIT {
     send(1, 100, 10);
     try (Subscription member = subscribe(env.transport())) {
       assertEquals(2, TransportCapabilityLookup.lanePausing(member).laneCount());
-      List<Delivery> first = take(member, 8, lane -> lane == 0 ? 3 : 0);
-      assertTrue(member.release(first.get(7), Duration.ZERO));
+      assertEquals(ids(0, 0, 8), ids(take(member, 8, lane -> lane == 0 ? 3 : 0)));
       assertEquals(ids(1, 0, 100), ids(take(member, 100, lane -> lane == 0 ? 0 : 7)));
       Patience.until(
           "the paused lane has its first prefetch", () -> ready(0) == 92, () -> ready(0));
-      assertEquals(ids(0, 7, 100), ids(take(member, 93, lane -> 5)));
+      assertEquals(ids(0, 8, 100), ids(take(member, 92, lane -> 5)));
     }
   }
 
@@ -107,20 +105,6 @@ final class RabbitLaneFlowIT {
       Patience.until(
           "the acknowledgement has made room for the last message",
           () -> member.poll(1, lane -> 0, WAIT).isEmpty() && ready(0) == 0);
-    }
-  }
-
-  @Test
-  void lanesWithMessagesTakeTurns() {
-    env.ensure(8);
-    send(0, 2, 10);
-    send(1, 2, 10);
-    try (Subscription member = subscribe(env.transport())) {
-      // Released messages are certain to be there when the polls start.
-      take(member, 4, lane -> 2).forEach(delivery -> member.release(delivery, Duration.ZERO));
-      List<Integer> lanes =
-          IntStream.range(0, 4).mapToObj(poll -> RabbitEnvironment.next(member).lane()).toList();
-      assertTrue(Set.of(List.of(0, 1, 0, 1), List.of(1, 0, 1, 0)).contains(lanes), "" + lanes);
     }
   }
 

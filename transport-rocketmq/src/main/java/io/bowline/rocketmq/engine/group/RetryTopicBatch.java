@@ -83,11 +83,6 @@ public final class RetryTopicBatch {
     return false;
   }
 
-  /** Whether this is an unsettled delivery of this batch. */
-  public synchronized boolean isUnsettled(Delivery delivery) {
-    return entries.stream().anyMatch(entry -> isUnsettled(entry, delivery));
-  }
-
   private boolean isUnsettled(BatchEntry entry, Delivery delivery) {
     return !abandoned && entry.state == DeliveryState.DELIVERED && entry.delivery.equals(delivery);
   }

@@ -31,7 +31,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** The transactions of an inbox or outbox, run by Spring's transaction manager. Thread-safe. */
 public final class PlatformTransactionRunner
     implements ManagedTransactions, SharedTransactionManager {
-  private static final Logger log = LoggerFactory.getLogger("io.bowline.spring.SpringTransactions");
+  private static final Logger log = LoggerFactory.getLogger(PlatformTransactionRunner.class);
 
   /** The cause and the cure of an inbox's transaction that cannot commit after a normal return. */
   static final String ROLLBACK_ONLY_MESSAGE =

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * be stored. Thread-safe.
  */
 public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
-  private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
+  private static final Logger log = LoggerFactory.getLogger(AbandonedAppendRecovery.class);
 
   /**
    * How long the unnumbered row is left to its own transaction before it counts as abandoned: 10 s.

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /** Appends rows to one outbox that get their key numbers at the commit. Thread-safe. */
 public final class DeferringOutboxAppender {
-  private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
+  private static final Logger log = LoggerFactory.getLogger(DeferringOutboxAppender.class);
 
   static final Comparator<DeferringOutboxAppender> LOCK_ORDER =
       Comparator.comparing(outbox -> outbox.keySequenceSource + " " + outbox.outboxName);

@@ -15,8 +15,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 public final class ServerNameQuery {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.ServerNameQuery");
+  private static final Logger log = LoggerFactory.getLogger(ServerNameQuery.class);
 
   private volatile boolean isRefused;
 

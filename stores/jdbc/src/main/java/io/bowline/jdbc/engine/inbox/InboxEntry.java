@@ -12,8 +12,8 @@ import java.util.Optional;
 /**
  * How a message is recorded in an inbox. Messages with a {@link DerivedMessageId} share their base
  * id with others, and older versions of Bowline know them by the base id alone. So the first
- * message of a base id takes the row that older versions read and write too, and each further
- * message gets a row of its own. Pure.
+ * message of a base id takes the row that they wrote, and each further message gets a row of its
+ * own. Pure.
  */
 final class InboxEntry {
   /** The most characters of a base id that leave room for the suffix in {@code message_id}. */
@@ -26,12 +26,12 @@ final class InboxEntry {
 
   private final String group;
   private final String id;
-  private final Optional<String> sentId;
+  private final Optional<String> formerId;
   private final Optional<String> cloudEventId;
   private final Optional<DerivedMessageId> derivedId;
 
   InboxEntry(Received message, String group, InboxDedupeIds ids) {
-    this.sentId = ids.sentId();
+    this.formerId = ids.formerId();
     this.cloudEventId = ids.eventId();
     this.message = message;
     this.id = ids.ownId();
@@ -45,14 +45,12 @@ final class InboxEntry {
    * message has no CloudEvent id. That entry is stored under its {@link #fullIdRowKey}.
    */
   Optional<InboxEntry> cloudEventEntry() {
-    return cloudEventId.map(
-        shared -> new InboxEntry(message, group, new InboxDedupeIds(shared, Optional.empty())));
+    return cloudEventId.map(shared -> new InboxEntry(message, group, InboxDedupeIds.only(shared)));
   }
 
-  /** Returns the entry for the message's id, if this one has its former id. */
-  Optional<InboxEntry> sentIdEntry() {
-    return sentId.map(
-        sent -> new InboxEntry(message, group, new InboxDedupeIds(sent, Optional.empty())));
+  /** Returns the entry for the message's former id, if it has one. */
+  Optional<InboxEntry> formerIdEntry() {
+    return formerId.map(former -> new InboxEntry(message, group, InboxDedupeIds.only(former)));
   }
 
   private String baseId() {
@@ -80,7 +78,7 @@ final class InboxEntry {
 
   /** Whether the row of the base id is the only one that records this message. */
   boolean hasOnePlainId() {
-    return derivedId.isEmpty() && sentId.isEmpty() && cloudEventId.isEmpty();
+    return derivedId.isEmpty() && formerId.isEmpty() && cloudEventId.isEmpty();
   }
 
   boolean hasDerivedId() {

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,8 +95,7 @@ public final class InboxRows implements MessageRecorder {
       return List.copyOf(messages);
     }
     List<InboxEntry> fresh = recordAndReturnNewEntries(transaction, entries, inserted);
-    return recordCloudEventsAndSkipRepeated(
-        transaction, recordSentIdsAndSkipRepeated(transaction, fresh));
+    return recordCloudEventsAndSkipRepeated(transaction, skipKnownFormerIds(transaction, fresh));
   }
 
   private List<InboxEntry> insertBaseRows(Transaction transaction, List<InboxEntry> entries)
@@ -142,20 +142,48 @@ public final class InboxRows implements MessageRecorder {
     return entries.stream().filter(fresh::contains).toList();
   }
 
-  /** Records the ids of messages that are new by their former ids, and leaves out known ones. */
-  private List<InboxEntry> recordSentIdsAndSkipRepeated(
-      Transaction transaction, List<InboxEntry> newEntries) throws SQLException {
-    Map<InboxEntry, InboxEntry> formerBySent = new LinkedHashMap<>();
+  /** Leaves out the messages that are recorded under their former ids. */
+  private List<InboxEntry> skipKnownFormerIds(Transaction transaction, List<InboxEntry> newEntries)
+      throws SQLException {
+    Map<InboxEntry, InboxEntry> ownByFormer = new LinkedHashMap<>();
     newEntries.forEach(
-        entry -> entry.sentIdEntry().ifPresent(bySent -> formerBySent.put(bySent, entry)));
-    if (formerBySent.isEmpty()) {
+        entry -> entry.formerIdEntry().ifPresent(former -> ownByFormer.put(former, entry)));
+    if (ownByFormer.isEmpty()) {
       return newEntries;
     }
-    List<InboxEntry> sent = List.copyOf(formerBySent.keySet());
-    recordAndReturnNewEntries(transaction, sent, insertBaseRows(transaction, sent))
-        .forEach(formerBySent::remove);
-    Set<InboxEntry> repeated = new HashSet<>(formerBySent.values());
+    findUnknown(transaction, List.copyOf(ownByFormer.keySet())).forEach(ownByFormer::remove);
+    Set<InboxEntry> repeated = new HashSet<>(ownByFormer.values());
     return newEntries.stream().filter(entry -> !repeated.contains(entry)).toList();
+  }
+
+  private List<InboxEntry> findUnknown(Transaction transaction, List<InboxEntry> entries)
+      throws SQLException {
+    if (transaction.isInnodbAboveReadCommitted()) {
+      // A read of a missing row would start the snapshot or lock a gap, so it is inserted.
+      return recordAndReturnNewEntries(transaction, entries, insertBaseRows(transaction, entries));
+    }
+    Map<String, InboxRow> rows = readRowsOf(transaction, entries);
+    return entries.stream().filter(entry -> findRowOf(entry, rows).isEmpty()).toList();
+  }
+
+  private Map<String, InboxRow> readRowsOf(Transaction transaction, List<InboxEntry> entries)
+      throws SQLException {
+    return readRows(
+        transaction,
+        entries.stream()
+            .flatMap(entry -> Stream.of(entry.baseIdRowLocator(), entry.fullIdRowLocator()))
+            .toList());
+  }
+
+  /** The row that records an entry, among those that {@link #readRowsOf} has read. */
+  private static Optional<InboxRow> findRowOf(InboxEntry entry, Map<String, InboxRow> rows) {
+    return Optional.ofNullable(rows.get(toHex(entry.baseIdRowKey)))
+        .filter(
+            row ->
+                row.writtenByOlderVersion
+                    ? entry.mayMatchLegacyRow(row.processedAtMillis)
+                    : entry.matchesStoredId(row.messageId))
+        .or(() -> Optional.ofNullable(rows.get(toHex(entry.fullIdRowKey()))));
   }
 
   private InboxEntry toEntry(Received message) {
@@ -244,8 +272,7 @@ public final class InboxRows implements MessageRecorder {
   private boolean isFirstMessageRecorded(Transaction transaction, List<Received> messages)
       throws SQLException {
     InboxEntry entry = toEntry(messages.get(0));
-    Map<String, InboxRow> rows =
-        readRows(transaction, List.of(entry.baseIdRowLocator(), entry.fullIdRowLocator()));
+    Map<String, InboxRow> rows = readRowsOf(transaction, List.of(entry));
     InboxRow first = rows.get(toHex(entry.baseIdRowKey));
     return (first != null && entry.matchesStoredId(first.messageId))
         || rows.containsKey(toHex(entry.fullIdRowKey()));
@@ -259,17 +286,8 @@ public final class InboxRows implements MessageRecorder {
         new InboxEntry(
             Received.of(named, null, Map.of(), new byte[0]),
             message.group(),
-            new InboxDedupeIds(message.messageId(), Optional.empty()));
-    Map<String, InboxRow> rows =
-        new InboxRows(message.group())
-            .readRows(transaction, List.of(entry.baseIdRowLocator(), entry.fullIdRowLocator()));
-    return Optional.ofNullable(rows.get(toHex(entry.baseIdRowKey)))
-        .filter(
-            row ->
-                row.writtenByOlderVersion
-                    ? entry.mayMatchLegacyRow(row.processedAtMillis)
-                    : entry.matchesStoredId(row.messageId))
-        .or(() -> Optional.ofNullable(rows.get(toHex(entry.fullIdRowKey()))))
+            InboxDedupeIds.only(message.messageId()));
+    return findRowOf(entry, new InboxRows(message.group()).readRowsOf(transaction, List.of(entry)))
         .map(row -> Instant.ofEpochMilli(row.processedAtMillis));
   }
 

@@ -25,8 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /** One attempt in a transaction of a manager. For one thread. */
 final class ManagedTransactionAttempt implements ManagedTransactions.Work, IsolationSettingWork {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.inbox.InboxTransactionRunner");
+  private static final Logger log = LoggerFactory.getLogger(ManagedTransactionAttempt.class);
 
   private final InboxContext inbox;
   private final ManagedTransactions transactionManager;

@@ -6,17 +6,17 @@ import io.bowline.jdbc.engine.sql.purge.PurgeableRows.TimeColumn;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
-import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.message.engine.Digest;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The messages that one group's version guard has applied or refused, a row for each. The rows are
  * in table {@code bowline_version}, since the account of a service may have no right to another.
  * Their {@code waits_since} is their time, negated: it is indexed, and no key has a negative one.
- * Earlier versions read rows only by key or by {@code waits_since > 0}, so they miss these.
  */
 public final class VersionGuardMessageRows {
   private static final String INSERT =
@@ -95,13 +95,21 @@ public final class VersionGuardMessageRows {
    * @return false if it took effect before
    */
   boolean recordAppliedIfNew(Transaction transaction, Received message) throws SQLException {
-    for (String id : DedupeIdResolver.BY_MESSAGE_ID.allDedupeIdsOf(message)) {
-      if (!insertIfAbsent(
-          transaction, appliedMessageRowKey(message, id), message, MessageState.APPLIED)) {
-        return false;
-      }
+    Optional<String> formerId = message.formerId();
+    if (formerId.isPresent() && isAppliedUnder(transaction, message, formerId.get())) {
+      return false;
     }
-    return true;
+    return insertIfAbsent(
+        transaction, appliedMessageRowKey(message, message.id()), message, MessageState.APPLIED);
+  }
+
+  private boolean isAppliedUnder(Transaction transaction, Received message, String id)
+      throws SQLException {
+    byte[] row = appliedMessageRowKey(message, id);
+    // Where a read of a missing row would start the snapshot or lock a gap, it is inserted.
+    return transaction.isInnodbAboveReadCommitted()
+        ? !insertIfAbsent(transaction, row, message, MessageState.APPLIED)
+        : readState(transaction, row) == MessageState.APPLIED;
   }
 
   /**
@@ -131,7 +139,7 @@ public final class VersionGuardMessageRows {
   /** Reads whether a message was applied, refused or admitted. */
   MessageState readState(Transaction transaction, Received message) throws SQLException {
     MessageState refusal = MessageState.UNKNOWN;
-    for (String id : DedupeIdResolver.BY_MESSAGE_ID.allDedupeIdsOf(message)) {
+    for (String id : Stream.concat(message.formerId().stream(), Stream.of(message.id())).toList()) {
       if (readState(transaction, appliedMessageRowKey(message, id)) == MessageState.APPLIED) {
         return MessageState.APPLIED;
       }

@@ -9,7 +9,6 @@ import io.bowline.inbox.engine.InboxDedupeIds;
 import io.bowline.message.Received;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** A row is taken for the record of a message only if it can be of no other. */
@@ -20,7 +19,7 @@ final class InboxEntryTest {
     Received message =
         Received.of(
             new Received.Origin("orders", 0, "7", "orders/0/7"), null, Map.of(), new byte[0]);
-    return new InboxEntry(message, "billing", new InboxDedupeIds(id, Optional.empty()));
+    return new InboxEntry(message, "billing", InboxDedupeIds.only(id));
   }
 
   private static InboxEntry derived(String base, long timestamp, int fingerprint) {

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.bson.Document;
 
 /**
- * The documents of one group's inbox in the collection {@code bowline_inbox}, one for each of the
- * {@link InboxDedupeIds} of a processed message. A TTL index deletes them. Thread-safe.
+ * The documents of one group's inbox in the collection {@code bowline_inbox}, one for each
+ * processed message and CloudEvent. A TTL index deletes them. Thread-safe.
  */
 public final class InboxDocuments {
   private final MongoStoreDatabase mongo;
@@ -51,22 +51,35 @@ public final class InboxDocuments {
     List<MessageWithIds> entries =
         messages.stream().map(one -> new MessageWithIds(one, InboxDedupeIds.of(one))).toList();
     List<MessageWithIds> fresh = insertMissing(session, entries, entry -> entry.ids.ownId());
-    fresh = recordSharedIdsAndSkipRepeated(session, fresh, InboxDedupeIds::sentId);
-    fresh = recordSharedIdsAndSkipRepeated(session, fresh, InboxDedupeIds::eventId);
-    return fresh.stream().map(MessageWithIds::message).toList();
+    fresh = fresh.stream().filter(entry -> !isFormerIdRecorded(session, entry)).toList();
+    return recordEventIdsAndSkipRepeated(session, fresh).stream()
+        .map(MessageWithIds::message)
+        .toList();
   }
 
-  /** Records a further id of the entries that have one, and leaves out those where it was known. */
-  private List<MessageWithIds> recordSharedIdsAndSkipRepeated(
-      ClientSession session,
-      List<MessageWithIds> entries,
-      Function<InboxDedupeIds, Optional<String>> sharedId) {
-    List<MessageWithIds> sharing =
-        entries.stream().filter(entry -> sharedId.apply(entry.ids).isPresent()).toList();
+  private boolean isFormerIdRecorded(ClientSession session, MessageWithIds entry) {
+    return entry
+        .ids
+        .formerId()
+        .map(id -> eq(RowKeyDigest.of(entry.message.topic(), group, id)))
+        .map(
+            key ->
+                mongo
+                    .collectionForTransaction(MongoStoreCollection.INBOX)
+                    .find(session, key)
+                    .first())
+        .isPresent();
+  }
+
+  /** Records the CloudEvents among the entries, and leaves out those that were recorded before. */
+  private List<MessageWithIds> recordEventIdsAndSkipRepeated(
+      ClientSession session, List<MessageWithIds> entries) {
+    List<MessageWithIds> events =
+        entries.stream().filter(entry -> entry.ids.eventId().isPresent()).toList();
     Set<MessageWithIds> fresh = Collections.newSetFromMap(new IdentityHashMap<>());
-    fresh.addAll(insertMissing(session, sharing, entry -> sharedId.apply(entry.ids).orElseThrow()));
+    fresh.addAll(insertMissing(session, events, entry -> entry.ids.eventId().orElseThrow()));
     return entries.stream()
-        .filter(entry -> sharedId.apply(entry.ids).isEmpty() || fresh.contains(entry))
+        .filter(entry -> entry.ids.eventId().isEmpty() || fresh.contains(entry))
         .toList();
   }
 
@@ -77,7 +90,7 @@ public final class InboxDocuments {
             .flatMap(
                 message -> {
                   InboxDedupeIds ids = InboxDedupeIds.of(message);
-                  return Stream.of(Optional.of(ids.ownId()), ids.sentId(), ids.eventId())
+                  return Stream.of(Optional.of(ids.ownId()), ids.formerId(), ids.eventId())
                       .flatMap(Optional::stream)
                       .map(id -> RowKeyDigest.of(message.topic(), group, id));
                 })

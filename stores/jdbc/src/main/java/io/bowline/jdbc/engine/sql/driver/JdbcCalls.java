@@ -12,8 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /** Calls of JDBC that are the same for every driver. */
 public final class JdbcCalls {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.JdbcTransactionRunner");
+  private static final Logger log = LoggerFactory.getLogger(JdbcCalls.class);
 
   private JdbcCalls() {}
 

@@ -14,7 +14,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the expired rows of one store in the background, on threads that all stores share. A pass
@@ -70,8 +69,7 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
       Threads.newTimer("bowline-purge", MAX_THREADS, Duration.ofSeconds(10));
 
   private final List<TrackedTask> trackedTasks = new CopyOnWriteArrayList<>();
-  private final ThrottledLog throttledLog =
-      new ThrottledLog(LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.PurgeScheduler"));
+  private final ThrottledLog throttledLog = new ThrottledLog(PurgeScheduler.class);
   private final AtomicInteger storeUsesUntilFirstPass =
       new AtomicInteger(STORE_USES_BEFORE_FIRST_PASS);
   private volatile long nextPassNanos = System.nanoTime() + FIRST_PASS_DELAY.toNanos();

@@ -15,8 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /** A connection that is borrowed for one transaction, and returned with its former settings. */
 public final class BorrowedConnection {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.BorrowedConnection");
+  private static final Logger log = LoggerFactory.getLogger(BorrowedConnection.class);
 
   /** No value: the driver does not support the setting, or it was not changed. */
   private static final int NOT_SET = -1;

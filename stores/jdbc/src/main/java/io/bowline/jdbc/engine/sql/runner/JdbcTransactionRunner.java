@@ -37,8 +37,7 @@ import org.slf4j.LoggerFactory;
  * connection takes. Thread-safe.
  */
 public final class JdbcTransactionRunner {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.JdbcTransactionRunner");
+  private static final Logger log = LoggerFactory.getLogger(JdbcTransactionRunner.class);
 
   /** The most attempts of a transaction. */
   public static final int MAX_ATTEMPTS = 5;

@@ -14,8 +14,7 @@ import org.slf4j.LoggerFactory;
  * script of its own, since building it on a large table takes long. Thread-safe.
  */
 public final class OptionalIndex {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.OptionalIndex");
+  private static final Logger log = LoggerFactory.getLogger(OptionalIndex.class);
 
   private final String name;
   private final String table;

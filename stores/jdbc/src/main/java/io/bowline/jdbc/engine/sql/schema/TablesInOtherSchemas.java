@@ -24,8 +24,7 @@ import org.slf4j.LoggerFactory;
  * such a failure could end a transaction. Thread-safe.
  */
 public final class TablesInOtherSchemas {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.TablesInOtherSchemas");
+  private static final Logger log = LoggerFactory.getLogger(TablesInOtherSchemas.class);
 
   /** Shared, since a start may both create the tables and check them. */
   private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(log);

@@ -13,15 +13,13 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.slf4j.LoggerFactory;
 
 /** A store refuses a database because of its settings. */
 public final class UnsafeDatabase extends IllegalStateException {
   private static final long serialVersionUID = 1;
 
   /** All stores share the limit on warnings, since a service opens many stores in one database. */
-  private static final ThrottledLog THROTTLED_LOG =
-      new ThrottledLog(LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.UnsafeDatabase"));
+  private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(UnsafeDatabase.class);
 
   private static final String SHARDING_SPHERE_REFUSAL_MESSAGE =
       "it is reached through ShardingSphere-JDBC, which cannot run Bowline's statements, and whose"

@@ -27,8 +27,7 @@ import org.slf4j.LoggerFactory;
  * from here, and awaited only if the connection is still usable.
  */
 public final class StatementTimeoutProxy implements InvocationHandler {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.StatementTimeoutProxy");
+  private static final Logger log = LoggerFactory.getLogger(StatementTimeoutProxy.class);
 
   /** The most requests to cancel that are in progress at once; further ones wait. */
   private static final int MAX_CANCEL_THREADS = 4;

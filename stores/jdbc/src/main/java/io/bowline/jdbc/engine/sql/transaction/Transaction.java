@@ -34,8 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /** An open transaction whose statements have a time limit. */
 public final class Transaction implements StatementRunner {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.jdbc.engine.sql.Transaction");
+  private static final Logger log = LoggerFactory.getLogger(Transaction.class);
 
   private final Connection connection;
   private final Dialect dialect;
