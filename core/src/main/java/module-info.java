@@ -22,7 +22,6 @@ module io.bowline.core {
   exports io.bowline.gap;
   exports io.bowline.id;
   exports io.bowline.lock;
-  exports io.bowline.machine;
   exports io.bowline.message;
   exports io.bowline.outbox;
   exports io.bowline.producer;
@@ -47,6 +46,14 @@ module io.bowline.core {
       io.bowline.testkit,
       io.bowline.testkit.memory,
       io.bowline.zookeeper;
+  exports io.bowline.engine.machine to
+      io.bowline.cli,
+      io.bowline.jdbc,
+      io.bowline.kafka,
+      io.bowline.rocketmq,
+      io.bowline.spring,
+      io.bowline.testkit,
+      io.bowline.testkit.memory;
   exports io.bowline.engine.store to
       io.bowline.cli,
       io.bowline.jdbc,

@@ -12,9 +12,13 @@ module io.bowline.jdbc {
   exports io.bowline.jdbc;
   exports io.bowline.jdbc.engine.deferred to
       io.bowline.spring;
+  exports io.bowline.jdbc.engine.find to
+      io.bowline.cli;
   exports io.bowline.jdbc.engine.jta to
       io.bowline.spring;
   exports io.bowline.jdbc.engine.reconcile to
+      io.bowline.cli;
+  exports io.bowline.jdbc.engine.search to
       io.bowline.cli;
   exports io.bowline.jdbc.engine.sql.dialect to
       io.bowline.spring;

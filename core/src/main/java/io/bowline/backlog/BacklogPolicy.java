@@ -2,6 +2,7 @@
 package io.bowline.backlog;
 
 import io.bowline.engine.CheckReturnValue;
+import io.bowline.engine.Internal;
 import java.time.Duration;
 
 /**
@@ -96,13 +97,22 @@ public record BacklogPolicy(
     return new BacklogPolicy(above, below, olderThan, youngerThan, time);
   }
 
-  boolean isHigh(BacklogView view) {
+  /**
+   * @hidden
+   */
+  @Internal
+  public boolean isHigh(BacklogView view) {
     return view.messages().orElse(0) > above
         || view.age().filter(age -> age.compareTo(olderThan) > 0).isPresent();
   }
 
-  /** Whether the backlog is low. An unknown age does not count as low while messages are left. */
-  boolean isLow(BacklogView view) {
+  /**
+   * Whether the backlog is low. An unknown age does not count as low while messages are left.
+   *
+   * @hidden
+   */
+  @Internal
+  public boolean isLow(BacklogView view) {
     long messages = view.messages().orElse(Long.MAX_VALUE);
     boolean young =
         messages == 0

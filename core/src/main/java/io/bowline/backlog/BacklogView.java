@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.backlog;
 
+import io.bowline.backlog.engine.HeldLane;
+import io.bowline.engine.Internal;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import java.time.Duration;
@@ -76,7 +78,10 @@ public record BacklogView(
   /**
    * Combines the broker's numbers with the messages in memory at that time. If the broker does not
    * count messages that members hold, those of this member are added.
+   *
+   * @hidden
    */
+  @Internal
   public static BacklogView joined(Backlog reported, Map<Integer, HeldLane> held, Instant now) {
     boolean leavesOut = reported.quality() == Quality.AT_LEAST;
     int all = held.values().stream().mapToInt(HeldLane::messages).sum();

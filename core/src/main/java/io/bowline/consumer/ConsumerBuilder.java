@@ -48,10 +48,10 @@ import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryStore;
-import io.bowline.transport.Connected;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.QueueLocking;
 import java.time.Duration;
 import java.time.Instant;
@@ -148,7 +148,9 @@ public final class ConsumerBuilder {
    * A builder over an open transport; users get one from {@code Bowline.consumer(topic, group)}.
    *
    * @throws IllegalArgumentException if topic or group is blank
+   * @hidden
    */
+  @Internal
   public ConsumerBuilder(Connected broker, String topic, String group) {
     this.broker = broker;
     this.topic = Names.required("topic", topic);

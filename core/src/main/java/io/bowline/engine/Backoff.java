@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.retry.Retry;
-import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 

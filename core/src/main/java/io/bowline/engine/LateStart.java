@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.Optional;

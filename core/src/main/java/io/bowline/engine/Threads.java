@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
-import io.bowline.machine.Machine;
-import io.bowline.machine.TracingAgent;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.machine.TracingAgent;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;

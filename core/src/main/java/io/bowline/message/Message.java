@@ -12,6 +12,7 @@ import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.message.engine.HeaderNameSanitizer;
 import io.bowline.message.engine.KeylessEventCheck;
+import io.bowline.message.engine.StampCodec;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;

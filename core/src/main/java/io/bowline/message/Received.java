@@ -10,6 +10,7 @@ import io.bowline.message.engine.BinaryKeyCodec;
 import io.bowline.message.engine.DerivedMessageId;
 import io.bowline.message.engine.Digest;
 import io.bowline.message.engine.FormerIdSuffix;
+import io.bowline.message.engine.StampCodec;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -2,6 +2,7 @@
 package io.bowline.message;
 
 import io.bowline.engine.Names;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.message.engine.StampParser;
 import java.util.Optional;
 

@@ -13,11 +13,12 @@ import io.bowline.producer.engine.flow.SendWindowLimits;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.ProducerSettings.SentLogSettings;
+import io.bowline.producer.engine.send.RecentEpochs;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.sequence.KeySequences;
 import io.bowline.telemetry.Telemetry;
-import io.bowline.transport.Connected;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -71,7 +72,9 @@ public final class ProducerBuilder {
    *
    * @param source the stable name of the producer
    * @throws IllegalArgumentException if the source is blank
+   * @hidden
    */
+  @Internal
   public ProducerBuilder(Connected broker, String source) {
     this.broker = broker;
     this.source = Names.required("source", source);

@@ -2,6 +2,7 @@
 package io.bowline.retry;
 
 import io.bowline.engine.CheckReturnValue;
+import io.bowline.engine.machine.SteadyClock;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 

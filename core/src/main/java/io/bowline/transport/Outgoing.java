@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
+import io.bowline.transport.engine.EncodedHeaders;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;

@@ -37,18 +37,7 @@ public record SubscriptionSpec(
 
   /** A spec with {@link #DEFAULT_MAX_SPAN} and {@link #DEFAULT_COMMIT_INTERVAL}. */
   public SubscriptionSpec(String topic, String group, int maxUnsettled) {
-    this(topic, group, maxUnsettled, DEFAULT_MAX_SPAN);
-  }
-
-  /** A spec with {@link #DEFAULT_COMMIT_INTERVAL}. */
-  public SubscriptionSpec(String topic, String group, int maxUnsettled, int maxSpan) {
-    this(topic, group, maxUnsettled, maxSpan, DEFAULT_COMMIT_INTERVAL);
-  }
-
-  /** A spec that wants messages with any tag, or without one. */
-  public SubscriptionSpec(
-      String topic, String group, int maxUnsettled, int maxSpan, Duration commitInterval) {
-    this(topic, group, maxUnsettled, maxSpan, commitInterval, TagFilter.ALL);
+    this(topic, group, maxUnsettled, DEFAULT_MAX_SPAN, DEFAULT_COMMIT_INTERVAL, TagFilter.ALL);
   }
 
   /**

@@ -3,7 +3,7 @@ package io.bowline.transport;
 
 import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.Growth.State;
 import io.bowline.transport.engine.TopicGrowthMarkerWriter;
 import java.time.Clock;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.backlog.BacklogView.Lane;
+import io.bowline.backlog.engine.HeldLane;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import java.time.Duration;

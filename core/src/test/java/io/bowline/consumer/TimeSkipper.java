@@ -3,8 +3,8 @@ package io.bowline.consumer;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.machine.Machine;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.machine.LastingWork;
+import io.bowline.engine.machine.LastingWork;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.List;

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.engine.DerivedMessageId;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.StampCodec;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.message.Received.Origin;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.StampCodec;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;

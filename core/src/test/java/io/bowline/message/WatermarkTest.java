@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Received.Origin;
+import io.bowline.message.engine.StampCodec;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -4,7 +4,7 @@ package io.bowline.outbox;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.machine.LastingWork;
+import io.bowline.engine.machine.LastingWork;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport;

@@ -9,8 +9,8 @@ import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.transport.Await;
-import io.bowline.transport.Connected;
 import io.bowline.transport.ScriptedTransport;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,8 +76,8 @@ final class RelayInMemoryHoldTest {
     }
 
     @Override
-    public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-      return List.of(new OutboxRow(1, 0, Message.to("orders").key("k").id("m1")));
+    public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+      return pageOf(List.of(new OutboxRow(1, 0, Message.to("orders").key("k").id("m1"))), lanes);
     }
 
     @Override

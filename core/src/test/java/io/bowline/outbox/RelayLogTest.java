@@ -55,8 +55,8 @@ final class RelayLogTest {
     }
 
     @Override
-    public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-      return List.of(new OutboxRow(1, 0, Message.to("orders").key("k").id("m1")));
+    public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+      return pageOf(List.of(new OutboxRow(1, 0, Message.to("orders").key("k").id("m1"))), lanes);
     }
 
     @Override
@@ -121,7 +121,7 @@ final class RelayLogTest {
         start(
             new OneRow() {
               @Override
-              public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+              public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
                 throw new IllegalStateException("the table is damaged");
               }
 

@@ -4,7 +4,7 @@ package io.bowline.outbox;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.machine.LastingWork;
+import io.bowline.engine.machine.LastingWork;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;

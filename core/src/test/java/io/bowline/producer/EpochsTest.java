@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.message.LaneNumber;
 import io.bowline.producer.engine.send.ProducerInstance;
+import io.bowline.producer.engine.send.RecentEpochs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.bowline.producer;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.machine.LastingWork;
+import io.bowline.engine.machine.LastingWork;
 import io.bowline.message.Message;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport;

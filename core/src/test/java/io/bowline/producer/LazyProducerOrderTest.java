@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.Message;
 import io.bowline.transport.Await;
-import io.bowline.transport.Connected;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.TransportConfig;
+import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.LazyTransport;
 import java.time.Duration;
 import java.util.Collections;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.retry.Retry;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.Receipt;

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
 import io.bowline.transport.ManualMachine;

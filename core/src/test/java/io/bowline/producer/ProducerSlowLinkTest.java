@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.Outgoing;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import io.bowline.machine.Machine;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.BlockingQueue;

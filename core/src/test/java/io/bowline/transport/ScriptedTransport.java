@@ -2,6 +2,7 @@
 package io.bowline.transport;
 
 import io.bowline.transport.ScriptedSubscription.Sharing;
+import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.QueueLocking;
 import java.time.Duration;
 import java.util.List;

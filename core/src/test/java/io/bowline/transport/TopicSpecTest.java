@@ -4,6 +4,7 @@ package io.bowline.transport;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +30,9 @@ class TopicSpecTest {
   @Test
   void aMemberHoldsAtLeastOneMessage() {
     assertThrows(IllegalArgumentException.class, () -> new SubscriptionSpec("t", "g", 0));
-    assertThrows(IllegalArgumentException.class, () -> new SubscriptionSpec("t", "g", 1, 0));
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> new SubscriptionSpec("t", "g", 1, 0, Duration.ZERO, TagFilter.ALL));
     assertThrows(IllegalArgumentException.class, () -> new SubscriptionSpec("", "g", 1));
     assertThrows(IllegalArgumentException.class, () -> new SubscriptionSpec("t", "", 1));
   }

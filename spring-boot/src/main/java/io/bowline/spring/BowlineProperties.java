@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.env.Environment;
 
@@ -78,16 +77,7 @@ public record BowlineProperties(
   public record Outbox(
       @Nullable String name,
       @DefaultValue("20s") Duration lockTimeout,
-      @DefaultValue("false") boolean scheduling) {
-    /** The constructor by which Spring binds the properties. */
-    @ConstructorBinding
-    public Outbox {}
-
-    /** An outbox with default settings. */
-    public Outbox(@Nullable String name) {
-      this(name, Duration.ofSeconds(20), false);
-    }
-  }
+      @DefaultValue("false") boolean scheduling) {}
 
   /** Shows only the source, since an address may hold a password. */
   @Override

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
-import io.bowline.testkit.servers.ListeningSockets;
+import io.bowline.testkit.engine.servers.ListeningSockets;
 import io.bowline.testkit.servers.Servers;
 import org.junit.jupiter.api.Test;
 

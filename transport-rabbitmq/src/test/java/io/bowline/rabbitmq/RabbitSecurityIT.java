@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
-import io.bowline.testkit.Disclosure;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.engine.Disclosure;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.testkit.servers.LocalRabbitSetup;
 import io.bowline.testkit.tls.TestCertificates;

@@ -8,7 +8,7 @@ import io.bowline.Bowline;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.servers.ListeningSockets;
+import io.bowline.testkit.engine.servers.ListeningSockets;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
 import io.bowline.transport.TopicSpec;

@@ -8,7 +8,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.micro;
 
-import io.bowline.gap.BodyCheck;
+import io.bowline.gap.engine.BodyCheck;
 import io.bowline.gap.engine.GapDetector;
 import io.bowline.gap.engine.SequenceCheckResult;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.StampCodec;
 import java.util.List;
 import java.util.Map;
 import org.openjdk.jmh.annotations.Benchmark;

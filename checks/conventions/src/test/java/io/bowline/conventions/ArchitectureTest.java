@@ -66,6 +66,9 @@ final class ArchitectureTest {
   /** The contract between core and the stores, which all code may use too. */
   private static final String STORE_CONTRACT = TOOLS + ".store";
 
+  /** Clocks, threads and random numbers. */
+  private static final String MACHINE = TOOLS + ".machine";
+
   /** The packages that may use the engine of another package. */
   private static final Map<String, List<String>> ENGINE_USERS =
       Map.ofEntries(
@@ -164,7 +167,12 @@ final class ArchitectureTest {
           Map.entry("io.bowline.report", List.of("io.bowline.cli.reconcile")),
           Map.entry(
               "io.bowline.jdbc",
-              List.of("io.bowline.spring..", "io.bowline.cli.tables", "io.bowline.cli.reconcile")),
+              List.of(
+                  "io.bowline.spring..",
+                  "io.bowline.cli.find",
+                  "io.bowline.cli.gaps",
+                  "io.bowline.cli.tables",
+                  "io.bowline.cli.reconcile")),
           Map.entry("io.bowline.testkit", List.of("io.bowline.testkit..")));
 
   /** Each package of core with its engine, and the packages of core on which both may depend. */
@@ -172,32 +180,28 @@ final class ArchitectureTest {
       Map.ofEntries(
           Map.entry("io.bowline.message", List.of()),
           Map.entry("io.bowline.retry", List.of()),
-          Map.entry(TOOLS, List.of("io.bowline.machine", "io.bowline.retry")),
+          Map.entry(TOOLS, List.of(MACHINE, "io.bowline.retry")),
           Map.entry(STORE_CONTRACT, List.of()),
-          Map.entry("io.bowline.id", List.of("io.bowline.machine", "io.bowline.retry")),
-          Map.entry(
-              "io.bowline.telemetry", List.of("io.bowline.machine", MICROMETER, OPENTELEMETRY)),
-          Map.entry("io.bowline.machine", List.of("io.bowline.retry", OPENTELEMETRY)),
+          Map.entry("io.bowline.id", List.of(MACHINE, "io.bowline.retry")),
+          Map.entry("io.bowline.telemetry", List.of(MACHINE, MICROMETER, OPENTELEMETRY)),
+          Map.entry(MACHINE, List.of(OPENTELEMETRY)),
           Map.entry(
               "io.bowline.transport",
               List.of(
                   "io.bowline.message",
                   "io.bowline.audit",
                   "io.bowline.gap",
-                  "io.bowline.machine",
+                  MACHINE,
                   "io.bowline.telemetry",
                   MICROMETER)),
           Map.entry("io.bowline.audit", List.of("io.bowline.message")),
           Map.entry("io.bowline.gap", List.of("io.bowline.message")),
           Map.entry("io.bowline.report", List.of("io.bowline.message", "io.bowline.gap")),
           Map.entry(
-              "io.bowline.move",
-              List.of("io.bowline.machine", "io.bowline.retry", "io.bowline.transport")),
+              "io.bowline.move", List.of(MACHINE, "io.bowline.retry", "io.bowline.transport")),
           Map.entry("io.bowline.attempt", List.of()),
           Map.entry("io.bowline.dedupe", List.of()),
-          Map.entry(
-              "io.bowline.lock",
-              List.of("io.bowline.message", "io.bowline.machine", "io.bowline.retry")),
+          Map.entry("io.bowline.lock", List.of("io.bowline.message", MACHINE, "io.bowline.retry")),
           Map.entry(
               "io.bowline.inbox",
               List.of("io.bowline.message", "io.bowline.dedupe", "io.bowline.move")),
@@ -209,7 +213,7 @@ final class ArchitectureTest {
               List.of(
                   "io.bowline.inbox",
                   "io.bowline.message",
-                  "io.bowline.machine",
+                  MACHINE,
                   "io.bowline.retry",
                   "io.bowline.report",
                   "io.bowline.sequence",
@@ -224,7 +228,7 @@ final class ArchitectureTest {
                   "io.bowline.id",
                   "io.bowline.report",
                   "io.bowline.message",
-                  "io.bowline.machine",
+                  MACHINE,
                   "io.bowline.retry",
                   "io.bowline.sequence",
                   "io.bowline.telemetry",
@@ -237,7 +241,7 @@ final class ArchitectureTest {
               List.of(
                   "io.bowline.inbox",
                   "io.bowline.message",
-                  "io.bowline.machine",
+                  MACHINE,
                   "io.bowline.retry",
                   "io.bowline.gap",
                   "io.bowline.report",
@@ -255,7 +259,7 @@ final class ArchitectureTest {
               "io.bowline.replay",
               List.of(
                   "io.bowline.message",
-                  "io.bowline.machine",
+                  MACHINE,
                   "io.bowline.retry",
                   "io.bowline.id",
                   "io.bowline.telemetry",
@@ -266,7 +270,7 @@ final class ArchitectureTest {
               "io.bowline",
               List.of(
                   "io.bowline.audit",
-                  "io.bowline.machine",
+                  MACHINE,
                   "io.bowline.retry",
                   "io.bowline.telemetry",
                   "io.bowline.transport",
@@ -459,7 +463,7 @@ final class ArchitectureTest {
   void cyclesOfPackagesAndOfClassesAreCaught() {
     ArchRule packages =
         noCycles(name -> name.startsWith("io.bowline.gap"), JavaClass::getPackageName);
-    ArchRule classes = noCycles("io.bowline.machine"::equals, ArchitectureTest::topLevel);
+    ArchRule classes = noCycles(MACHINE::equals, ArchitectureTest::topLevel);
     assertTrue(packages.evaluate(ALL).hasViolation());
     assertTrue(classes.evaluate(ALL).hasViolation());
   }
@@ -757,7 +761,9 @@ final class ArchitectureTest {
   @Test
   void anImpureDecisionIsCaught() {
     for (String impure :
-        List.of("io.bowline.producer.engine.send.SendThreads", "io.bowline.retry.SteadyClock")) {
+        List.of(
+            "io.bowline.producer.engine.send.SendThreads",
+            "io.bowline.engine.machine.SteadyClock")) {
       assertFalse(PureClasses.only(Set.of(impure)).evaluate(ALL).getFailureReport().isEmpty());
     }
   }

@@ -4,11 +4,12 @@ package io.bowline.cli.find;
 import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.text.SearchText;
-import io.bowline.jdbc.JdbcMessageSearch;
-import io.bowline.jdbc.JdbcMessageSearch.ExactMatches;
-import io.bowline.jdbc.JdbcMessageSearch.Found;
-import io.bowline.jdbc.JdbcMessageSearch.Match;
-import io.bowline.jdbc.JdbcMessageSearch.Query;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch.ExactMatches;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch.Match;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch.Query;
+import io.bowline.jdbc.engine.search.Found;
+import io.bowline.jdbc.engine.search.MessagePlace;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -42,14 +43,14 @@ final class TableMatches {
 
   /** A table that has whole messages. */
   enum Table {
-    SCHEDULED("scheduled messages", JdbcMessageSearch.Place.SCHEDULED),
-    OUTBOX("outboxes", JdbcMessageSearch.Place.OUTBOX),
-    RETRY("retry store", JdbcMessageSearch.Place.RETRYING);
+    SCHEDULED("scheduled messages", MessagePlace.SCHEDULED),
+    OUTBOX("outboxes", MessagePlace.OUTBOX),
+    RETRY("retry store", MessagePlace.RETRYING);
 
     final String label;
-    final JdbcMessageSearch.Place inDatabase;
+    final MessagePlace inDatabase;
 
-    Table(String label, JdbcMessageSearch.Place inDatabase) {
+    Table(String label, MessagePlace inDatabase) {
       this.label = label;
       this.inDatabase = inDatabase;
     }

@@ -19,9 +19,10 @@ import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.gap.engine.GapStoreAdmin;
-import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.Resent;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch;
+import io.bowline.jdbc.engine.search.Found;
 import io.bowline.producer.Outcome;
 import java.time.Duration;
 import java.time.Instant;
@@ -250,7 +251,7 @@ public final class GapResendCommand extends GapCommand {
             .inbox(List.of(gap.group()), ids)
             .orElse(List.of())
             .stream()
-            .map(JdbcMessageSearch.Found::id)
+            .map(Found::id)
             .toList()
         : List.of();
   }

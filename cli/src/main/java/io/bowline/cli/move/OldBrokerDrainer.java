@@ -4,7 +4,7 @@ package io.bowline.cli.move;
 import io.bowline.cli.move.TopicDrainCheck.Obstacle;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
 import java.time.Duration;
 import java.util.HashMap;

@@ -4,7 +4,7 @@ package io.bowline.cli.move;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
 import io.bowline.move.engine.TopicBrokerPlacement.RollCallState;

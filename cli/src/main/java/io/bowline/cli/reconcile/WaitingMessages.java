@@ -4,7 +4,8 @@ package io.bowline.cli.reconcile;
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Unreachable;
-import io.bowline.jdbc.JdbcMessageSearch;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch;
+import io.bowline.jdbc.engine.search.MessagePlace;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.replay.ReplayReport.End;
@@ -96,7 +97,7 @@ final class WaitingMessages {
     if (ledgers.inbox.hasRetryStore()) {
       JdbcMessageSearch.scan(
           ledgers.receiverDatabase(),
-          JdbcMessageSearch.Place.RETRYING,
+          MessagePlace.RETRYING,
           request.topic()::equals,
           match -> {
             if (match.found().holder().equals(request.group())) {

@@ -31,7 +31,8 @@ final class DeadLetterCommandOptionsTest {
       new DeadLetterCommandOptions(terminal, new CommandOutput(terminal));
 
   private static ReplayReport report(List<Loss> losses, long outOfOrder) {
-    return new ReplayReport(false, Map.of(), List.of(), 0, End.DONE, null, losses, outOfOrder);
+    return new ReplayReport(
+        false, Map.of(), List.of(), 0, End.DONE, null, losses, outOfOrder, true, List.of());
   }
 
   @Test

@@ -2,8 +2,6 @@
 package io.bowline.backlog.engine;
 
 import io.bowline.backlog.BacklogAdvice.Limit;
-import io.bowline.backlog.BacklogRates;
-import io.bowline.backlog.Team;
 import io.bowline.engine.Durations;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;

@@ -3,9 +3,7 @@ package io.bowline.backlog.engine;
 
 import io.bowline.backlog.BacklogAdvice;
 import io.bowline.backlog.BacklogAdvice.Limit;
-import io.bowline.backlog.BacklogRates;
 import io.bowline.backlog.BacklogView;
-import io.bowline.backlog.Team;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;

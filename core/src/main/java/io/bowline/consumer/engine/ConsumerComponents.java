@@ -12,7 +12,7 @@ import io.bowline.consumer.engine.scheduling.ArrivalListener;
 import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,6 @@ package io.bowline.message.engine;
 
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
-import io.bowline.message.StampCodec;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -3,7 +3,6 @@ package io.bowline.message.engine;
 
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
 import java.util.Map;
 import java.util.Set;
 

@@ -3,8 +3,8 @@ package io.bowline.move.engine;
 
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Cluster;
-import io.bowline.transport.Connected;
 import io.bowline.transport.Transports;
+import io.bowline.transport.engine.Connected;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

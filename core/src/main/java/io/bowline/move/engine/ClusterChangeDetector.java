@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.move.engine;
 
-import io.bowline.retry.SteadyClock;
-import io.bowline.transport.Connected;
+import io.bowline.engine.machine.SteadyClock;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;

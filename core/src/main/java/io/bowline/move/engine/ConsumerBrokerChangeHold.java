@@ -2,10 +2,10 @@
 package io.bowline.move.engine;
 
 import io.bowline.engine.LevelLog;
-import io.bowline.retry.SteadyClock;
-import io.bowline.transport.Connected;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.Connected;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,7 +2,7 @@
 package io.bowline.move.engine;
 
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
-import io.bowline.transport.Connected;
+import io.bowline.transport.engine.Connected;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -2,10 +2,10 @@
 package io.bowline.move.engine;
 
 import io.bowline.engine.ThrottledLog;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
-import io.bowline.retry.SteadyClock;
-import io.bowline.transport.Connected;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

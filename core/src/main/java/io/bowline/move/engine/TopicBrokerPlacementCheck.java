@@ -7,7 +7,7 @@ import io.bowline.move.engine.BrokerIdentity.MatchLevel;
 import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
 import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
 import io.bowline.move.engine.TopicBrokerPlacement.RollCallState;
-import io.bowline.transport.Connected;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

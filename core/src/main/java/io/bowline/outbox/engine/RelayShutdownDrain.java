@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.engine.lane.RelayLane;
@@ -9,7 +10,6 @@ import io.bowline.outbox.engine.lane.RelayWarningLog;
 import io.bowline.outbox.engine.leases.RelayLeaseCoordinator;
 import io.bowline.outbox.engine.sending.RelayDestination;
 import io.bowline.producer.engine.RelayProducer;
-import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;

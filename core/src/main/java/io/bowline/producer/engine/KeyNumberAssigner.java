@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.send.SendCompleter;
-import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.engine.flow.LaneWindowUsage;
 import io.bowline.producer.engine.flow.SendWindow;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.metrics.SendMeters;
 import io.bowline.producer.engine.send.ProducerSettings;
-import io.bowline.retry.SteadyClock;
-import io.bowline.transport.BrokerState;
+import io.bowline.transport.engine.BrokerState;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,6 +2,7 @@
 package io.bowline.producer.engine;
 
 import io.bowline.engine.Names;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Message;
 import io.bowline.producer.engine.RelayProducer.NumberedMessage;
@@ -12,7 +13,6 @@ import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.SendAttemptTracker;
 import io.bowline.producer.engine.send.SendBatch;
 import io.bowline.producer.engine.send.SendCompleter;
-import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@
 package io.bowline.replay.engine;
 
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

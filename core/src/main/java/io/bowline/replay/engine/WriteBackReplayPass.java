@@ -2,16 +2,15 @@
 package io.bowline.replay.engine;
 
 import io.bowline.engine.LogSafeText;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.replay.ReplayProgress;
 import io.bowline.replay.ReplayProgress.Step;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.replay.engine.DeadLetterReorderBuffer.PolledLetter;
-import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BrokerAdmin;
-import io.bowline.transport.Connected;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
@@ -19,6 +18,7 @@ import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.List;

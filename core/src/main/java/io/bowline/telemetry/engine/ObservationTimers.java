@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry.engine;
 
-import io.bowline.machine.TracingAgent;
+import io.bowline.engine.machine.TracingAgent;
 import io.bowline.telemetry.Messaging;
 import io.micrometer.common.KeyValues;
 import io.micrometer.core.instrument.LongTaskTimer;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.telemetry.engine;
 
-import io.bowline.machine.TracingAgent;
+import io.bowline.engine.machine.TracingAgent;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.ReceiverContext;

@@ -3,7 +3,6 @@ package io.bowline.transport.engine;
 
 import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.BrokerEvents;
-import io.bowline.transport.BrokerState;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.LongTaskTimer;
 import io.micrometer.core.instrument.MeterRegistry;

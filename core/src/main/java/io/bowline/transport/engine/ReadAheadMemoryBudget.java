@@ -3,7 +3,6 @@ package io.bowline.transport.engine;
 
 import io.bowline.engine.MemoryBudget;
 import io.bowline.transport.BrokerEvents;
-import io.bowline.transport.BrokerState;
 
 /** The part of a connection's {@link MemoryBudget} for what subscriptions read ahead of polls. */
 public final class ReadAheadMemoryBudget {

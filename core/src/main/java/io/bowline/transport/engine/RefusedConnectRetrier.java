@@ -3,7 +3,7 @@ package io.bowline.transport.engine;
 
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.TransportException;
 import java.net.ConnectException;
 import java.time.Duration;

@@ -2,7 +2,7 @@
 package io.bowline.transport.engine;
 
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.message.RawMessage;
 import io.bowline.message.Watermark;
 import io.bowline.transport.Growable;

@@ -7,9 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.backlog.BacklogAdvice;
 import io.bowline.backlog.BacklogAdvice.Limit;
-import io.bowline.backlog.BacklogRates;
 import io.bowline.backlog.BacklogView;
-import io.bowline.backlog.Team;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import java.time.Duration;

@@ -13,7 +13,7 @@ import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;

@@ -22,7 +22,7 @@ import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.Await;

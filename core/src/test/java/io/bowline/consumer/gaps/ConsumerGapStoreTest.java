@@ -17,7 +17,7 @@ import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import java.util.ArrayList;

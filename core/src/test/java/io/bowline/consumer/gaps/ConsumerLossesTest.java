@@ -17,7 +17,7 @@ import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.report.GapReport;
 import io.bowline.report.InMemorySentLog;
 import io.bowline.telemetry.Telemetry;

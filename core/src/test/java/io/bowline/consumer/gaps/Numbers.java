@@ -8,7 +8,7 @@ import io.bowline.gap.GapStore;
 import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.ScriptedSubscription;
 import java.util.List;
 import java.util.Map;

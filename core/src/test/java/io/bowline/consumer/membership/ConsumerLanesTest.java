@@ -13,7 +13,7 @@ import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.TransportException;

@@ -12,7 +12,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TimeSkipper;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport;

@@ -12,7 +12,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.retrystore.RetryStoreFixture.Member;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryQueues.Append;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.retrystore;
 
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryQueues.Append;

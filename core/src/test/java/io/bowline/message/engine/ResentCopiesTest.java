@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.message.Message;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.LanePages;
+import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
@@ -21,13 +23,13 @@ import io.bowline.outbox.engine.lane.OneLaneOutbox;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.transport.Await;
-import io.bowline.transport.Connected;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.SendCallback;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Connected;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -37,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -74,14 +77,14 @@ final class RelayEngineTest {
     }
 
     @Override
-    public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-      return List.copyOf(rows);
+    public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+      return pageOf(List.copyOf(rows), lanes);
     }
 
     @Override
-    public boolean finish(LaneLease lease, List<Long> ids) {
-      rows.removeIf(row -> ids.contains(row.id()));
-      return true;
+    public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+      confirmed.values().forEach(sent -> rows.removeIf(row -> sent.containsKey(row.id())));
+      return Set.of();
     }
   }
 
@@ -140,11 +143,11 @@ final class RelayEngineTest {
     start(
         new OneRow() {
           @Override
-          public boolean finish(LaneLease lease, List<Long> ids) {
+          public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
             if (!available.getAndSet(true)) {
               throw new IllegalStateException("the database is unavailable");
             }
-            return super.finish(lease, ids);
+            return super.finishMessages(confirmed);
           }
         });
     for (int i = 0; i < 3; i++) {
@@ -255,7 +258,7 @@ final class RelayEngineTest {
         start(
             new OneRow() {
               @Override
-              public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
+              public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
                 throw new IllegalStateException("the table is damaged");
               }
             });

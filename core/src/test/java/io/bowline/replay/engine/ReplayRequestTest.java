@@ -11,7 +11,7 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.replay.ReplayReport.Fate;
 import java.util.ArrayList;
 import java.util.HashMap;

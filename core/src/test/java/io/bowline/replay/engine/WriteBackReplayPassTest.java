@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.gap.Gap;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.End;

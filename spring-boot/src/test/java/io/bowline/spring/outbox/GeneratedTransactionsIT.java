@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.spring.Shop;
 import io.bowline.spring.database.JpaServiceIT.Parcel;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import jakarta.persistence.PersistenceException;
 import java.util.ArrayList;
 import java.util.Comparator;

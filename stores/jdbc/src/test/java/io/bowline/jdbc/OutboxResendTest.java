@@ -13,7 +13,7 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;

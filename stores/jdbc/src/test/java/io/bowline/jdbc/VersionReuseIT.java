@@ -17,7 +17,7 @@ import io.bowline.jdbc.versionguard.VersionFixture;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.testkit.Patience;
 import java.sql.SQLException;
 import java.time.Duration;

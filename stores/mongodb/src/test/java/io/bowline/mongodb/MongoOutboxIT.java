@@ -26,7 +26,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;

@@ -21,7 +21,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.gap.GapStore;
 import io.bowline.message.RawMessage;
 import io.bowline.message.Received;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Parked;
 import io.bowline.testkit.Patience;

@@ -4,8 +4,8 @@ package io.bowline.redis;
 import static io.bowline.testkit.engine.InputFuzzer.tryParse;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.testkit.Seed;
 import io.bowline.testkit.engine.InputFuzzer;
+import io.bowline.testkit.engine.Seed;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
+import io.bowline.testkit.engine.Seed;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.TransportConfig;
 import java.time.Duration;

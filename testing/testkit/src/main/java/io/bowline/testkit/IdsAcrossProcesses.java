@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.id.MessageIds;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.engine.child.ChildJvm;
 import io.bowline.testkit.engine.child.IdProcess;
 import io.bowline.testkit.engine.child.IdProcessSettings;

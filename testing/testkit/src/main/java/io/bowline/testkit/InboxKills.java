@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Handler;
 import io.bowline.testkit.InboxConformance.Effect;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.engine.child.ChildJvm;
 import io.bowline.testkit.engine.child.InboxProcess;
 import io.bowline.testkit.engine.child.InboxProcessSettings;

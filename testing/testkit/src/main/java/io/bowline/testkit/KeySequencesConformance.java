@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -10,6 +10,7 @@ import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.report.SourceReport;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

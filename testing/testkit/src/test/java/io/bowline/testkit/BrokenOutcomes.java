@@ -9,7 +9,7 @@ import static io.bowline.testkit.BrokenSends.translated;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendReport;
 import io.bowline.testkit.BrokenKit.BrokenFixture;

@@ -3,8 +3,8 @@ package io.bowline.cli.prove.check;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Seed;
 import io.bowline.testkit.engine.InputFuzzer;
+import io.bowline.testkit.engine.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

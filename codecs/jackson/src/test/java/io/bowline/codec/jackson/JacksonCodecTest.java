@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.bowline.codec.jackson.Order.Line;
 import io.bowline.message.Message;
 import io.bowline.message.Undecodable;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -15,7 +15,7 @@ import io.bowline.codec.jackson.Order.Line;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

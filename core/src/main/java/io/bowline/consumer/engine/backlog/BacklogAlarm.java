@@ -3,13 +3,13 @@ package io.bowline.consumer.engine.backlog;
 
 import io.bowline.backlog.BacklogAdvice;
 import io.bowline.backlog.BacklogAlert;
-import io.bowline.backlog.BacklogLevel;
 import io.bowline.backlog.BacklogPolicy;
-import io.bowline.backlog.BacklogRates;
 import io.bowline.backlog.BacklogView;
-import io.bowline.backlog.Team;
 import io.bowline.backlog.engine.BacklogAdvisor;
+import io.bowline.backlog.engine.BacklogLevel;
+import io.bowline.backlog.engine.BacklogRates;
 import io.bowline.backlog.engine.ScalingConstraints;
+import io.bowline.backlog.engine.Team;
 import io.bowline.engine.LevelLog;
 import io.bowline.engine.ThrottledLog;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.bowline.consumer.engine.backlog;
 
 import io.bowline.backlog.BacklogAlert;
 import io.bowline.backlog.BacklogListener;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.backlog;
 
-import io.bowline.backlog.BacklogLevel;
-import io.bowline.backlog.BacklogRates;
-import io.bowline.backlog.Team;
 import io.bowline.backlog.engine.BacklogAdvisor;
+import io.bowline.backlog.engine.BacklogLevel;
+import io.bowline.backlog.engine.BacklogRates;
 import io.bowline.backlog.engine.ScalingConstraints;
+import io.bowline.backlog.engine.Team;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

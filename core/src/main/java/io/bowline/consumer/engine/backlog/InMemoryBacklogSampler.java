@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.backlog;
 
-import io.bowline.backlog.HeldLane;
-import io.bowline.backlog.WorkSum;
+import io.bowline.backlog.engine.HeldLane;
+import io.bowline.backlog.engine.WorkSum;
 import io.bowline.consumer.engine.health.OldestMessageAge;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.diversion;
 
-import io.bowline.backlog.BacklogLevel;
 import io.bowline.backlog.BacklogView;
+import io.bowline.backlog.engine.BacklogLevel;
 import io.bowline.consumer.MessageShed;
 import io.bowline.consumer.engine.disposition.DeadLetterSender;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;

@@ -3,11 +3,11 @@ package io.bowline.consumer.engine.gap;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapStore;
-import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Loss;
 import java.time.Duration;
 import java.util.HashSet;

@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.SteadyClock;
 import java.util.function.BooleanSupplier;
 
 /** What a consumer keeps about lost messages across its subscriptions. */

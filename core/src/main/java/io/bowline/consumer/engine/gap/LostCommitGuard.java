@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.gap.GapStore.Change;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.engine.CommitsLost;
 import io.bowline.gap.engine.ConfirmedSave;
 import io.bowline.gap.engine.VerifyingGapStore;
-import io.bowline.retry.SteadyClock;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.gap;
 
 import io.bowline.engine.ThrottledLog;
-import io.bowline.gap.BodyCheck;
+import io.bowline.gap.engine.BodyCheck;
 import io.bowline.gap.engine.SequenceCheckResult;
 import io.bowline.message.Received;
 import org.slf4j.Logger;

@@ -3,9 +3,9 @@ package io.bowline.consumer.engine.health;
 
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.engine.store.RequiredStore;
-import io.bowline.machine.Machine;
-import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.bowline.consumer.engine.retrystore;
 
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryQueues.LaneKeys;
 import java.time.Duration;

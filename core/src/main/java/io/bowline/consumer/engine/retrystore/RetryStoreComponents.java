@@ -3,8 +3,8 @@ package io.bowline.consumer.engine.retrystore;
 
 import io.bowline.consumer.engine.admission.CallAdmissionGate;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
-import io.bowline.machine.Machine;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.transport.Transport;
 import java.util.function.Consumer;

@@ -6,7 +6,7 @@ import io.bowline.engine.Durations;
 import io.bowline.engine.LastMeasurement;
 import io.bowline.engine.Plural;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.StoredKeys.Summary;
 import java.time.Duration;

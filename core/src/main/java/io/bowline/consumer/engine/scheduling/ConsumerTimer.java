@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.scheduling;
 
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

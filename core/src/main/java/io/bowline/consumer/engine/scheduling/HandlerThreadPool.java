@@ -3,10 +3,10 @@ package io.bowline.consumer.engine.scheduling;
 
 import io.bowline.engine.InheritedThreadContext;
 import io.bowline.engine.Threads;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.machine.TracingAgent;
 import io.bowline.inbox.engine.HandlerCallContext;
-import io.bowline.machine.Machine;
-import io.bowline.machine.TracingAgent;
-import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

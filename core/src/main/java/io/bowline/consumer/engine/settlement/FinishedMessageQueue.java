@@ -2,7 +2,7 @@
 package io.bowline.consumer.engine.settlement;
 
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;

@@ -11,7 +11,7 @@ import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
 import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
 import io.bowline.consumer.engine.settings.ConsumerSettings.SettlementSettings;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.engine.CommitPostponing;
 import java.time.Duration;

@@ -19,7 +19,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.engine.DedupeIdResolver;
-import io.bowline.transport.Connected;
+import io.bowline.transport.engine.Connected;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.reading;
 
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
 import io.bowline.outbox.engine.reading.OutboxReadScheduler.ReadOutcome;
-import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;

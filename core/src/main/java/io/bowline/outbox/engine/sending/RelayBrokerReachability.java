@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.sending;
 
-import io.bowline.transport.Connected;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

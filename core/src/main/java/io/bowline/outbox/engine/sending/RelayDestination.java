@@ -3,8 +3,8 @@ package io.bowline.outbox.engine.sending;
 
 import io.bowline.engine.Backoff;
 import io.bowline.engine.LogSafeText;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.retry.Retry;
-import io.bowline.retry.SteadyClock;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;

@@ -2,9 +2,9 @@
 package io.bowline.outbox.engine.sending;
 
 import io.bowline.engine.LogSafeText;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.producer.engine.RelayProducer;
-import io.bowline.retry.SteadyClock;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.flow;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.engine.flow.AdaptiveInFlightLimit.DelayThresholds;
-import io.bowline.retry.SteadyClock;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;

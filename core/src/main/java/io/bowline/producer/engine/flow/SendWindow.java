@@ -2,7 +2,7 @@
 package io.bowline.producer.engine.flow;
 
 import io.bowline.engine.MemoryBudget;
-import io.bowline.retry.SteadyClock;
+import io.bowline.engine.machine.SteadyClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

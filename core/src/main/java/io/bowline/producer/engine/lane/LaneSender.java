@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.message.StampText;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.StampText;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.engine.flow.LaneInFlightLimiter;
 import io.bowline.producer.engine.flow.LaneWindowUsage;

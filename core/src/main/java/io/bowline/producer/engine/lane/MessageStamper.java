@@ -2,9 +2,9 @@
 package io.bowline.producer.engine.lane;
 
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
-import io.bowline.message.StampText;
 import io.bowline.message.Watermark;
+import io.bowline.message.engine.StampCodec;
+import io.bowline.message.engine.StampText;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.transport.Outgoing;
 import java.util.Map;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.Order;
 import io.bowline.producer.engine.metrics.SendMeters;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.SendCompleter;
 import io.bowline.producer.engine.send.SendThreads;
-import io.bowline.retry.SteadyClock;
-import io.bowline.transport.Connected;
 import io.bowline.transport.Growable;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.engine.flow.LaneWindowUsage;
-import io.bowline.retry.SteadyClock;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;

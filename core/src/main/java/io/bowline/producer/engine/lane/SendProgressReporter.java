@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.engine.lane.WatermarkSchedule.WatermarkIntervals;
 import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.SendThreads;
-import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

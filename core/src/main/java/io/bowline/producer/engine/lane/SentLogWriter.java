@@ -2,12 +2,12 @@
 package io.bowline.producer.engine.lane;
 
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings.SentLogSettings;
 import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
-import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package io.bowline.producer.engine.lane;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.message.StampCodec;
-import io.bowline.transport.EncodedHeaders;
+import io.bowline.message.engine.StampCodec;
+import io.bowline.transport.engine.EncodedHeaders;
 import java.util.AbstractMap;
 import java.util.Collections;
 import java.util.LinkedHashMap;

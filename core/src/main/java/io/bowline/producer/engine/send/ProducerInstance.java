@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.message.LaneNumber;
 import io.bowline.producer.EpochStore;
 import java.util.OptionalLong;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.id.MessageIds;
 import io.bowline.producer.Order;
 import io.bowline.producer.engine.flow.SendWindowLimits;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
-import io.bowline.retry.SteadyClock;
 import io.bowline.sequence.KeySequences;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.SendException;
 import io.bowline.producer.SendReport;
@@ -8,7 +9,6 @@ import io.bowline.producer.SendResult;
 import io.bowline.producer.engine.flow.SendWindow;
 import io.bowline.producer.engine.metrics.SendMeters;
 import io.bowline.producer.engine.warnings.FailedSendLog;
-import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Receipt;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;

@@ -2,8 +2,8 @@
 package io.bowline.producer.engine.send;
 
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
-import io.bowline.machine.TracingAgent;
+import io.bowline.engine.machine.Machine;
+import io.bowline.engine.machine.TracingAgent;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

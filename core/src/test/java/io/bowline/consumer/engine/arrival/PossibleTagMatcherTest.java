@@ -8,7 +8,7 @@ import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.TagFilter;
 import java.util.List;
 import java.util.Map;

@@ -10,7 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.backlog.BacklogView;
 import io.bowline.consumer.engine.backlog.BacklogMonitor.BacklogQuery;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.Await;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;

@@ -3,8 +3,8 @@ package io.bowline.consumer.engine.backlog;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.backlog.HeldLane;
-import io.bowline.backlog.WorkSum;
+import io.bowline.backlog.engine.HeldLane;
+import io.bowline.backlog.engine.WorkSum;
 import io.bowline.consumer.engine.scheduling.Arrivals;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;

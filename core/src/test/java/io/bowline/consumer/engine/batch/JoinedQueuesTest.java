@@ -21,7 +21,7 @@ import io.bowline.consumer.engine.scheduling.KeyScheduler;
 import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
 import io.bowline.consumer.engine.scheduling.ReadyKeyDispatcher;
 import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.ArrayList;

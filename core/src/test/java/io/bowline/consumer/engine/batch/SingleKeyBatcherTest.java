@@ -25,7 +25,7 @@ import io.bowline.consumer.engine.scheduling.KeyQueue;
 import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import io.bowline.consumer.engine.scheduling.KeyScheduler;
 import io.bowline.consumer.engine.scheduling.ReadyKeyDispatcher;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.retry.Retry;
 import io.bowline.transport.ScriptedTransport;
 import java.util.List;

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.gaps.RestorableGapStore;
+import io.bowline.engine.machine.Machine;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.engine.CommitsLost;
-import io.bowline.machine.Machine;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

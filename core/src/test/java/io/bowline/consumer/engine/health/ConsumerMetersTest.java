@@ -17,7 +17,7 @@ import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.Await;

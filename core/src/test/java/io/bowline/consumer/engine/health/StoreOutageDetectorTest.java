@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.engine.machine.Machine;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.engine.store.RequiredStore.StalledConsumerState;
-import io.bowline.machine.Machine;
 import io.bowline.transport.ManualMachine;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;

@@ -4,7 +4,7 @@ package io.bowline.consumer.engine.scheduling;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.ScriptedSubscription.Written;
 import java.util.Map;
 import java.util.function.Consumer;

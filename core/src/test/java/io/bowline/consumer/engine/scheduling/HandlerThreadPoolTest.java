@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.machine.LastingWork;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.LastingWork;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.engine.scheduling.Arrivals;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.ArrayList;

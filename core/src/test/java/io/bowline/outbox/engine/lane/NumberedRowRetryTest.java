@@ -9,7 +9,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport.Sent;

@@ -3,6 +3,7 @@ package io.bowline.outbox.engine.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.message.Message;
 import io.bowline.move.engine.RelayBrokerChangeHold;
 import io.bowline.outbox.LaneLease;
@@ -28,13 +29,12 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.send.KeyPipelinePosition;
 import io.bowline.retry.Retry;
-import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Await;
-import io.bowline.transport.Connected;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;

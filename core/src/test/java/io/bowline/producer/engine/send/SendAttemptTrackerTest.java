@@ -10,13 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.engine.send.SendAttemptTracker.GiveUpReason;
 import io.bowline.producer.engine.send.SendAttemptTracker.RetryDecision;
 import io.bowline.producer.engine.send.SendAttemptTracker.RetryDecision.GiveUp;
 import io.bowline.producer.engine.send.SendAttemptTracker.RetryDecision.TryAgain;
 import io.bowline.retry.Retry;
-import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;

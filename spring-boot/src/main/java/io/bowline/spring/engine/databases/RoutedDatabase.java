@@ -3,12 +3,12 @@ package io.bowline.spring.engine.databases;
 
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.machine.Machine;
 import io.bowline.engine.store.StoredNameCheck;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.driver.JdbcUrlRedactor;
 import io.bowline.jdbc.engine.tables.MissingTableFinder;
-import io.bowline.machine.Machine;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;

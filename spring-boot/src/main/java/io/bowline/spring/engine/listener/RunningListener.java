@@ -4,7 +4,7 @@ package io.bowline.spring.engine.listener;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.machine.TracingAgent;
+import io.bowline.engine.machine.TracingAgent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

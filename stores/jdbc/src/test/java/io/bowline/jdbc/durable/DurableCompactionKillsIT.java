@@ -12,7 +12,7 @@ import io.bowline.jdbc.DurableProducer;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;

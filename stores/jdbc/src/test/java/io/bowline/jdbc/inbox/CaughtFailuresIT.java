@@ -21,7 +21,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.ResultSet;

@@ -11,9 +11,10 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.jdbc.JdbcDedupeStore;
 import io.bowline.jdbc.JdbcInbox;
-import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch;
 import io.bowline.jdbc.engine.inbox.InboxRows;
+import io.bowline.jdbc.engine.search.Found;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
@@ -109,11 +110,11 @@ final class DerivedIdsIT {
   void aSearchFindsOnlyTheProcessedMessagesOfABase() throws Exception {
     List<String> ids = List.of(derived("a", 0, 1), derived("a", 0, 2), derived("a", 0, 3), "a");
     deliverTwice(ids.subList(0, 2));
-    List<JdbcMessageSearch.Found> found =
+    List<Found> found =
         JdbcMessageSearch.in(fixture.database, fixture.topic)
             .inbox(List.of(group), ids)
             .orElseThrow();
-    assertEquals(applied, found.stream().map(JdbcMessageSearch.Found::id).toList());
+    assertEquals(applied, found.stream().map(Found::id).toList());
   }
 
   @Test

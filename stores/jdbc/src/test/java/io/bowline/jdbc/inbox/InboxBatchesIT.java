@@ -9,7 +9,7 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;

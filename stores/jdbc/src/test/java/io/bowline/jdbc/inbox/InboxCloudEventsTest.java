@@ -10,7 +10,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.CountingSession;
 import io.bowline.jdbc.JdbcInbox;
-import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch;
 import io.bowline.jdbc.engine.tables.StoreTableAdmin;
 import java.io.IOException;
 import java.io.InputStream;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Handler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;

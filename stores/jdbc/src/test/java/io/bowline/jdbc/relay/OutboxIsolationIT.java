@@ -11,7 +11,7 @@ import io.bowline.jdbc.OutboxKeys;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxHealth;

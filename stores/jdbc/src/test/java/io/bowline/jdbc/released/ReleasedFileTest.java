@@ -7,7 +7,7 @@ import io.bowline.Bowline;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.DurableProducerBuilder;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;

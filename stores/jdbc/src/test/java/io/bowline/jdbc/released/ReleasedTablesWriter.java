@@ -57,7 +57,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;

@@ -13,7 +13,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.SteppedSource;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalMariaDb;
 import io.bowline.testkit.servers.LocalPostgres;

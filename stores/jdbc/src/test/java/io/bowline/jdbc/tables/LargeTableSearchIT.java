@@ -3,12 +3,12 @@ package io.bowline.jdbc.tables;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.jdbc.JdbcMessageSearch;
-import io.bowline.jdbc.JdbcMessageSearch.ExactMatches;
-import io.bowline.jdbc.JdbcMessageSearch.Place;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch;
+import io.bowline.jdbc.engine.find.JdbcMessageSearch.ExactMatches;
+import io.bowline.jdbc.engine.search.MessagePlace;
 import io.bowline.jdbc.retry.RetryFixture;
 import io.bowline.message.Message;
 import java.time.Instant;
@@ -36,7 +36,7 @@ final class LargeTableSearchIT {
       outbox.inTransaction(connection -> outbox.append(connection, message));
       outbox.inTransaction(connection -> outbox.schedule(connection, message, Instant.EPOCH));
     }
-    for (Place table : List.of(Place.OUTBOX, Place.SCHEDULED)) {
+    for (MessagePlace table : List.of(MessagePlace.OUTBOX, MessagePlace.SCHEDULED)) {
       assertEquals(List.of("by-key", "anna", "by-text"), findIds(database, table), table::name);
       assertEquals(
           ExactMatches.NOT_SEARCHED,
@@ -47,13 +47,14 @@ final class LargeTableSearchIT {
             RetryFixture.messages("anna", RetryFixture.PARKED, "by-key"),
             RetryFixture.messages("bob", RetryFixture.PARKED, "other", "anna"));
     assertEquals(
-        List.of("anna", "by-key"), findIds(database, Place.RETRYING).stream().sorted().toList());
+        List.of("anna", "by-key"),
+        findIds(database, MessagePlace.RETRYING).stream().sorted().toList());
   }
 
-  private static List<String> findIds(DataSource database, Place table) {
+  private static List<String> findIds(DataSource database, MessagePlace table) {
     List<String> ids = new ArrayList<>();
     assertEquals(
-        table == Place.RETRYING ? ExactMatches.SOME : ExactMatches.ALL,
+        table == MessagePlace.RETRYING ? ExactMatches.SOME : ExactMatches.ALL,
         JdbcMessageSearch.findExactlyIfLarge(
             database,
             table,

@@ -21,7 +21,7 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.testkit.Patience;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.servers.BrokerServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;

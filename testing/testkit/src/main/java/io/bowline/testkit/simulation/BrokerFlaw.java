@@ -2,7 +2,7 @@
 package io.bowline.testkit.simulation;
 
 /** Deliberate faults of the simulated broker, which prove that a simulation detects them. */
-public enum BrokerFlaw {
+enum BrokerFlaw {
   /** The broker has no deliberate fault. */
   NONE,
   /** Confirms sends that it did not store. */

@@ -11,7 +11,7 @@ import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
-import io.bowline.transport.Connected;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

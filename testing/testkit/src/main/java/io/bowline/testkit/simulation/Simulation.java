@@ -23,7 +23,7 @@ import java.util.function.UnaryOperator;
  * @param producers wraps each producer
  * @param members wraps the transport of each member of the group
  */
-public record Simulation(
+record Simulation(
     long seed,
     BrokerFlaw flaw,
     UnaryOperator<ReliableProducer> producers,

@@ -12,7 +12,7 @@ import java.util.Map;
  * @param wrongs the broken guarantees; empty if there are none
  * @param counts the numbers of messages by outcome and processing
  */
-public record SimulationResult(
+record SimulationResult(
     long seed, List<String> events, List<String> wrongs, Map<String, Integer> counts) {
 
   /** Copies the lists. */

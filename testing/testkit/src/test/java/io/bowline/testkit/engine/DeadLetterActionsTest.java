@@ -17,7 +17,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DeadLetterSummary.Cause;
 import io.bowline.replay.DiscardReport;

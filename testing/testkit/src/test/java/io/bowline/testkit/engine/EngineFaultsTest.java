@@ -15,7 +15,6 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.Seed;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;

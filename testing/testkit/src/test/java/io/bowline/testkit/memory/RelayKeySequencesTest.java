@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Outgoing;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import static io.bowline.testkit.servers.ListeningSockets.assertLoopbackOnly;
+import static io.bowline.testkit.engine.servers.ListeningSockets.assertLoopbackOnly;
 
 import java.net.URI;
 import org.junit.jupiter.api.Tag;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

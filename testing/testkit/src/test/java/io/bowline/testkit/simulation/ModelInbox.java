@@ -11,7 +11,7 @@ import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;

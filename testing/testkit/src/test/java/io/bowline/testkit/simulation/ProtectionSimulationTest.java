@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.simulation.ProtectionScenario.Calls;
 import io.bowline.testkit.simulation.ProtectionScenario.Protection;
 import io.bowline.testkit.simulation.ProtectionScenario.Result;

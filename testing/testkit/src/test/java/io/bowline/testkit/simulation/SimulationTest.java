@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

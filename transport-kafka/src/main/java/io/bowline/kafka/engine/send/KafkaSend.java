@@ -2,9 +2,9 @@
 package io.bowline.kafka.engine.send;
 
 import io.bowline.engine.LogSafeText;
+import io.bowline.engine.machine.TracingAgent;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
-import io.bowline.machine.TracingAgent;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;

@@ -3,7 +3,7 @@ package io.bowline.kafka.engine.receive;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -16,6 +16,7 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.TransportCapabilityLookup;
@@ -74,7 +75,14 @@ final class KafkaSubscriptionTest {
   private final Recorder lanes = new Recorder();
   private final ScriptedConsumer consumer = new ScriptedConsumer();
   private final ScriptedConsumer second = new ScriptedConsumer();
-  private final SubscriptionSpec billing = new SubscriptionSpec("orders", "billing", 100, MAX_SPAN);
+  private final SubscriptionSpec billing =
+      new SubscriptionSpec(
+          "orders",
+          "billing",
+          100,
+          MAX_SPAN,
+          SubscriptionSpec.DEFAULT_COMMIT_INTERVAL,
+          TagFilter.ALL);
   private final KafkaSubscription subscription = subscription(billing, lanes, consumer, second);
 
   private KafkaSubscription subscription(
@@ -174,7 +182,8 @@ final class KafkaSubscriptionTest {
   @Test
   void aLongCommitIntervalIsKeptUntilNothingComes() {
     SubscriptionSpec hourly =
-        new SubscriptionSpec("orders", "billing", 100, MAX_SPAN, Duration.ofHours(1));
+        new SubscriptionSpec(
+            "orders", "billing", 100, MAX_SPAN, Duration.ofHours(1), TagFilter.ALL);
     ScriptedConsumer client = new ScriptedConsumer();
     KafkaSubscription rarely = subscription(hourly, new Recorder(), client);
     rarely.start();

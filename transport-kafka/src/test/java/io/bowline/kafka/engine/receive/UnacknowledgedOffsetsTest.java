@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;

@@ -3,8 +3,8 @@ package io.bowline.rabbitmq.engine.send;
 
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.RawMessage;
-import io.bowline.message.StampCodec;
 import io.bowline.message.engine.ResentCopies;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.ExchangeType;

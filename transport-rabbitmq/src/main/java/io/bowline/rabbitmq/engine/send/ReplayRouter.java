@@ -3,8 +3,8 @@ package io.bowline.rabbitmq.engine.send;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
-import io.bowline.message.StampCodec;
 import io.bowline.message.engine.ResentCopies;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;

@@ -4,7 +4,7 @@ package io.bowline.rabbitmq.engine.topology;
 import com.rabbitmq.client.Envelope;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ package io.bowline.rabbitmq.engine.receive;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

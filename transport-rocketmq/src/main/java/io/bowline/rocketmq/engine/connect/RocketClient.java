@@ -8,7 +8,7 @@ import apache.rocketmq.v2.Resource;
 import apache.rocketmq.v2.Settings;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;

@@ -3,8 +3,8 @@ package io.bowline.rocketmq.engine.message;
 
 import io.bowline.message.RawMessage;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.Delivery;
 import java.util.HashMap;
 import java.util.Map;

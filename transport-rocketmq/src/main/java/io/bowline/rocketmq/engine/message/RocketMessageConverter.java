@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.message.Lanes;
 import io.bowline.message.RawMessage;
-import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import java.net.URLDecoder;

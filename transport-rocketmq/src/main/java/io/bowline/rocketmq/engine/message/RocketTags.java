@@ -3,8 +3,8 @@ package io.bowline.rocketmq.engine.message;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
-import io.bowline.message.StampCodec;
 import io.bowline.message.engine.ReplayGroups;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;

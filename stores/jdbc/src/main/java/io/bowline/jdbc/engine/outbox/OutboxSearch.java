@@ -3,8 +3,8 @@ package io.bowline.jdbc.engine.outbox;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.jdbc.JdbcMessageSearch.Found;
-import io.bowline.jdbc.JdbcMessageSearch.Place;
+import io.bowline.jdbc.engine.search.Found;
+import io.bowline.jdbc.engine.search.MessagePlace;
 import io.bowline.jdbc.engine.search.SearchedRow;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
@@ -159,10 +159,10 @@ public final class OutboxSearch {
     boolean hasKey =
         !name.isEmpty() || Arrays.equals(keyDigest, OutboxMessages.keyDigest(topic, ""));
     String reason = scheduled ? null : row.getString(10);
-    Place waiting = reason == null ? Place.OUTBOX : Place.OUTBOX_PARKED;
+    MessagePlace waiting = reason == null ? MessagePlace.OUTBOX : MessagePlace.OUTBOX_PARKED;
     Found found =
         new Found(
-            scheduled ? Place.SCHEDULED : waiting,
+            scheduled ? MessagePlace.SCHEDULED : waiting,
             row.getString(2),
             row.getString(3),
             hasKey ? Optional.of(name) : Optional.empty(),

@@ -3,8 +3,8 @@ package io.bowline.jdbc.engine.retry;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.jdbc.JdbcMessageSearch.Found;
-import io.bowline.jdbc.JdbcMessageSearch.Place;
+import io.bowline.jdbc.engine.search.Found;
+import io.bowline.jdbc.engine.search.MessagePlace;
 import io.bowline.jdbc.engine.search.SearchedRow;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
@@ -172,7 +172,7 @@ public final class RetryMessageSearch {
   private static Found readMatch(ResultSet row) throws SQLException {
     Long dueAt = row.getObject(4, Long.class);
     return new Found(
-        dueAt == null ? Place.RETRY_PARKED : Place.RETRYING,
+        dueAt == null ? MessagePlace.RETRY_PARKED : MessagePlace.RETRYING,
         LosslessTextCodec.decode(row.getBytes(1)),
         LosslessTextCodec.decode(row.getBytes(2)),
         Optional.ofNullable(row.getBytes(3)).map(LosslessTextCodec::decode),

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.search;
 
-import io.bowline.jdbc.JdbcMessageSearch.Found;
 import io.bowline.message.Received;
 import java.sql.SQLException;
 import java.time.Instant;

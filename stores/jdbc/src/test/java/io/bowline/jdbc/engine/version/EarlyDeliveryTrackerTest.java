@@ -10,7 +10,7 @@ import io.bowline.jdbc.engine.version.VersionGuardPolicy.Decision;
 import io.bowline.jdbc.engine.version.VersionGuardPolicy.Verdict;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

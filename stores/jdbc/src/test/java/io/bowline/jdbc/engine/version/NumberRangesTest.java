@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.util.NavigableSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.engine.version.VersionGuardPolicy.Decision;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.testkit.Seed;
+import io.bowline.testkit.engine.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

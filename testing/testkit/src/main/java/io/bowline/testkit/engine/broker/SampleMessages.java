@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.message.Lanes;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
+import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.Outgoing;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.bowline.producer.Order;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
-import io.bowline.transport.Connected;
+import io.bowline.transport.engine.Connected;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

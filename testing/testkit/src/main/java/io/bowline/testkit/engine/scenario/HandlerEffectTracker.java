@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine.scenario;
 
-import io.bowline.testkit.SendLedger;
-import io.bowline.testkit.SendLedger.Arrived;
+import io.bowline.testkit.engine.SendLedger;
+import io.bowline.testkit.engine.SendLedger.Arrived;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;

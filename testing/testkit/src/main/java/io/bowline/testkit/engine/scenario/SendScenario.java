@@ -9,7 +9,7 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.producer.SendReport;
-import io.bowline.testkit.SendLedger;
+import io.bowline.testkit.engine.SendLedger;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
 import io.bowline.transport.Receipt;

@@ -3,7 +3,7 @@ package io.bowline.testkit.engine.scenario;
 
 import io.bowline.message.Received;
 import io.bowline.testkit.BrokerFixture;
-import io.bowline.testkit.SendLedger;
+import io.bowline.testkit.engine.SendLedger;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
 import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
 import io.bowline.testkit.engine.child.IgnoringListener;

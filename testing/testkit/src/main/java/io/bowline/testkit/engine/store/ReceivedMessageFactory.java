@@ -7,8 +7,8 @@ import io.bowline.message.RawMessage;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
-import io.bowline.message.StampCodec;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.StampCodec;
 import java.util.Map;
 
 /** Creates messages as a consumer passes them to its handler. */

@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.sql.runner;
 
 import io.bowline.engine.Threads;
-import io.bowline.machine.Machine;
+import io.bowline.engine.machine.Machine;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
