@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.retry;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.bowline.engine.CheckReturnValue;
-import io.bowline.engine.machine.SteadyClock;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 
@@ -17,6 +18,9 @@ import java.util.random.RandomGenerator;
  * @param jitter the share of a delay that may be subtracted at random, from 0 to 1
  */
 public record Retry(int limit, Duration first, Duration longest, double jitter) {
+  /** No delay is longer, so that a sum of nanoseconds does not overflow. */
+  private static final Duration CENTURY = Duration.ofDays(36_525);
+
   /** The most attempts of a consumer by default: 5. */
   public static final int DEFAULT_ATTEMPTS = 5;
 
@@ -94,9 +98,8 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
 
   /** The delay in nanoseconds, without jitter. */
   private double delayNanosWithoutJitter(int attempts) {
-    return Math.min(
-        SteadyClock.nanos(first) * Math.pow(2, attempts - 1.0),
-        (double) SteadyClock.nanos(longest));
+    double limitNanos = Math.min(NANOSECONDS.convert(longest), CENTURY.toNanos());
+    return Math.min(NANOSECONDS.convert(first) * Math.pow(2, attempts - 1.0), limitNanos);
   }
 
   /**

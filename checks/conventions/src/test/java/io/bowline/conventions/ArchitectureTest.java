@@ -124,6 +124,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.producer",
               List.of(
+                  ROOT,
                   "io.bowline.replay.engine",
                   "io.bowline.outbox..",
                   "io.bowline.jdbc..",
