@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.access;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.TextFileReader;
+import io.bowline.engine.PercentEncoder;
 import java.io.IOException;
-import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -107,7 +105,7 @@ public record Password(String text, boolean givenByArgument) {
     return address.substring(0, start)
         + user
         + ":"
-        + URLEncoder.encode(text, UTF_8).replace("+", "%20")
+        + PercentEncoder.encode(text)
         + "@"
         + authority.substring(at + 1)
         + address.substring(end);

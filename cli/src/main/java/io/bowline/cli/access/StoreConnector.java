@@ -2,7 +2,6 @@
 package io.bowline.cli.access;
 
 import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.mongodb.ConnectionString;
@@ -14,6 +13,7 @@ import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.SqlOutboxes;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Durations;
+import io.bowline.engine.PercentEncoder;
 import io.bowline.engine.SettingTextCleaner;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcGapStore;
@@ -21,7 +21,6 @@ import io.bowline.mongodb.MongoGapStore;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.redis.RedisAccess;
 import io.bowline.redis.RedisGapStore;
-import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -134,8 +133,7 @@ public final class StoreConnector implements Store {
           "MongoDB's Java driver would ignore the option %s. Remove it, and name the certificates in JAVA_TOOL_OPTIONS, with -Djavax.net.ssl.trustStore=FILE and -Djavax.net.ssl.keyStore=FILE"
               .formatted(ignored.group(1)));
     }
-    String login =
-        user.map(name -> URLEncoder.encode(name, UTF_8).replace("+", "%20") + "@").orElse("");
+    String login = user.map(name -> PercentEncoder.encode(name) + "@").orElse("");
     String whole = withPassword(plain.replaceFirst("://", "://" + login), false);
     return wrapIllegalArgument(() -> new ConnectionString(whole));
   }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.bowline.engine.PercentEncoder;
 import io.bowline.message.Message;
-import java.net.URLEncoder;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -27,7 +25,7 @@ public final class HeaderNameSanitizer {
 
   public static String toSendableName(String name) {
     boolean plain = !name.isEmpty() && name.chars().allMatch(c -> c > ' ' && c < 127);
-    String encoded = plain ? name : URLEncoder.encode(name, UTF_8).replace("+", "%20");
+    String encoded = plain ? name : PercentEncoder.encode(name);
     if (encoded.isEmpty()) {
       return EMPTY_NAME_REPLACEMENT;
     }

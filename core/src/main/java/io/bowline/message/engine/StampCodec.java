@@ -2,14 +2,13 @@
 package io.bowline.message.engine;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.PercentEncoder;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.Watermark;
-import java.net.URLEncoder;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -180,7 +179,7 @@ public final class StampCodec {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if (c >= UNESCAPED_CHARS.length || !UNESCAPED_CHARS[c]) {
-        return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+        return PercentEncoder.encode(text);
       }
     }
     return text;

@@ -3,12 +3,12 @@ package io.bowline.spring.engine.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.PercentEncoder;
 import io.bowline.engine.SettingTextCleaner;
 import io.bowline.spring.engine.access.ServiceConnectionFinder.RabbitDetails;
 import io.bowline.transport.BrokerAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URLEncoder;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -352,7 +352,7 @@ final class RabbitAccessResolver {
     return schemePrefix(tls)
         + formatLogin(broker.user(), broker.password())
         + String.join(",", broker.hosts())
-        + broker.virtualHost().map(name -> "/" + percentEncode(name)).orElse("");
+        + broker.virtualHost().map(name -> "/" + PercentEncoder.encode(name)).orElse("");
   }
 
   private static String schemePrefix(boolean tls) {
@@ -363,10 +363,9 @@ final class RabbitAccessResolver {
   private static String formatLogin(Optional<String> user, Optional<String> password) {
     return user.isEmpty() && password.isEmpty()
         ? ""
-        : percentEncode(user.orElse("guest")) + ":" + percentEncode(password.orElse("guest")) + "@";
-  }
-
-  private static String percentEncode(String part) {
-    return URLEncoder.encode(part, UTF_8).replace("+", "%20");
+        : PercentEncoder.encode(user.orElse("guest"))
+            + ":"
+            + PercentEncoder.encode(password.orElse("guest"))
+            + "@";
   }
 }

@@ -3,12 +3,12 @@ package io.bowline.rabbitmq.engine.audit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.PercentEncoder;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
 import io.bowline.rabbitmq.engine.connect.RabbitTlsContexts;
 import io.bowline.transport.Credentials;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -120,9 +120,7 @@ final class ManagementClient {
   }
 
   private static String toPath(String... segments) {
-    return Stream.of(segments)
-        .map(segment -> URLEncoder.encode(segment, UTF_8).replace("+", "%20"))
-        .collect(Collectors.joining("/"));
+    return Stream.of(segments).map(PercentEncoder::encode).collect(Collectors.joining("/"));
   }
 
   /** Makes the next fetch of each exchange and of its bindings ask the API again. */
