@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.AtRisk;
+import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.Threads;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.store.InboxFailureAction;
@@ -14,7 +15,6 @@ import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.CommitBlocker;
 import io.bowline.jdbc.engine.deferred.SharedTransactionManager;
-import io.bowline.jdbc.engine.sql.runner.ConflictBackOff;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;

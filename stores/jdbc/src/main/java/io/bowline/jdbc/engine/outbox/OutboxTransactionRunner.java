@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
@@ -10,7 +11,6 @@ import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.jdbc.engine.sql.runner.BorrowedConnection;
-import io.bowline.jdbc.engine.sql.runner.ConflictBackOff;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.runner.ManagedTransactionGuard;

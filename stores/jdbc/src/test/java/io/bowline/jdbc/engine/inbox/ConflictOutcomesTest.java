@@ -3,8 +3,8 @@ package io.bowline.jdbc.engine.inbox;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.store.InboxFailureAction;
-import io.bowline.jdbc.engine.sql.runner.ConflictBackOff;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.retry.Retry;

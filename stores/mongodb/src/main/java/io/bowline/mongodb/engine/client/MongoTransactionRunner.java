@@ -7,14 +7,13 @@ import com.mongodb.ReadPreference;
 import com.mongodb.TransactionOptions;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
+import io.bowline.engine.ConflictBackOff;
 import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +32,6 @@ public final class MongoTransactionRunner {
    * failover causes.
    */
   private static final int MAX_SERVER_ABORTS = 5;
-
-  private static final long BASE_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-  private static final int MAX_BACKOFF_DOUBLINGS = 6;
 
   /** The work of one transaction. */
   public interface TransactionWork<T, E extends Exception> {
@@ -181,9 +177,7 @@ public final class MongoTransactionRunner {
 
   /** Waits for a random, growing time after a conflict; false if the thread is interrupted. */
   public static boolean backOffUnlessInterrupted(int conflictCount) {
-    LockSupport.parkNanos(
-        ThreadLocalRandom.current()
-            .nextLong(BASE_BACKOFF_NANOS << Math.min(conflictCount, MAX_BACKOFF_DOUBLINGS)));
+    ConflictBackOff.pauseAfter(conflictCount);
     return !Thread.currentThread().isInterrupted();
   }
 }

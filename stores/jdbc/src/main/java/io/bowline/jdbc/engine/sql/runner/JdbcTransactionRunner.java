@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql.runner;
 
+import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.StartAnswers;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.ManagedTransactions;

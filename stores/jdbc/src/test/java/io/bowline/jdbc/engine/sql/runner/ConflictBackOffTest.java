@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.sql.runner;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.engine.ConflictBackOff;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.engine.outbox.OutboxTransactionRunner;

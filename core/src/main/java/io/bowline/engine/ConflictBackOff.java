@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.sql.runner;
+package io.bowline.engine;
 
-import io.bowline.engine.Threads;
 import io.bowline.engine.machine.Machine;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
