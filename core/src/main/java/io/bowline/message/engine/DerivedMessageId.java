@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  *     if it has none
  */
 public record DerivedMessageId(String baseId, long brokerTimestampMillis) {
+  /** Begins the token of a dedupe claim that was made by a version which knows derived ids. */
+  public static final String CLAIM_TOKEN_PREFIX = "v2-";
+
   /** How far the clock of a sender may be ahead of the clock of a store: 1 s. */
   private static final long MAX_CLOCK_SKEW_MILLIS = 1_000;
 

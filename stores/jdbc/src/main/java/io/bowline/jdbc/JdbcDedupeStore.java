@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
+import static io.bowline.message.engine.DerivedMessageId.CLAIM_TOKEN_PREFIX;
+
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
@@ -54,12 +56,6 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
 
   /** The most messages that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
-
-  /**
-   * The prefix of a claim's token which shows that the message was reserved by a version of Bowline
-   * that supports derived message ids.
-   */
-  private static final String CLAIM_TOKEN_VERSION_PREFIX = "v2-";
 
   private final JdbcTransactionRunner transactions;
   private final Duration lease;
@@ -135,8 +131,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     Claim claim =
         new Claim(
             message,
-            LeaseOwnerCodec.formatWithLeaseDuration(
-                CLAIM_TOKEN_VERSION_PREFIX + UUID.randomUUID(), lease));
+            LeaseOwnerCodec.formatWithLeaseDuration(CLAIM_TOKEN_PREFIX + UUID.randomUUID(), lease));
     return transactions.run(
         "Claiming " + message,
         transaction -> {
@@ -172,9 +167,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
       return Optional.empty();
     }
     return rows.findRow(new DedupeKey(message.topic(), message.group(), id.baseId()))
-        .filter(
-            row ->
-                !row.claimToken().startsWith(CLAIM_TOKEN_VERSION_PREFIX) && !row.isExpiredClaim())
+        .filter(row -> !row.claimToken().startsWith(CLAIM_TOKEN_PREFIX) && !row.isExpiredClaim())
         .filter(row -> !row.done() || !id.isNewerThan(row.leaseEndOrDoneAtMillis()));
   }
 

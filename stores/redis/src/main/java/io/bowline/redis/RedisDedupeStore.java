@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
+import static io.bowline.message.engine.DerivedMessageId.CLAIM_TOKEN_PREFIX;
+
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
@@ -109,12 +111,6 @@ public final class RedisDedupeStore implements DedupeStore {
 
   private static final long RESULT_ALREADY_PROCESSED = -1;
 
-  /**
-   * The prefix of a claim's token which shows that the message was reserved by a version of Bowline
-   * that supports derived message ids.
-   */
-  private static final String CLAIM_TOKEN_VERSION_PREFIX = "v2-";
-
   private final RedisAccess redis;
   private final Duration lease;
   private final Duration retention;
@@ -184,7 +180,7 @@ public final class RedisDedupeStore implements DedupeStore {
   @Override
   public Answer claim(DedupeKey message) {
     Claim claim =
-        new Claim(message, CLAIM_TOKEN_VERSION_PREFIX + UUID.randomUUID() + "/" + lease.toMillis());
+        new Claim(message, CLAIM_TOKEN_PREFIX + UUID.randomUUID() + "/" + lease.toMillis());
     long result =
         DerivedMessageId.parse(message.messageId())
             .map(id -> readLegacyClaimResult(message, id))
@@ -205,8 +201,7 @@ public final class RedisDedupeStore implements DedupeStore {
   private long readLegacyClaimResult(DedupeKey message, DerivedMessageId id) {
     DedupeKey base = new DedupeKey(message.topic(), message.group(), id.baseId());
     List<Object> found =
-        runScriptForClaim(
-            "Looking up", READ_LEGACY_RECORD, new Claim(base, CLAIM_TOKEN_VERSION_PREFIX));
+        runScriptForClaim("Looking up", READ_LEGACY_RECORD, new Claim(base, CLAIM_TOKEN_PREFIX));
     long result = LuaValueCodec.toLong(found.get(0));
     return result == RESULT_ALREADY_PROCESSED && id.isNewerThan(LuaValueCodec.toLong(found.get(1)))
         ? 0
@@ -216,8 +211,7 @@ public final class RedisDedupeStore implements DedupeStore {
   /** Whether a message is still remembered as processed. Changes nothing. */
   public boolean isDone(DedupeKey message) {
     return LuaValueCodec.toLong(
-            runScriptForClaim(
-                    "Looking up", IS_PROCESSED, new Claim(message, CLAIM_TOKEN_VERSION_PREFIX))
+            runScriptForClaim("Looking up", IS_PROCESSED, new Claim(message, CLAIM_TOKEN_PREFIX))
                 .get(0))
         == 1;
   }
