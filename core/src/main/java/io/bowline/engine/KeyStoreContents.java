@@ -28,15 +28,18 @@ public final class KeyStoreContents {
     }
   }
 
-  /** Why these contents cannot be a store of any type, and what to do; empty if they can. */
+  /** Says what to do if these contents are too large. */
+  public static Optional<String> findExcessSize(byte[] contents) {
+    return contents.length > MAX_MIB << 20
+        ? Optional.of("it is larger than " + MAX_MIB + " MiB. Name a file of keys or certificates")
+        : Optional.empty();
+  }
+
+  /** Why the JDK or a client library cannot load these contents, and what to do. */
   public static Optional<String> findDefect(byte[] contents) {
-    if (contents.length > MAX_MIB << 20) {
-      return Optional.of(
-          "it is larger than " + MAX_MIB + " MiB. Name a file of keys or certificates");
-    }
     String start = new String(contents, 0, Math.min(contents.length, 4), ISO_8859_1);
     return UTF_16_START.matcher(start).lookingAt()
         ? Optional.of("it is text in UTF-16. Save it as UTF-8")
-        : Optional.empty();
+        : findExcessSize(contents);
   }
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.KeyStoreContents;
+import io.bowline.engine.TextDecoder;
 import java.io.ByteArrayInputStream;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -33,11 +35,6 @@ import org.jspecify.annotations.Nullable;
  * @param password of the file and its key, a secret; empty for none
  */
 public record KeyStoreFile(String property, String file, String type, String password) {
-  private static final String PEM_START = "-----BEGIN";
-
-  /** With the byte order mark of UTF-8, read as Latin-1. Joined files can have several. */
-  private static final String PEM_START_WITH_MARK = "\u00ef\u00bb\u00bf" + PEM_START;
-
   private static final Pattern PEM_PRIVATE_KEY =
       Pattern.compile(
           "-----BEGIN ([A-Z ]*)PRIVATE KEY-----(.*?)-----END[A-Z ]+-----", Pattern.DOTALL);
@@ -67,13 +64,15 @@ public record KeyStoreFile(String property, String file, String type, String pas
   public KeyStore read() {
     try {
       byte[] bytes = KeyStoreContents.read(Path.of(file));
-      Optional<String> defect = KeyStoreContents.findDefect(bytes);
+      boolean isPem = type.equalsIgnoreCase("PEM");
+      Optional<String> defect =
+          isPem ? KeyStoreContents.findExcessSize(bytes) : KeyStoreContents.findDefect(bytes);
       if (defect.isPresent()) {
-        throw new TransportException(Verdict.REFUSED, "Cannot read " + this + ": " + defect.get());
+        throw refusal(defect.get());
       }
-      return type.equalsIgnoreCase("PEM")
-          ? parsePemStore(new String(bytes, ISO_8859_1).replace(PEM_START_WITH_MARK, PEM_START))
-          : loadBinaryStore(bytes);
+      return isPem ? parsePemStore(TextDecoder.decode(bytes)) : loadBinaryStore(bytes);
+    } catch (CharConversionException noText) {
+      throw refusal(noText.getMessage() + ", or check the type");
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       String note =
           StrayCharacterHints.endsWithLineBreak(password)
@@ -81,6 +80,10 @@ public record KeyStoreFile(String property, String file, String type, String pas
               : "";
       throw readFailure(this + note, e);
     }
+  }
+
+  private TransportException refusal(String cause) {
+    return new TransportException(Verdict.REFUSED, "Cannot read " + this + ": " + cause);
   }
 
   private static TransportException readFailure(String storeDescription, Exception cause) {
@@ -115,8 +118,7 @@ public record KeyStoreFile(String property, String file, String type, String pas
     PrivateKey key = block.find() ? parsePrivateKey(block) : null;
     Certificate[] certificates =
         CertificateFactory.getInstance("X.509")
-            .generateCertificates(
-                new ByteArrayInputStream(block.replaceAll("").getBytes(ISO_8859_1)))
+            .generateCertificates(new ByteArrayInputStream(block.replaceAll("").getBytes(UTF_8)))
             .toArray(Certificate[]::new);
     if (certificates.length == 0) {
       throw new IOException("No certificate data found");

@@ -58,10 +58,18 @@ final class KeyStoreFileTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"UTF-16LE, true", "UTF-16BE, true", "UTF-16LE, false", "UTF-16BE, false"})
-  void aFileInUtf16IsRefusedWithItsEncoding(Charset encoding, boolean hasMark) throws IOException {
-    Files.writeString(file, (hasMark ? BYTE_ORDER_MARK : "") + CERTIFICATE, encoding);
-    assertRefused("PEM", "it is text in UTF-16. Save it as UTF-8");
+  @CsvSource({"UTF-16LE", "UTF-16BE"})
+  void aPemFileInUtf16IsReadByItsByteOrderMark(Charset encoding) throws Exception {
+    Files.writeString(file, BYTE_ORDER_MARK + CERTIFICATE, encoding);
+    assertEquals(1, store("PEM").read().size());
+    assertRefused("PKCS12", "it is text in UTF-16. Save it as UTF-8");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-16LE", "UTF-16BE", "windows-1252"})
+  void aPemFileInAnotherEncodingIsRefused(Charset encoding) throws IOException {
+    Files.writeString(file, "# Zürich\n" + CERTIFICATE, encoding);
+    assertRefused("PEM", "it is not a text in UTF-8. Save it as UTF-8, or check the type");
   }
 
   @Test

@@ -1,33 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.terminal;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.bowline.engine.TextDecoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 
-/** Reads small text files in the encodings that editors and shells write. */
+/** Reads small text files. */
 public final class TextFileReader {
   private static final int MAX_BYTES = 1 << 20;
 
   private TextFileReader() {}
 
   /**
-   * The text without a byte order mark. The file is UTF-8 or UTF-16, or else Windows' Latin-1.
+   * The text of a file.
    *
-   * @throws IOException also if it is larger than 1 MiB, or binary
+   * @throws IOException also if it is larger than 1 MiB, or {@link TextDecoder} refuses it
    */
   public static String read(Path file) throws IOException {
     byte[] bytes;
@@ -37,28 +30,7 @@ public final class TextFileReader {
     if (bytes.length > MAX_BYTES) {
       throw new IOException("it is larger than 1 MiB");
     }
-    String text = detectAndDecode(bytes);
-    if (text.indexOf('\0') >= 0) {
-      throw new IOException("it is not a text in UTF-8, UTF-16 or Latin-1");
-    }
-    return text.startsWith("\ufeff") ? text.substring(1) : text;
-  }
-
-  private static String detectAndDecode(byte[] bytes) {
-    if (bytes.length >= 2) {
-      char first = ByteBuffer.wrap(bytes).getChar();
-      if (first == 0xfeff || first == 0xfffe) {
-        return new String(bytes, UTF_16);
-      }
-      if (bytes[0] == 0 || bytes[1] == 0) {
-        return new String(bytes, bytes[0] == 0 ? UTF_16BE : UTF_16LE);
-      }
-    }
-    try {
-      return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException notUtf8) {
-      return new String(bytes, Charset.forName("windows-1252"));
-    }
+    return TextDecoder.decode(bytes);
   }
 
   /**

@@ -33,16 +33,8 @@ final class TypedSettingsTest {
   @TempDir Path folder;
 
   @ParameterizedTest
-  @CsvSource({
-    "UTF-8, false",
-    "UTF-8, true",
-    "UTF-16LE, true",
-    "UTF-16BE, true",
-    "UTF-16LE, false",
-    "UTF-16BE, false",
-    "ISO-8859-1, false"
-  })
-  void theEncodingAndTheLineEndsOfAFileDoNotMatter(Charset charset, boolean marked)
+  @CsvSource({"UTF-8, false", "UTF-8, true", "UTF-16LE, true", "UTF-16BE, true"})
+  void aByteOrderMarkAndTheLineEndsOfAFileDoNotMatter(Charset charset, boolean marked)
       throws IOException {
     Path file = folder.resolve("file");
     String mark = marked ? "\ufeff" : "";
@@ -52,6 +44,20 @@ final class TypedSettingsTest {
 
       Files.writeString(file, mark + "a=grün" + end, charset);
       assertEquals(Map.of("a", "grün"), TextFileReader.readProperties(file));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"windows-1252, grün", "GBK, 密码", "UTF-16LE, green", "UTF-16BE, grün"})
+  void noEncodingIsGuessed(Charset charset, String secret) throws IOException {
+    Path file = Files.writeString(folder.resolve("file"), "a=" + secret + "\r\n", charset);
+    for (String option : List.of("--password-file", "--properties-file")) {
+      Result result = Shell.run("ensure", "memory://me@typed", "orders", option, file.toString());
+
+      assertEquals(ExitStatus.WRONG_USAGE, result.status(), result.err());
+      assertTrue(result.err().contains(file.toString()), result.err());
+      assertTrue(result.err().contains("Save it as UTF-8"), result.err());
+      assertFalse(result.err().contains(secret), result.err());
     }
   }
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.event;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -113,6 +115,16 @@ final class EventSamplesTest {
     verify(PLACED);
     assertEquals(1, files().size());
     assertFinds(new PlacedWithUnit("anna", "EUR"), "loses [currency=EUR]");
+  }
+
+  @Test
+  void aFileInAnotherEncodingIsNamed() throws IOException {
+    verify(PLACED);
+    Path file = folder.resolve(files().get(0));
+    Files.writeString(file, Files.readString(file).replace("anna", "änna"), ISO_8859_1);
+
+    assertThatThrownBy(() -> verify(PLACED))
+        .hasMessageContainingAll(file.getFileName().toString(), "Save it as UTF-8");
   }
 
   record Timed(OffsetDateTime offset, ZonedDateTime zoned) {

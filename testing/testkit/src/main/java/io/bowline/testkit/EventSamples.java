@@ -67,7 +67,8 @@ public final class EventSamples {
       kept.addNewBodies(events);
     } catch (IOException failure) {
       throw new UncheckedIOException(
-          "The bodies of events cannot be kept in " + folder.toAbsolutePath(), failure);
+          "The bodies of events cannot be kept in " + folder.toAbsolutePath() + ": " + failure,
+          failure);
     }
   }
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine.events;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.engine.TextDecoder;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +25,6 @@ import org.slf4j.LoggerFactory;
 /** The bodies that earlier runs have kept, as files named {@code topic/type/number.json}. */
 public final class SampleFolder {
   private static final Logger log = LoggerFactory.getLogger(SampleFolder.class);
-  private static final byte[] BYTE_ORDER_MARK = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
 
   private final Path root;
   private final Map<Path, byte[]> bodies = new TreeMap<>();
@@ -37,15 +40,14 @@ public final class SampleFolder {
     }
   }
 
-  /** Leaves out the byte order mark that an editor may have put before JSON. */
+  /** Returns JSON as plain UTF-8, however an editor has saved it. */
   private static byte[] readBody(Path file) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
-    int mark = BYTE_ORDER_MARK.length;
-    boolean hasMark =
-        file.toString().endsWith(".json")
-            && bytes.length >= mark
-            && Arrays.equals(bytes, 0, mark, BYTE_ORDER_MARK, 0, mark);
-    return hasMark ? Arrays.copyOfRange(bytes, mark, bytes.length) : bytes;
+    try {
+      return file.toString().endsWith(".json") ? TextDecoder.decode(bytes).getBytes(UTF_8) : bytes;
+    } catch (CharConversionException noText) {
+      throw new IOException("Cannot read " + file + ": " + noText.getMessage(), noText);
+    }
   }
 
   private Path folderOf(Path file) {
