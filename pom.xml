@@ -155,6 +155,7 @@
     <opentelemetry-agent.version>2.34.0</opentelemetry-agent.version>
     <junit.version>6.1.3</junit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <archunit.version>1.5.1</archunit.version>
     <javaparser.version>3.29.0</javaparser.version>
     <pitest.version>1.30.2</pitest.version>

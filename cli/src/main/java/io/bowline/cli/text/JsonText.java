@@ -6,15 +6,22 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.IOException;
 import java.util.HexFormat;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** Reads JSON as text, so that its numbers and strings stay exactly as they are stored. */
+/**
+ * Treats JSON as text, so that its numbers and strings stay exactly as they are stored. A search
+ * marks characters inside strings, whose positions no parser reports.
+ */
 final class JsonText {
   /** A deeper document is treated as plain text. */
   private static final int MAX_DEPTH = 64;
 
   static final String ESCAPE_LETTERS = "\"\\/bfnrt";
   static final String ESCAPED_CHARS = "\"\\/\b\f\n\r\t";
-  private static final int UNICODE_ESCAPE_LENGTH = 6;
+  private static final Pattern ESCAPE =
+      Pattern.compile("\\\\(?:u(\\p{XDigit}{4})|([" + Pattern.quote(ESCAPE_LETTERS) + "]))");
 
   private static final JsonFactory PARSERS =
       JsonFactory.builder()
@@ -39,44 +46,24 @@ final class JsonText {
 
   /** Replaces each escape by its character. Anything else stays, also a wrong escape. */
   static String unescape(String json) {
-    StringBuilder plain = new StringBuilder(json.length());
-    int from = 0;
-    for (int at = json.indexOf('\\'); at >= 0; at = json.indexOf('\\', from)) {
-      int length = lengthOfCharAt(json, at);
-      plain.append(json, from, at);
-      plain.append(
-          switch (length) {
-            case 1 -> '\\';
-            case 2 -> ESCAPED_CHARS.charAt(ESCAPE_LETTERS.indexOf(json.charAt(at + 1)));
-            default -> (char) HexFormat.fromHexDigits(json, at + 2, at + length);
-          });
-      from = at + length;
-    }
-    return plain.append(json, from, json.length()).toString();
+    return ESCAPE.matcher(json).replaceAll(escape -> Matcher.quoteReplacement(decode(escape)));
+  }
+
+  private static String decode(MatchResult escape) {
+    return Character.toString(
+        escape.group(1) != null
+            ? HexFormat.fromHexDigits(escape.group(1))
+            : ESCAPED_CHARS.charAt(ESCAPE_LETTERS.indexOf(escape.group(2))));
   }
 
   /** Converts an index in the {@linkplain #unescape unescaped} text to one in the stored text. */
   static int toStoredIndex(String json, int unescapedIndex) {
-    int at = 0;
-    for (int i = 0; i < unescapedIndex; i++) {
-      at += lengthOfCharAt(json, at);
+    int at = unescapedIndex;
+    Matcher escape = ESCAPE.matcher(json);
+    while (escape.find() && escape.start() < at) {
+      at += escape.group().length() - 1;
     }
     return at;
-  }
-
-  private static int lengthOfCharAt(String json, int at) {
-    if (json.charAt(at) != '\\' || at + 1 == json.length()) {
-      return 1;
-    }
-    if (json.charAt(at + 1) != 'u') {
-      return ESCAPE_LETTERS.indexOf(json.charAt(at + 1)) < 0 ? 1 : 2;
-    }
-    for (int i = at + 2; i < at + UNICODE_ESCAPE_LENGTH; i++) {
-      if (i == json.length() || !HexFormat.isHexDigit(json.charAt(i))) {
-        return 1;
-      }
-    }
-    return UNICODE_ESCAPE_LENGTH;
   }
 
   /**

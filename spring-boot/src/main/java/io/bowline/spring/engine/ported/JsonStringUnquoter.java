@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.ported;
 
+import com.grack.nanojson.JsonParser;
+import com.grack.nanojson.JsonParserException;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Reads strings that Spring wrote as JSON, with neither generation of Jackson. Pure. */
 public final class JsonStringUnquoter {
-  private static final Pattern ESCAPE = Pattern.compile("\\\\(u\\p{XDigit}{4}|.)");
-
   private JsonStringUnquoter() {}
 
   /** The headers, without the quotes that Spring Kafka puts around a UUID, a time or an enum. */
@@ -29,21 +27,12 @@ public final class JsonStringUnquoter {
     return plain;
   }
 
-  /** The content of a JSON string; any other JSON as it is. */
+  /** The content of a JSON string; any other text as it is. */
   static String unquote(String json) {
-    if (json.length() < 2 || !json.startsWith("\"") || !json.endsWith("\"")) {
+    try {
+      return json.startsWith("\"") ? (String) JsonParser.any().from(json) : json;
+    } catch (JsonParserException noJson) {
       return json;
     }
-    return ESCAPE
-        .matcher(json.substring(1, json.length() - 1))
-        .replaceAll(escape -> Matcher.quoteReplacement(decodeEscape(escape.group(1))));
-  }
-
-  private static String decodeEscape(String code) {
-    if (code.length() == 5) {
-      return Character.toString(Integer.parseInt(code.substring(1), 16));
-    }
-    int control = "bfnrt".indexOf(code);
-    return control < 0 ? code : "\b\f\n\r\t".substring(control, control + 1);
   }
 }

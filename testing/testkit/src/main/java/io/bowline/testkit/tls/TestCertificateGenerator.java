@@ -1,146 +1,122 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.tls;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.bowline.testkit.engine.servers.FolderDeleter;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.Key;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.cert.Certificate;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Base64;
-import java.util.List;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.UUID;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
+import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.jspecify.annotations.Nullable;
 
-/** Creates all keys in one store by keytool, and exports the files for brokers and clients. */
+/** Creates keys and certificates, and writes the files for brokers and clients. */
 final class TestCertificateGenerator {
-  private static final String PASSWORD_VARIABLE = "BOWLINE_TEST_PASSWORD";
-  private static final String LOCALHOST_SAN = "san=dns:localhost,ip:127.0.0.1";
-  private static final String PASSWORD_ALPHABET = "abcdefghijkmnpqrstuvwxyz23456789";
+  private static final Duration VALIDITY = Duration.ofDays(30);
 
-  private final Path folder;
-  private final Path combinedKeyStore;
-  private final String password;
+  private final String password = UUID.randomUUID().toString().replace("-", "");
+  private final Instant now = Instant.now();
+  private final Path folder = Files.createTempDirectory("bowline-certificates-");
 
-  private TestCertificateGenerator(Path folder) {
-    this.folder = folder;
-    this.combinedKeyStore = folder.resolve("all.p12");
-    this.password = randomPassword();
-  }
+  private record Signed(PrivateKey key, X509Certificate certificate) {}
 
-  /** Creates all keys, certificates and trust stores in an existing empty folder. */
-  static void makeIn(Path folder) throws IOException, GeneralSecurityException {
-    TestCertificateGenerator maker = new TestCertificateGenerator(folder);
-    maker.makeKeys();
-    maker.exportFiles();
-    Files.writeString(folder.resolve(TestCertificateCache.PASSWORD_FILE), maker.password);
-  }
+  private TestCertificateGenerator() throws IOException {}
 
-  private static String randomPassword() {
-    SecureRandom random = new SecureRandom();
-    StringBuilder password = new StringBuilder();
-    random
-        .ints(32, 0, PASSWORD_ALPHABET.length())
-        .forEach(i -> password.append(PASSWORD_ALPHABET.charAt(i)));
-    return password.toString();
-  }
-
-  private void makeKeys() throws IOException {
-    generateKeyPair("ca", "CN=Bowline test authority", "-ext", "bc:c=ca:true", "-validity", "30");
-    generateKeyPair("other", "CN=Another authority", "-ext", "bc:c=ca:true", "-validity", "30");
-    generateKeyPair(
-        "server", "CN=localhost", "-signer", "ca", "-ext", LOCALHOST_SAN, "-validity", "30");
-    generateKeyPair(
-        "untrusted", "CN=localhost", "-signer", "other", "-ext", LOCALHOST_SAN, "-validity", "30");
-    generateKeyPair(
-        "expired",
-        "CN=localhost",
-        "-signer",
-        "ca",
-        "-ext",
-        LOCALHOST_SAN,
-        "-startdate",
-        "-11d",
-        "-validity",
-        "10");
-    generateKeyPair(
-        "client", "CN=" + TestCertificates.CLIENT_NAME, "-signer", "ca", "-validity", "30");
-  }
-
-  private void generateKeyPair(String alias, String distinguishedName, String... options)
-      throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                // Each run reads and writes the whole store, which is deleted afterwards.
-                "-J-Dkeystore.pkcs12.keyPbeIterationCount=1",
-                "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
-                "-J-Dkeystore.pkcs12.macIterationCount=1",
-                "-J-XX:+UseSerialGC",
-                "-genkeypair",
-                "-keyalg",
-                "RSA",
-                "-keysize",
-                "2048",
-                "-storetype",
-                "PKCS12",
-                "-keystore",
-                combinedKeyStore.toString(),
-                "-storepass:env",
-                PASSWORD_VARIABLE,
-                "-alias",
-                alias,
-                "-dname",
-                distinguishedName));
-    command.addAll(Arrays.asList(options));
-    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put(PASSWORD_VARIABLE, password);
-    Process keytool = builder.start();
-    keytool.getOutputStream().close();
-    String said = new String(keytool.getInputStream().readAllBytes(), UTF_8);
-    int status = keytool.onExit().join().exitValue();
-    if (status != 0) {
-      throw new IllegalStateException(
-          "keytool ended with " + status + " making " + alias + ": " + said);
+  /** Creates the certificates in a folder that is deleted when the JVM ends. */
+  static TestCertificates create() {
+    try {
+      return new TestCertificateGenerator().writeFiles();
+    } catch (IOException | GeneralSecurityException e) {
+      throw new IllegalStateException("Creating certificates for tests", e);
     }
   }
 
-  private void exportFiles() throws IOException, GeneralSecurityException {
-    KeyStore made = KeyStore.getInstance("PKCS12");
-    try (InputStream in = Files.newInputStream(combinedKeyStore)) {
-      made.load(in, password.toCharArray());
-    }
-    for (String alias : List.of("server", "untrusted", "expired", "client")) {
-      exportKeyAndCertificate(alias, made);
-    }
-    Certificate authority = made.getCertificate("ca");
-    Files.writeString(folder.resolve("ca.pem"), toPem("CERTIFICATE", authority.getEncoded()));
-    writeTrustStore("trust.p12", authority);
-    writeTrustStore("other-trust.p12", made.getCertificate("other"));
-    Files.delete(combinedKeyStore);
+  private TestCertificates writeFiles() throws IOException, GeneralSecurityException {
+    Runtime.getRuntime()
+        .addShutdownHook(new Thread(() -> FolderDeleter.delete(folder), "bowline-certificates"));
+    // A broker that runs as another user reads here.
+    folder.toFile().setExecutable(true, false);
+    folder.toFile().setReadable(true, false);
+    Instant end = now.plus(VALIDITY);
+    Signed authority = sign("Bowline test authority", null, end);
+    Signed other = sign("Another authority", null, end);
+    writeIdentity("server", "localhost", authority, end);
+    writeIdentity("untrusted", "localhost", other, end);
+    writeIdentity("expired", "localhost", authority, now.minus(Duration.ofDays(1)));
+    writeIdentity("client", TestCertificates.CLIENT_NAME, authority, end);
+    writePem("ca.pem", authority.certificate);
+    writeTrustStore("trust.p12", authority.certificate);
+    writeTrustStore("other-trust.p12", other.certificate);
+    return new TestCertificates(folder, password);
   }
 
-  private void exportKeyAndCertificate(String alias, KeyStore sourceKeyStore)
+  /** Creates a key and its certificate; without an issuer, those of an authority. */
+  private Signed sign(String commonName, @Nullable Signed issuer, Instant end)
       throws IOException, GeneralSecurityException {
-    Key key = sourceKeyStore.getKey(alias, password.toCharArray());
-    Certificate[] chain = sourceKeyStore.getCertificateChain(alias);
-    KeyStore store = emptyKeyStore();
-    store.setKeyEntry(alias, key, password.toCharArray(), chain);
-    writeKeyStore(alias + ".p12", store);
-    StringBuilder certificates = new StringBuilder();
-    for (Certificate certificate : chain) {
-      certificates.append(toPem("CERTIFICATE", certificate.getEncoded()));
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(2048);
+    KeyPair keys = generator.generateKeyPair();
+    X500Principal subject = new X500Principal("CN=" + commonName);
+    var builder =
+        new JcaX509v3CertificateBuilder(
+            issuer == null ? subject : issuer.certificate.getSubjectX500Principal(),
+            new BigInteger(63, new SecureRandom()),
+            Date.from(now.minus(VALIDITY)),
+            Date.from(end),
+            subject,
+            keys.getPublic());
+    if (issuer == null) {
+      builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+    } else if (commonName.equals("localhost")) {
+      GeneralName[] names = {
+        new GeneralName(GeneralName.dNSName, "localhost"),
+        new GeneralName(GeneralName.iPAddress, "127.0.0.1")
+      };
+      builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
     }
-    Files.writeString(folder.resolve(alias + ".pem"), certificates);
-    Files.writeString(folder.resolve(alias + ".key"), toPem("PRIVATE KEY", key.getEncoded()));
+    try {
+      var signer =
+          new JcaContentSignerBuilder("SHA256withRSA")
+              .build(issuer == null ? keys.getPrivate() : issuer.key);
+      return new Signed(
+          keys.getPrivate(),
+          new JcaX509CertificateConverter().getCertificate(builder.build(signer)));
+    } catch (OperatorCreationException e) {
+      throw new GeneralSecurityException(e);
+    }
+  }
+
+  private void writeIdentity(String alias, String commonName, Signed issuer, Instant end)
+      throws IOException, GeneralSecurityException {
+    Signed own = sign(commonName, issuer, end);
+    KeyStore store = emptyKeyStore();
+    Certificate[] chain = {own.certificate, issuer.certificate};
+    store.setKeyEntry(alias, own.key, password.toCharArray(), chain);
+    writeKeyStore(alias + ".p12", store);
+    writePem(alias + ".pem", own.certificate, issuer.certificate);
+    writePem(alias + ".key", new JcaPKCS8Generator(own.key, null));
   }
 
   private void writeTrustStore(String file, Certificate authority)
@@ -163,8 +139,11 @@ final class TestCertificateGenerator {
     }
   }
 
-  private static String toPem(String type, byte[] content) {
-    String text = Base64.getMimeEncoder(64, "\n".getBytes(US_ASCII)).encodeToString(content);
-    return "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
+  private void writePem(String file, Object... parts) throws IOException {
+    try (var pem = new JcaPEMWriter(Files.newBufferedWriter(folder.resolve(file)))) {
+      for (Object part : parts) {
+        pem.writeObject(part);
+      }
+    }
   }
 }

@@ -26,16 +26,10 @@ public final class TestCertificates {
   }
 
   private static final class LazyHolder {
-    static final TestCertificates INSTANCE = TestCertificateCache.createForThisJvm();
+    static final TestCertificates INSTANCE = TestCertificateGenerator.create();
   }
 
-  /**
-   * The certificates of this JVM. The JDK's keytool creates them on the first call, in about 5 s on
-   * a quiet machine. If the system property {@code bowline.root} names a checkout, they are created
-   * once a week, kept in its {@code target} folder, and copied for each JVM.
-   *
-   * @throws IllegalStateException if keytool fails, with its output
-   */
+  /** The certificates of this JVM, which the first call creates. */
   public static TestCertificates get() {
     return LazyHolder.INSTANCE;
   }

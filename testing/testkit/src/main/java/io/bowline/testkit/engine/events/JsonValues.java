@@ -3,46 +3,49 @@ package io.bowline.testkit.engine.events;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.grack.nanojson.JsonArray;
+import com.grack.nanojson.JsonObject;
+import com.grack.nanojson.JsonParser;
+import com.grack.nanojson.JsonParserException;
+import com.grack.nanojson.JsonWriter;
+import io.bowline.engine.TextDecoder;
+import java.io.CharConversionException;
 import java.math.BigDecimal;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeParseException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The texts, numbers and booleans in a JSON body; none for another format. It does not validate the
- * body, which the application's codec has accepted, and so needs no JSON library.
- */
+/** The texts, numbers and booleans in a JSON body; none for another format. */
 record JsonValues(List<Value> values) {
-  /** A text with the colon that makes it a name, a bracket, or a bare word. */
-  private static final Pattern TOKEN =
-      Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"(\\s*:)?|[{}\\[\\]]|[^\\s,{}\\[\\]\"]+");
-
-  private static final Pattern ESCAPE = Pattern.compile("\\\\(u\\p{XDigit}{4}|.)");
-
   /**
-   * A value, its path and its range of characters in the body. The path has no indexes, since the
-   * order of a set may change.
+   * A value and its path. The path has no indexes, since the order of a set may change.
+   *
+   * @param index its place among the values of the body
    */
-  record Value(String path, String text, int start, int end) {
+  record Value(String path, String text, int index) {
     /** Returns a copy of the body that has another value in this place. */
     byte[] changeIn(byte[] body) {
-      String other =
-          switch (text) {
-            case "true" -> "false";
-            case "false" -> "true";
-            case "1" -> "0";
-            default -> "1";
-          };
-      String json = new String(body, UTF_8);
-      return (json.substring(0, start) + other + json.substring(end)).getBytes(UTF_8);
+      AtomicInteger next = new AtomicInteger();
+      Object json = parse(body);
+      replaceValues(
+          json, "", (at, value) -> next.getAndIncrement() == index ? other(value) : value);
+      return JsonWriter.string(json).getBytes(UTF_8);
+    }
+
+    private Object other(Object value) {
+      int number = text.equals("1") ? 0 : 1;
+      if (text.equals("true") || text.equals("false")) {
+        boolean opposite = text.equals("false");
+        return value instanceof String ? String.valueOf(opposite) : opposite;
+      }
+      return value instanceof String ? String.valueOf(number) : number;
     }
 
     @Override
@@ -52,38 +55,47 @@ record JsonValues(List<Value> values) {
   }
 
   static boolean isJson(byte[] body) {
-    return new String(body, UTF_8).strip().matches("(?s)\\{.*}|\\[.*]");
+    Object json = parse(body);
+    return json instanceof JsonObject || json instanceof JsonArray;
   }
 
   static JsonValues of(byte[] body) {
     List<Value> values = new ArrayList<>();
-    Deque<String> parents = new ArrayDeque<>();
-    String path = "";
-    Matcher token = TOKEN.matcher(isJson(body) ? new String(body, UTF_8) : "");
-    while (token.find()) {
-      String text = token.group();
-      if (token.group(2) != null) {
-        path =
-            (parents.element().isEmpty() ? "" : parents.element() + ".") + unescape(token.group(1));
-      } else if (token.group(1) != null) {
-        values.add(
-            new Value(path, normalizeTime(unescape(token.group(1))), token.start(1), token.end(1)));
-      } else if (text.equals("{") || text.equals("[")) {
-        parents.push(path);
-      } else if (text.equals("}") || text.equals("]")) {
-        path = parents.pop();
-      } else if (!text.equals("null")) {
-        values.add(
-            new Value(
-                path,
-                text.matches("-?\\d.*")
-                    ? new BigDecimal(text).stripTrailingZeros().toPlainString()
-                    : text,
-                token.start(),
-                token.end()));
-      }
-    }
+    replaceValues(
+        isJson(body) ? parse(body) : null,
+        "",
+        (path, value) -> {
+          String text =
+              value instanceof Number
+                  ? new BigDecimal(value.toString()).stripTrailingZeros().toPlainString()
+                  : normalizeTime(value.toString());
+          values.add(new Value(path, text, values.size()));
+          return value;
+        });
     return new JsonValues(values);
+  }
+
+  /** Returns null for another format. Lazy numbers keep all their digits. */
+  private static @Nullable Object parse(byte[] body) {
+    try {
+      return JsonParser.any().withLazyNumbers().from(TextDecoder.decode(body));
+    } catch (JsonParserException | CharConversionException anotherFormat) {
+      return null;
+    }
+  }
+
+  /** Replaces each text, number and boolean by what the function returns for it and its path. */
+  private static @Nullable Object replaceValues(
+      @Nullable Object json, String path, BiFunction<String, Object, Object> replacement) {
+    if (json instanceof JsonObject object) {
+      String prefix = path.isEmpty() ? "" : path + ".";
+      object.replaceAll((name, member) -> replaceValues(member, prefix + name, replacement));
+    } else if (json instanceof JsonArray array) {
+      array.replaceAll(element -> replaceValues(element, path, replacement));
+    } else if (json != null) {
+      return replacement.apply(path, json);
+    }
+    return json;
   }
 
   /** Returns a time with an offset as its instant, and any other text as it is. */
@@ -119,19 +131,5 @@ record JsonValues(List<Value> values) {
       }
     }
     return missing;
-  }
-
-  /** Decodes a string, since editors and mappers differ in the characters that they escape. */
-  private static String unescape(String text) {
-    return ESCAPE
-        .matcher(text)
-        .replaceAll(found -> Matcher.quoteReplacement(decodeEscape(found.group(1))));
-  }
-
-  private static String decodeEscape(String code) {
-    if (code.matches("u.{4}")) {
-      return Character.toString(Integer.parseInt(code.substring(1), 16));
-    }
-    return "bfnrt".contains(code) ? ("\\" + code).translateEscapes() : code;
   }
 }
