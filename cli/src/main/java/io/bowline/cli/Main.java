@@ -194,7 +194,7 @@ public final class Main implements Runnable {
         "All read from the position of group GROUP.replay. On RabbitMQ and RocketMQ that group"
             + " must",
         "exist: create it together with the dead-letter topic (bowline ensure).",
-        "On RabbitMQ each look counts against the delivery limit of the queue.");
+        "On RabbitMQ without management in the address, a look writes the letters back.");
   }
 
   private static CommandLine retriesCommands(Terminal terminal) {

@@ -5,6 +5,7 @@ import static io.bowline.cli.Shell.patient;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
@@ -219,6 +220,19 @@ final class CommandLineRabbitIT {
     assertTrue(refused.err().contains("add --bind"), refused.err());
     Result bound = Shell.run(patient("tail", address, exchange, "--idle", "1s", "--bind"));
     assertTrue(bound.err().contains("Nothing arrived"), bound.err());
+  }
+
+  @Test
+  void aTailOfATopicWithoutAGroupLetsNoSendBeConfirmed() {
+    String unread = topic + "-unread";
+    try (Bowline bowline = Patience.connect(address)) {
+      bowline.admin().ensure(TopicSpec.of(unread).lanes(1));
+    }
+    Result refused = Shell.run(patient("tail", address, unread, "--idle", "1s", "--bind"));
+    assertTrue(refused.err().contains("has no group"), refused.err());
+    Result blind = Shell.run(patient("tail", address.split("[?]", -1)[0], unread, "--idle", "1s"));
+    assertTrue(blind.err().contains("management"), blind.err());
+    assertNotEquals(ExitStatus.OK, Shell.run(patient("send", address, unread, "100")).status());
   }
 
   @Test

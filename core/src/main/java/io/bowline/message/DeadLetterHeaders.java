@@ -7,7 +7,10 @@ package io.bowline.message;
  * again without the stack and with a shorter reason, which adds up to 2 KiB.
  */
 public final class DeadLetterHeaders {
-  /** The prefix of all headers of a dead letter; replayed messages have none of them. */
+  /**
+   * The prefix of all headers of a dead letter. If the failed message already had such headers, its
+   * letter keeps them as {@code bowline-dead-earlier-…}. A replayed message has only those again.
+   */
   public static final String PREFIX = "bowline-dead-";
 
   /** The message of the exception, up to 1,000 bytes. */
@@ -34,33 +37,22 @@ public final class DeadLetterHeaders {
   /** When the message was dead-lettered, in ISO 8601 and UTC. */
   public static final String AT = PREFIX + "at";
 
-  /**
-   * The header with the topic in which the message was before it was first dead-lettered. A replay
-   * sends it there.
-   */
+  /** The topic on which the group failed. A replay sends the message there. */
   public static final String TOPIC = PREFIX + "topic";
 
-  /** The header with the lane in which the message was before it was first dead-lettered. */
+  /** The lane that the message had in that topic. */
   public static final String LANE = PREFIX + "lane";
 
-  /** The header with the position that the message had before it was first dead-lettered. */
+  /** The position that the message had in that topic. */
   public static final String POSITION = PREFIX + "position";
 
-  /**
-   * The header with the source in the stamp that the message had before it was first dead-lettered.
-   */
+  /** The source in the stamp that the message had in that topic. */
   public static final String SOURCE = PREFIX + "source";
 
-  /**
-   * The header with the epoch, in hexadecimal, in the stamp that the message had before it was
-   * first dead-lettered.
-   */
+  /** The epoch, in hexadecimal, in the stamp that the message had in that topic. */
   public static final String EPOCH = PREFIX + "epoch";
 
-  /**
-   * The header with the key number in the stamp that the message had before it was first
-   * dead-lettered.
-   */
+  /** The key number in the stamp that the message had in that topic. */
   public static final String NUMBER = PREFIX + "number";
 
   /** How often a message was replayed; it stays on its later dead letters. */

@@ -9,6 +9,7 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.message.engine.BinaryKeyCodec;
 import io.bowline.message.engine.DerivedMessageId;
 import io.bowline.message.engine.Digest;
+import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.message.engine.StampCodec;
 import java.time.Instant;
@@ -289,7 +290,7 @@ public final class Received {
 
   /** The topic to which the message was first sent: for a dead letter that of its original. */
   public String originalTopic() {
-    return headers.getOrDefault(DeadLetterHeaders.TOPIC, topic());
+    return Objects.requireNonNullElse(EarlierLetterHeaders.firstTopic(headers), topic());
   }
 
   /** The key, if the message has one. Bytes that are not UTF-8 are shown as {@code 0x…}. */

@@ -42,4 +42,24 @@ public interface LetterQueues {
    * @return a test for one thread, which throws a {@link TransportException} if it cannot decide
    */
   Predicate<Received> lastCopies(String topic, String group);
+
+  /**
+   * Whether a consumer may read from the same queue as this group's replay, so that a letter that
+   * is written back is that consumer's only copy. Does not wait.
+   *
+   * @param topic the topic of the dead letters
+   */
+  default boolean mayShareQueue(String topic, String group) {
+    return false;
+  }
+
+  /**
+   * Checks that this group's letters can be written back to the queues from which they are read. A
+   * look at them calls it first, if the broker {@linkplain DryRunning#mayDropUnsettled may drop}
+   * those that it returns.
+   *
+   * @param topic the topic of the dead letters
+   * @throws TransportException REFUSED if they cannot; UNKNOWN if the broker did not answer
+   */
+  default void requireWriteBack(String topic, String group) {}
 }

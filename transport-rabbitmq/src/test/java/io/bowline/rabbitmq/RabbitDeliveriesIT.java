@@ -20,6 +20,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
+import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.testkit.Patience;
@@ -112,7 +113,7 @@ class RabbitDeliveriesIT {
     String dead = env.topic();
     List<String> ids = deadLetters(500, 100_000);
     assertTrue(bowline.replay(dead, "g").summary(Patience.limit()).complete());
-    String address = env.server().address().replaceFirst("\\?.*|$", "?prefetch.disk.mib=0");
+    String address = env.server().address() + "&prefetch.disk.mib=0";
     List<String> listed = new ArrayList<>();
     List<String> discarded = new ArrayList<>();
 
@@ -421,16 +422,51 @@ class RabbitDeliveriesIT {
   }
 
   @Test
-  void aDryRunWarnsIfItCannotSeePolicies() {
+  void looksThatCannotSeeAPolicyKeepAllLetters() {
+    limitByPolicy(1);
     ensureDeadLetters();
-    try (Bowline blind = Patience.connect(env.server().address().split("[?]", -1)[0]);
-        CapturedLog log = CapturedLog.begin()) {
-      ReplayReport report = replay(blind).dryRun().run(Patience.limit());
-      assertEquals(ReplayReport.End.DONE, report.end());
-      List<String> warnings = log.with("WARN Each look at dead letters");
-      assertEquals(1, warnings.size());
-      assertTrue(warnings.get(0).contains("?management="), warnings.get(0));
+    Patience.until("the API shows it", () -> env.management().showsDeliveryLimit(replayQueue(0)));
+    try (Bowline blind = connectWithoutManagement()) {
+      for (int look = 0; look < 3; look++) {
+        assertEquals(1, replay(blind).limit(1).summary(Patience.limit()).letters());
+      }
+      DeadLetterSummary all = replay(blind).summary(Patience.limit());
+      assertEquals(3, all.letters());
+      assertTrue(all.complete(), all::toString);
     }
+  }
+
+  @Test
+  void discardsThatEndEarlyUnderAPolicyKeepTheOtherLetters() {
+    limitByPolicy(1);
+    ensureDeadLetters();
+    send(1, 3, i -> "k");
+    Patience.until("the API shows it", () -> env.management().showsDeliveryLimit(replayQueue(0)));
+    for (int run = 0; run < 6; run++) {
+      assertEquals(1, replay(bowline).limit(1).discard(Patience.limit()).discarded());
+    }
+  }
+
+  @Test
+  void aLookThatCanNeitherSeePoliciesNorWriteBackIsRefused() throws IOException {
+    env.plain().exchangeDeclare(env.topic(), "fanout", true);
+    bowline.admin().ensure(TopicSpec.of(env.topic()).lanes(1).groups("g.replay"));
+    try (Bowline blind = connectWithoutManagement()) {
+      TransportException refused =
+          assertThrows(TransportException.class, () -> replay(blind).summary(Patience.limit()));
+      assertTrue(refused.toString().contains("?management="), refused::toString);
+    }
+  }
+
+  @Test
+  void aReplayFromAWrongTopicCreatesNoQueueThatTakesItsMessages() {
+    bowline.admin().ensure(TopicSpec.of(env.topic()).lanes(1));
+    assertThrows(TransportException.class, () -> replay(bowline).run(Patience.limit()));
+    assertThrows(TransportException.class, () -> bowline.admin().backlog(env.topic(), "g.replay"));
+  }
+
+  private Bowline connectWithoutManagement() {
+    return Patience.connect(env.server().address().split("[?]", -1)[0]);
   }
 
   /** Looks more often than the limit allows; the next delivery must be the first. */

@@ -245,7 +245,7 @@ final class RabbitNamedQueuesIT {
       bowline.consumer(topic, "g").start(message -> tags.add(message.tag().orElse("none")));
       ReplayBuilder replay = bowline.replay(topic + "-dead", "g").all();
       assertEquals(
-          3, (onlyToGroup ? replay.onlyToGroup() : replay).run(Patience.limit()).replayed());
+          3, (onlyToGroup ? replay : replay.toAllGroups()).run(Patience.limit()).replayed());
       Patience.until("all are handled", () -> tags.size() == 3, () -> tags);
     }
 

@@ -218,8 +218,7 @@ final class ConsoleDeadLetterActions {
             onLetterId.accept(entry.id());
           }
         };
-    ReplayReport report =
-        selected.onlyToGroup().onResult(note).run(DeadLetterAccess.OPERATION_TIMEOUT);
+    ReplayReport report = selected.onResult(note).run(DeadLetterAccess.OPERATION_TIMEOUT);
     List<String> warnings =
         collectWarnings(
             DeadLetterAccess.describeIncompleteRead(

@@ -8,6 +8,7 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeadLetterHeaderReader;
+import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.ReplayBuilder;
@@ -343,7 +344,8 @@ final class DeadLetterSearch {
               message -> {
                 Map<String, String> headers = message.headers();
                 if (headers.containsKey(DeadLetterHeaders.GROUP)
-                    && headers.containsKey(DeadLetterHeaders.TOPIC)) {
+                    && headers.containsKey(DeadLetterHeaders.TOPIC)
+                    && !EarlierLetterHeaders.isReturnedMessage(message)) {
                   recordIfMatching(pass, message, null);
                 } else {
                   otherMessages.accept(message, cursor);

@@ -3,14 +3,12 @@ package io.bowline.cli.letters;
 
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.replay.ReplayBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -41,9 +39,6 @@ public final class DeadLetterCorrectCommand extends DeadLetterResendCommand {
       description = "The new body, byte for byte; - for standard input.")
   private String bodyFile = "";
 
-  @Option(names = "--all-groups", description = "Sends it to every group of its topic.")
-  private boolean allGroups;
-
   public DeadLetterCorrectCommand(Terminal terminal) {
     super(terminal);
     this.terminal = terminal;
@@ -56,12 +51,8 @@ public final class DeadLetterCorrectCommand extends DeadLetterResendCommand {
   @Override
   public Integer call() {
     byte[] body = readNewBody();
-    return runChange(
-        Set.of(id),
-        letters -> {
-          ReplayBuilder one = letters.ids(Set.of(id)).body(body).maxReplays(Integer.MAX_VALUE);
-          return allGroups ? one : one.onlyToGroup();
-        });
+    return runReplay(
+        Set.of(id), letters -> letters.ids(Set.of(id)).body(body).maxReplays(Integer.MAX_VALUE));
   }
 
   /**

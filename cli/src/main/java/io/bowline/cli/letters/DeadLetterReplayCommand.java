@@ -14,13 +14,12 @@ import picocli.CommandLine.Option;
     description = "Sends dead letters back to their topics, in order.",
     footer = {
       "",
-      "Every group of the topic receives them, unless they were shed or you pass --only-group.",
+      "Only the group that failed handles them, unless you pass --all-groups.",
       "Exit status 1 if a selected message was not replayed. It can be run again.",
       "",
       "  bowline dead-letters replay kafka://localhost:9092 beans.dead bean-service --all"
-          + " --only-group --dry-run",
+          + " --dry-run",
       "  bowline dead-letters replay kafka://localhost:9092 beans.dead bean-service --key u7"
-          + " --only-group"
     })
 public final class DeadLetterReplayCommand extends DeadLetterResendCommand {
   @Mixin private final DeadLetterFilterOptions letterFilter = new DeadLetterFilterOptions();
@@ -38,11 +37,6 @@ public final class DeadLetterReplayCommand extends DeadLetterResendCommand {
       description = "Skips those that were replayed N times before, ${DEFAULT-VALUE} by default.")
   private int maxReplays;
 
-  @Option(
-      names = "--only-group",
-      description = "Other groups skip them, unless they use plain clients or an older Bowline.")
-  private boolean onlyGroup;
-
   public DeadLetterReplayCommand(Terminal terminal) {
     super(terminal);
   }
@@ -50,11 +44,12 @@ public final class DeadLetterReplayCommand extends DeadLetterResendCommand {
   @Override
   public Integer call() {
     letterFilter.validateForChange(all);
-    return runChange(
+    return runReplay(
         letterFilter.ids(),
-        letters -> {
-          letterFilter.applyTo(all ? letters.all() : letters).limit(limit).maxReplays(maxReplays);
-          return onlyGroup ? letters.onlyToGroup() : letters;
-        });
+        letters ->
+            letterFilter
+                .applyTo(all ? letters.all() : letters)
+                .limit(limit)
+                .maxReplays(maxReplays));
   }
 }

@@ -4,18 +4,51 @@ package io.bowline.cli.letters;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.TextTable;
+import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Fate;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 
 /** A command that sends dead letters back to their topics. */
 abstract class DeadLetterResendCommand extends DeadLetterChangeCommand<ReplayReport> {
+  @Option(
+      names = "--only-group",
+      description = "Other groups skip the replay, unless they use plain clients. The default.")
+  private boolean onlyGroup;
+
+  @Option(
+      names = "--all-groups",
+      description = "Every group of the topic handles the replay, and may repeat its effects.")
+  private boolean allGroups;
+
+  @Option(
+      names = "--to-topic",
+      paramLabel = "TOPIC",
+      description = "The topic for older letters that name only that of an earlier failure.")
+  private @Nullable String fallbackTopic;
+
   DeadLetterResendCommand(Terminal terminal) {
     super(terminal);
+  }
+
+  /** Replays a selection to the receivers that the options name, and returns the exit status. */
+  final int runReplay(Set<String> requiredIds, UnaryOperator<ReplayBuilder> selection) {
+    if (onlyGroup && allGroups) {
+      throw new WrongUsage("Give either --only-group or --all-groups");
+    }
+    return runChange(
+        requiredIds,
+        letters -> {
+          Optional.ofNullable(fallbackTopic).ifPresent(letters::toTopic);
+          return selection.apply(allGroups ? letters.toAllGroups() : letters);
+        });
   }
 
   @Override

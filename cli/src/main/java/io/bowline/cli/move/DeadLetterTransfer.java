@@ -3,6 +3,7 @@ package io.bowline.cli.move;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.id.UuidV7Ids;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.engine.FormerIdSuffix;
@@ -136,6 +137,7 @@ final class DeadLetterTransfer {
     boolean mayBeOne =
         oldBroker.identity().match(newBroker.identity()) == BrokerIdentity.MatchLevel.UNKNOWN;
     Set<UUID> stamped = new HashSet<>();
+    String idBeforeLooks = UuidV7Ids.system().next();
     readOrRethrow(
         replayBuilderOn(newBroker).where(this::isOfMovingTopic),
         letter -> {
@@ -146,13 +148,24 @@ final class DeadLetterTransfer {
         });
     readFromOldBroker(
         letter -> {
-          if (mayBeOne && stamped.contains(fingerprintWithStamp(letter))) {
+          if (mayBeOne
+              && (stamped.contains(fingerprintWithStamp(letter))
+                  || wasWrittenBackSince(idBeforeLooks, letter))) {
             throw new IllegalStateException(
                 "%s and %s seem to be the same broker, since both have dead letter %s, and neither has a copy of it. A new host name needs no move"
                     .formatted(oldBroker, newBroker, letter.id()));
           }
           copyLetter(letter, producer);
         });
+  }
+
+  /**
+   * Whether the look at the new broker has written this letter back, which gave it another stamp.
+   * The ids of runs are ordered by time.
+   */
+  private boolean wasWrittenBackSince(String id, Received letter) {
+    return copiedFingerprints.contains(fingerprintOf(letter))
+        && letter.headers().getOrDefault(DeadLetterHeaders.REPLAY_RUN, "").compareTo(id) > 0;
   }
 
   /**

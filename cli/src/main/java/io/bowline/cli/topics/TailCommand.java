@@ -101,8 +101,9 @@ public final class TailCommand extends Subcommand.BrokerCommand {
 
   @Option(
       names = "--bind",
-      description = "On RabbitMQ, binds to a topic exchange that Bowline did not create.")
-  private boolean bindToForeignExchange;
+      description =
+          "On RabbitMQ, binds a queue although it may take messages that no other one takes.")
+  private boolean bindsUnchecked;
 
   @Option(names = "--full", description = "Also prints ids, headers and lanes, on several lines.")
   private boolean printFullMessages;
@@ -138,7 +139,7 @@ public final class TailCommand extends Subcommand.BrokerCommand {
         CommandStopSignal stop = CommandStopSignal.listenForCtrlC()) {
       String reader =
           group == null ? GROUP_PREFIX + UuidV7Ids.system().next() : toTailGroup(bowline, group);
-      requireSafeBinding(bowline, reader);
+      requireSafeBinding(bowline);
       lastMessageNanos = System.nanoTime();
       ReliableConsumer consumer =
           withStartPosition(bowline.consumer(topic, reader))
@@ -153,14 +154,37 @@ public final class TailCommand extends Subcommand.BrokerCommand {
     }
   }
 
-  private void requireSafeBinding(Bowline bowline, String tailGroup) {
-    if (!bindToForeignExchange
-        && bowline.admin() instanceof UnroutedMessageCheck broker
-        && broker.newGroupMayTakeUnrouted(topic)
-        && !isKnownGroup(bowline, tailGroup)) {
+  /**
+   * Refuses to bind a queue that could be the only one to take a message. The broker would confirm
+   * that message, so its sender would not keep it for the real receiver.
+   */
+  private void requireSafeBinding(Bowline bowline) {
+    if (!(bowline.admin() instanceof UnroutedMessageCheck broker)) {
+      return;
+    }
+    if (!broker.feedsOnlyGroups(topic)) {
+      requireBindOption("Bowline did not create exchange " + topic);
+      return;
+    }
+    List<String> groups;
+    try {
+      groups = bowline.admin().groups(topic);
+    } catch (TransportException unlisted) {
+      requireBindOption(String.valueOf(unlisted.getMessage()));
+      return;
+    }
+    if (groups.stream().allMatch(TailCommand::isTailGroup)) {
       throw new IllegalStateException(
-          "Exchange %s may route by topic, and Bowline did not create it. A queue for this command would also take the messages that no other queue takes, so they would neither return to their senders nor reach an alternate exchange. If every message has a queue anyway, add --bind"
+          "Topic %s has no group, so its messages wait at their senders. A queue for this command would take them, and no later group would get them. Create the receiver's group first, with bowline ensure --group"
               .formatted(topic));
+    }
+  }
+
+  private void requireBindOption(String doubt) {
+    if (!bindsUnchecked) {
+      throw new IllegalStateException(
+          "A queue for this command could take messages that no other queue takes, so they would neither stay with their senders nor reach an alternate exchange. %s. If every message has a queue anyway, add --bind"
+              .formatted(doubt));
     }
   }
 

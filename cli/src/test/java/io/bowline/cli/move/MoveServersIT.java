@@ -230,6 +230,21 @@ final class MoveServersIT {
   }
 
   @Test
+  void twoNamesOfOneRabbitMqWithoutManagementKeepTheirDeadLetter() {
+    String address = Servers.rabbitmq().address().replaceFirst("\\?.*", "");
+    try (Bowline old = Patience.connect(Servers.rabbitmq().address())) {
+      old.admin().ensure(spec);
+      deadLetter(old, Message.to(dead).id("only"));
+      String otherName = address.replaceFirst("127.0.0.1", "localhost");
+
+      Result moved = move(address, otherName, topic, "--group=billing", "--dead-letters", dead);
+
+      assertTrue(moved.toString().contains("the same broker"), moved::toString);
+      assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
+    }
+  }
+
+  @Test
   void aNameOrALetterThatKafkaRefusesIsNamed() {
     String from = Servers.rabbitmq().address();
     String to = Servers.kafka().address();

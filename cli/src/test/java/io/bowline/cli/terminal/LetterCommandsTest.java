@@ -62,6 +62,14 @@ final class LetterCommandsTest {
   }
 
   @Test
+  void contradictingReceiversAreRefusedBeforeAnythingIsReplayed() {
+    store(1, "why");
+    Result replay = run("replay", "--all", "--only-group", "--all-groups");
+    assertTrue(replay.err().contains("Give either --only-group or --all-groups"), replay::toString);
+    assertEquals(1, broker.unaccepted("dead", "service.replay"));
+  }
+
+  @Test
   void aLongListIsPrintedInParts() {
     store(2_000, "x".repeat(1_000));
     Result list = run("list", "--limit=5000");

@@ -3,9 +3,11 @@ package io.bowline.replay.engine;
 
 import io.bowline.transport.Backlog;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +80,19 @@ final class DeadLetterCountdown {
   void onLanesLost(Set<Integer> lanes) {
     remainingByLane.replaceAll(
         (lane, count) -> lane == ALL_LANES || lanes.contains(lane) ? Long.MAX_VALUE : count);
+  }
+
+  /** The lanes, of this many, that are not known to be processed to their ends. */
+  List<Integer> lanesThatMayHaveMore(int lanes) {
+    return IntStream.range(0, lanes)
+        .filter(
+            lane ->
+                !isKnown()
+                    || remainingByLane.getOrDefault(
+                            lane, remainingByLane.getOrDefault(ALL_LANES, 0L))
+                        > 0)
+        .boxed()
+        .toList();
   }
 
   /** Whether the count is known, and used up in all lanes but those that ended in another way. */

@@ -6,6 +6,7 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
+import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
@@ -170,6 +171,7 @@ final class DeadLetterMarks {
   /** Whether a record is a dead letter, of any group, that no known mark has settled. */
   boolean isUnsettledLetter(Received record) {
     return !Watermark.is(record)
+        && !EarlierLetterHeaders.isReturnedMessage(record)
         && (settledLetters.isEmpty() || !hasLetterMark(record))
         && (settledBeforePositionByLane.isEmpty()
             || numericPosition(record) >= settledBeforePosition(record.origin().lane()));

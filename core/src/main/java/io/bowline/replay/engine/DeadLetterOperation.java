@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,13 @@ public final class DeadLetterOperation {
     this.progressListener = progressListener;
     this.timeBudget = new ReplayTimeBudget(broker.machine(), limits.timeout());
     this.scan =
-        new DeadLetterScanner(broker.transport(), request, limits, timeBudget, progressListener);
+        new DeadLetterScanner(
+            broker.transport(),
+            request,
+            limits,
+            timeBudget,
+            progressListener,
+            this::readAndWriteBack);
   }
 
   public DeadLetterSummary read(Consumer<Received> reader) {
@@ -204,20 +211,42 @@ public final class DeadLetterOperation {
               compare.accept(letter);
               return true;
             })
-        .orElseGet(() -> writeBackAll(compare, tally));
+        .orElseGet(() -> writeBackAll(scan.awaitRecordCount(), compare, tally));
+  }
+
+  /** Looks at the letters where the broker may drop those that a reader returns. */
+  private DeadLetterPassResult readAndWriteBack(
+      DeadLetterCountdown countdown, Predicate<Received> visitor) {
+    AtomicBoolean wantsMore = new AtomicBoolean(true);
+    ReplayResultCollector tally = new ReplayResultCollector(request, entry -> {});
+    DeadLetterPassResult pass =
+        writeBackAll(
+            countdown, letter -> wantsMore.set(wantsMore.get() && visitor.test(letter)), tally);
+    return new DeadLetterPassResult(
+        wantsMore.get() || pass.endReason() == ReplayReport.End.TROUBLE
+            ? pass.endReason()
+            : ReplayReport.End.LIMIT,
+        pass.failureText(),
+        pass.uncertainEndWarning(),
+        tally.losses());
   }
 
   private DeadLetterPassResult writeBackAll(
-      Consumer<Received> visitor, ReplayResultCollector tally) {
+      DeadLetterCountdown countdown, Consumer<Received> visitor, ReplayResultCollector tally) {
     WriteBackReplayPass.StartState start =
         new WriteBackReplayPass.StartState(
             broker.transport().lanes(request.topic()),
-            scan.awaitRecordCount(),
+            countdown,
             new DeadLetterMarks(request, broker.transport()),
             false);
     DeadLetterPassResult pass =
         replayAndWriteBackRest(
-            request.selectingNothing(UuidV7Ids.system().next(), visitor), start, tally);
+            request.selectingNothing(UuidV7Ids.system().next(), visitor),
+            start,
+            tally,
+            now ->
+                progressListener.accept(
+                    new ReplayProgress(ReplayProgress.Step.READING, now.done(), now.total())));
     tally.forgetLetters();
     return pass;
   }
@@ -252,7 +281,8 @@ public final class DeadLetterOperation {
       return replayAndWriteBackRest(
           request,
           new WriteBackReplayPass.StartState(lanes, scan.awaitRecordCount(), marks, false),
-          tally);
+          tally,
+          progressListener);
     }
     DeadLetterPassResult found = searched.get();
     if (!found.isComplete()) {
@@ -290,7 +320,8 @@ public final class DeadLetterOperation {
       return replayAndWriteBackRest(
           request,
           new WriteBackReplayPass.StartState(lanes, survey.countdown(), marks, lost),
-          tally);
+          tally,
+          progressListener);
     }
     try (ReplaySender sender = new ReplaySender(broker, request, tally)) {
       return new MarkingReplayPass(broker, request, limits, timeBudget, marks, tally, sender)
@@ -299,10 +330,13 @@ public final class DeadLetterOperation {
   }
 
   private DeadLetterPassResult replayAndWriteBackRest(
-      ReplayRequest selection, WriteBackReplayPass.StartState start, ReplayResultCollector tally) {
+      ReplayRequest selection,
+      WriteBackReplayPass.StartState start,
+      ReplayResultCollector tally,
+      Consumer<ReplayProgress> progress) {
     try (ReplaySender sender = new ReplaySender(broker, selection, tally)) {
       return new WriteBackReplayPass(
-              broker, limits, timeBudget, selection, sender, start, tally, progressListener)
+              broker, limits, timeBudget, selection, sender, start, tally, progress)
           .run(timeBudget.remainingTime());
     }
   }

@@ -9,6 +9,7 @@ import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads through the dead letters of a group without acknowledging any. Confined to one thread. */
+/** Reads through the dead letters of a group, and keeps all of them. Confined to one thread. */
 final class DeadLetterScanner {
   private static final Logger log = LoggerFactory.getLogger(DeadLetterScanner.class);
   private static final int MAX_GROUPS_IN_ERROR = 10;
@@ -36,6 +37,7 @@ final class DeadLetterScanner {
   private final ReplayLimits limits;
   private final ReplayTimeBudget timeBudget;
   private final Consumer<ReplayProgress> progressListener;
+  private final WritingReader writingReader;
   private final Set<String> otherGroups = new TreeSet<>();
   private boolean groupIsKnown;
   private boolean requiresReplayGroupPosition = true;
@@ -43,12 +45,19 @@ final class DeadLetterScanner {
   /** Why all retained letters are read, instead of those after the position of the replays. */
   private @Nullable String unknownPositionWarning;
 
+  /** Passes the letters to a visitor, and writes all of them back to their topic. */
+  interface WritingReader {
+    DeadLetterPassResult read(DeadLetterCountdown countdown, Predicate<Received> visitor);
+  }
+
   DeadLetterScanner(
       Transport transport,
       ReplayRequest request,
       ReplayLimits limits,
       ReplayTimeBudget timeBudget,
-      Consumer<ReplayProgress> progressListener) {
+      Consumer<ReplayProgress> progressListener,
+      WritingReader writingReader) {
+    this.writingReader = writingReader;
     this.transport = transport;
     this.admin = transport.admin();
     this.request = request;
@@ -124,6 +133,13 @@ final class DeadLetterScanner {
     groupIsKnown = true; // the group was counted, or is about to be created
     SubscriptionBacklogCursor member =
         new SubscriptionBacklogCursor(transport, request, limits, timeBudget, countdown);
+    if (member.mayDropUnsettled()) {
+      member.close();
+      transport
+          .capability(LetterQueues.class)
+          .ifPresent(queues -> queues.requireWriteBack(request.topic(), request.group()));
+      return writingReader.read(countdown, visitor);
+    }
     DeadLetterPassResult read =
         readAndCloseCursor(member, Step.READING, toLetterVisitor(marks, visitor));
     return read.endReason() == End.DONE
@@ -258,8 +274,7 @@ final class DeadLetterScanner {
     try {
       return DeadLetterCountdown.of(admin.backlog(request.topic(), request.readingGroup()));
     } catch (TransportException uncounted) {
-      if (limits.requiresBrokerCount()
-          || (limits.dryRun() && limits.requiresKnownGroup() && isReadingGroupMissing())) {
+      if (limits.requiresBrokerCount() || (mustNotCreateGroup() && isReadingGroupMissing())) {
         throw new TransportException(
             uncounted.verdict(),
             "The dead letters of %s are read as group %s, for which they cannot be counted: %s"
@@ -268,6 +283,12 @@ final class DeadLetterScanner {
       }
       return DeadLetterCountdown.unknown(String.valueOf(uncounted.getMessage()));
     }
+  }
+
+  /** A new queue has no dead letters, and on a wrong topic it would take that topic's messages. */
+  private boolean mustNotCreateGroup() {
+    return limits.requiresKnownGroup()
+        && (limits.dryRun() || transport.capability(LetterQueues.class).isPresent());
   }
 
   /** Whether joining would create the reading group; false if the broker does not say. */

@@ -30,7 +30,7 @@ final class OtherGroups {
   }
 
   private static Optional<String> warningForTopic(BrokerAdmin admin, String topic, String group) {
-    String advice = "To spare them, replay with onlyToGroup() or --only-group";
+    String advice = "To spare them, leave out toAllGroups() or --all-groups";
     try {
       List<String> own = admin.spellings(group);
       List<String> others = admin.groups(topic).stream().filter(one -> !own.contains(one)).toList();

@@ -7,6 +7,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.engine.DeadLetterHeaderReader;
+import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.message.engine.StampCodec;
 import io.bowline.replay.ReplayReport.Fate;
@@ -44,9 +45,19 @@ public record ReplayRequest(
    *
    * @param discards whether they are removed instead of replayed
    * @param correctedBody replaces their own, unless it is null
+   * @param fallbackTopic the target of letters that do not name the topic of their failure
    */
   public record ReplayAction(
-      boolean discards, boolean onlyToGroup, byte @Nullable [] correctedBody) {}
+      boolean discards,
+      boolean onlyToGroup,
+      byte @Nullable [] correctedBody,
+      @Nullable String fallbackTopic) {
+    /** The action of a request that only reads. */
+    public static final ReplayAction NONE = new ReplayAction(false, false, null, null);
+
+    /** Removes the letters. */
+    public static final ReplayAction DISCARD = new ReplayAction(true, false, null, null);
+  }
 
   /**
    * The {@linkplain io.bowline.transport.BrokerAdmin#spellings spellings} of the names. A dead
@@ -68,7 +79,7 @@ public record ReplayRequest(
         });
     // Unlike a replay, a discard does not report letters that have no original topic.
     return new ReplayRequest(
-        otherRunId, topic, group, spellings, none, maxReplays, new ReplayAction(true, false, null));
+        otherRunId, topic, group, spellings, none, maxReplays, ReplayAction.DISCARD);
   }
 
   /** The consumer group under which replays read the dead-letter topic. */
@@ -134,13 +145,20 @@ public record ReplayRequest(
     if (!criteria.test(letter)) {
       return Fate.NOT_SELECTED;
     }
-    if (isOnlyForGroup(letter)
-        && !headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1")) {
-      return Fate.NO_ORIGIN; // the group may not read that topic, and all others would skip it
+    if (targetTopic(letter).filter(target -> !spellings.ofTopic.contains(target)).isEmpty()) {
+      return Fate.NO_ORIGIN;
     }
     return DeadLetterHeaderReader.replayCount(letter) < maxReplays
         ? Fate.REPLAYED
         : Fate.REPLAYED_TOO_OFTEN;
+  }
+
+  /** The topic to which a letter is replayed; empty if that is not known. */
+  Optional<String> targetTopic(Received letter) {
+    return Optional.ofNullable(
+        EarlierLetterHeaders.namesTopicOfFailure(letter.headers())
+            ? letter.headers().get(DeadLetterHeaders.TOPIC)
+            : action.fallbackTopic);
   }
 
   /** Whether other groups skip the letter's replay. They have all had a message that was shed. */
@@ -149,12 +167,17 @@ public record ReplayRequest(
         || SHED_REASON.equals(letter.headers().get(DeadLetterHeaders.EXCEPTION));
   }
 
-  /** The message for its original topic, without the headers of the dead letter. */
+  /** The message for the topic on which it failed, with the headers that it had there. */
   Message copyForOriginalTopic(Received letter) {
-    String origin = letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, topic);
+    String origin = targetTopic(letter).orElse(topic);
+    Map<String, String> earlier = EarlierLetterHeaders.restore(letter.headers(), origin);
+    if (!earlier.isEmpty()) {
+      earlier.put(EarlierLetterHeaders.RETURNED_BY, runId);
+    }
     Message message =
         applyBodyAndGroupRestriction(FormerIdSuffix.copyWithIdsOfStamp(letter, origin), letter)
             .withoutHeaders(name -> name.startsWith(DeadLetterHeaders.PREFIX))
+            .headers(earlier)
             .header(
                 DeadLetterHeaders.REPLAYS,
                 Integer.toString(DeadLetterHeaderReader.replayCount(letter) + 1))
@@ -202,6 +225,13 @@ public record ReplayRequest(
   Message copyForWriteBack(Received letter) {
     return FormerIdSuffix.copyWithIdsOfStamp(letter, topic)
         .header(DeadLetterHeaders.REPLAY_RUN, runId);
+  }
+
+  /** As {@link #copyForWriteBack}, for a copy that all listeners of the dead-letter topic skip. */
+  Message copyForWriteBackToReplayOnly(Received letter) {
+    return copyForWriteBack(letter)
+        .header(DeadLetterHeaders.REPLAY_FOR, group + " " + runId)
+        .header(DeadLetterHeaders.REPLAY_NOT_FOR, group + " " + runId);
   }
 
   private static Optional<String> stampOfOriginal(Received letter) {

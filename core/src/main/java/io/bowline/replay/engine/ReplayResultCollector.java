@@ -38,6 +38,7 @@ final class ReplayResultCollector {
   private long unacknowledgedCount;
   private long outOfOrderCount;
   private @Nullable String firstRefusal;
+  private @Nullable String firstTopicOfAmbiguousLetter;
 
   ReplayResultCollector(ReplayRequest request, Consumer<Entry> resultListener) {
     this.request = request;
@@ -49,7 +50,10 @@ final class ReplayResultCollector {
     if (fate == Fate.NOT_SELECTED || fate == Fate.OTHER_GROUP) {
       return;
     }
-    Optional<String> topic = Optional.ofNullable(letter.headers().get(DeadLetterHeaders.TOPIC));
+    Optional<String> topic = request.targetTopic(letter);
+    if (fate == Fate.NO_ORIGIN && topic.isEmpty() && firstTopicOfAmbiguousLetter == null) {
+      firstTopicOfAmbiguousLetter = letter.headers().get(DeadLetterHeaders.TOPIC);
+    }
     if (fate == Fate.REPLAYED
         && !request.isOnlyForGroup(letter)
         && replayTargetTopics.size() < MAX_REMEMBERED_TOPICS) {
@@ -86,6 +90,10 @@ final class ReplayResultCollector {
   /** The first topics to which letters were replayed for all groups. */
   Set<String> replayTargetTopics() {
     return replayTargetTopics;
+  }
+
+  List<Loss> losses() {
+    return List.copyOf(losses);
   }
 
   /** A letter was processed but not acknowledged. */
@@ -156,6 +164,9 @@ final class ReplayResultCollector {
     List<String> all = new ArrayList<>(warnings);
     Optional.ofNullable(ending.uncertainEndWarning()).ifPresent(all::add);
     Optional.ofNullable(firstRefusal).ifPresent(all::add);
+    Optional.ofNullable(firstTopicOfAmbiguousLetter)
+        .map(this::describeAmbiguousLetters)
+        .ifPresent(all::add);
     return new ReplayReport(
         dryRun,
         countsByFate,
@@ -167,5 +178,13 @@ final class ReplayResultCollector {
         outOfOrderCount,
         ending.isComplete(),
         all);
+  }
+
+  private String describeAmbiguousLetters(String firstTopic) {
+    return ("Some letters stay, because an older version stored them with the topic of an earlier"
+            + " failure, such as %1$s. Name the topic on which %2$s failed by --to-topic or"
+            + " toTopic(…). But if %2$s filters by the header bowline-dead-group, it would skip"
+            + " them there: then name %1$s, and add --all-groups or toAllGroups()")
+        .formatted(LogSafeText.formatName(firstTopic), request.group());
   }
 }

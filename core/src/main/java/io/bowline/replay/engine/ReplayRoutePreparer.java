@@ -4,6 +4,7 @@ package io.bowline.replay.engine;
 import io.bowline.engine.BoundedMap;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Transport;
@@ -51,16 +52,22 @@ final class ReplayRoutePreparer {
    * @throws TransportException if the broker did not answer
    */
   Optional<TransportException> prepareRoute(Received letter) {
-    Map<String, String> headers = letter.headers();
-    String origin = headers.get(DeadLetterHeaders.TOPIC);
-    // A message that was dead-lettered twice still names its first topic, which the group that
-    // failed last may not read. No route is prepared for it.
-    boolean readsOrigin =
-        headers.containsKey(DeadLetterHeaders.GROUP)
-            && headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1");
-    return origin != null && readsOrigin
-        ? refusalsByTopic.computeIfAbsent(origin, this::createRouteOrRefusal)
-        : Optional.empty();
+    // A message that goes to all groups of its first topic needs no route to the group that failed
+    // on its dead letter.
+    boolean readsTarget =
+        letter.headers().containsKey(DeadLetterHeaders.GROUP)
+            && (request.isOnlyForGroup(letter)
+                || EarlierLetterHeaders.namesTopicOfFailure(letter.headers()));
+    return request
+        .targetTopic(letter)
+        .filter(topic -> readsTarget)
+        .flatMap(topic -> refusalsByTopic.computeIfAbsent(topic, this::createRouteOrRefusal));
+  }
+
+  /** Whether the listeners of the dead-letter topic need no copy that a replay writes back. */
+  boolean haveListenersTheirOwnCopy(Received letter) {
+    return !request.isOfOtherGroup(letter)
+        && queues.filter(all -> all.mayShareQueue(request.topic(), request.group())).isEmpty();
   }
 
   private Optional<TransportException> createRouteOrRefusal(String topic) {

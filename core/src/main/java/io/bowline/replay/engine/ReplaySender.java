@@ -101,7 +101,11 @@ final class ReplaySender implements AutoCloseable {
   }
 
   CompletableFuture<Receipt> sendBackToDeadLetters(Received letter) {
-    return getOrOpenProducer(request.group()).send(request.copyForWriteBack(letter));
+    return getOrOpenProducer(request.group())
+        .send(
+            routes.haveListenersTheirOwnCopy(letter)
+                ? request.copyForWriteBackToReplayOnly(letter)
+                : request.copyForWriteBack(letter));
   }
 
   /**

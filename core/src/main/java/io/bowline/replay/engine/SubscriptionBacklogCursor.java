@@ -68,6 +68,13 @@ final class SubscriptionBacklogCursor implements BacklogCursor, LaneListener {
     }
   }
 
+  boolean mayDropUnsettled() {
+    return subscription
+        .capability(DryRunning.class)
+        .filter(DryRunning::mayDropUnsettled)
+        .isPresent();
+  }
+
   @Override
   public long size() {
     return countdown.total();

@@ -12,6 +12,7 @@ import io.bowline.replay.engine.DeadLetterReorderBuffer.PolledLetter;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
+import io.bowline.transport.DryRunning;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
 import io.bowline.transport.Receipt;
@@ -461,10 +462,17 @@ final class WriteBackReplayPass implements LaneListener {
 
   /**
    * After an early end, moves the remaining letters of each partly rewritten lane to the end of the
-   * dead-letter topic, so that keys keep their order. It ignores the timeout as long as it makes
-   * progress.
+   * dead-letter topic, so that keys keep their order. Where the broker may drop letters that are
+   * returned, it moves those of all lanes. It ignores the timeout as long as it makes progress.
    */
   private void writeBackRestOfLanes() {
+    if (endReason != End.DONE
+        && subscription
+            .capability(DryRunning.class)
+            .filter(DryRunning::mayDropUnsettled)
+            .isPresent()) {
+      writeBackProgress.requireFullPass(countdown.lanesThatMayHaveMore(startState.lanes));
+    }
     if (endReason == End.DONE || writeBackProgress.incompleteLanes(heldLetters.lanes()).isEmpty()) {
       if (awaitsWrittenBackLetter()) {
         reportIncompleteWriteBack();

@@ -7,12 +7,6 @@ package io.bowline.transport.engine;
  */
 public interface UnroutedMessageCheck {
   /**
-   * Whether a new group may take messages that no other group takes, and that the broker would
-   * otherwise return to their senders or route elsewhere. Changes nothing.
-   */
-  boolean newGroupMayTakeUnrouted(String topic);
-
-  /**
    * Whether a topic is known to feed only the queues of its groups, so that without a group the
    * broker has none of its messages. Changes nothing.
    *

@@ -34,7 +34,7 @@ final class ReplayRequestTest {
         new ReplayRequest.Spellings(List.of("dead"), List.of("billing", "Billing")),
         criteria,
         3,
-        new ReplayRequest.ReplayAction(false, false, null));
+        new ReplayRequest.ReplayAction(false, false, null, null));
   }
 
   private static Received letter(Map<String, String> headers) {

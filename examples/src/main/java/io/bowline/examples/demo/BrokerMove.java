@@ -248,7 +248,7 @@ public final class BrokerMove {
     awaitAppliedOrders(() -> all - FAILING_ORDERS - parked.summary().messages());
     failingOrdersRepaired = true;
     IntStream.range(0, FAILING_ORDERS).forEach(customer -> parked.retry("customer-" + customer));
-    broker.replay(deadLetterTopic, SHIPPING_GROUP).all().onlyToGroup().run(Patience.limit());
+    broker.replay(deadLetterTopic, SHIPPING_GROUP).all().run(Patience.limit());
     awaitAppliedOrders(() -> all);
   }
 

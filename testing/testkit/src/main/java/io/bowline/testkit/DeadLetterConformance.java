@@ -215,6 +215,31 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   @Test
+  final void aListenerOfDeadLettersGetsItsOwnLetterBackAsItWas() {
+    TestTopics first = createTopics();
+    TestTopics listener =
+        new TestTopics(first.broker, first.deadLetterTopic, first.group + "2", first.topic + "-d2");
+    BrokerAdmin admin = first.broker.transport().admin();
+    admin.ensure(new TopicSpec(listener.topic, LANES, List.of(listener.group)));
+    admin.ensure(
+        new TopicSpec(listener.deadLetterTopic, 1, List.of(ReplayBuilder.reader(listener.group))));
+    env().sendByNewProducer("shop", NUMBERED_MESSAGES.messages(first.topic, 0, 1));
+    deadLetterAll(first, 1);
+    deadLetterAll(listener, 1);
+
+    assertEquals(1, runReplay(newReplay(listener).all()).replayed());
+
+    consumeExactly(
+        listener,
+        1,
+        letter ->
+            first.group.equals(letter.headers().get(DeadLetterHeaders.GROUP))
+                && first.topic.equals(letter.originalTopic()));
+    assertEquals(1, readCompleteSummary(first).letters());
+    assertEquals(Map.of(Fate.REPLAYED, 1L), runReplay(newReplay(first).all()).counts());
+  }
+
+  @Test
   final void aReplayBringsAllBackOnceAndInTheOrderOfTheirKeys() {
     TestTopics setup = produceDeadLetters();
     ReplayReport report = runReplay(newReplay(setup).where(DeadLetterConformance::isTagged));

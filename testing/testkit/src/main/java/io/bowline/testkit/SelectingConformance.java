@@ -172,7 +172,7 @@ abstract class SelectingConformance extends CopyingConformance {
     sendWithTags(place, List.of("now"));
     awaitExactlyTheseTags(changed, "now");
 
-    assertEquals(3, replay.run(fixture().patience()).replayed());
+    assertEquals(3, replay.toAllGroups().run(fixture().patience()).replayed());
 
     sendWithTags(place, List.of("now"));
     env()

@@ -154,13 +154,7 @@ final class FailedOrdersIT {
         producer.send(order("billing-1")).join();
         failFirstInStockAndThenInBilling(bowline, topic);
         awaitMark(sql, "billing-1");
-        assertEquals(
-            1,
-            bowline
-                .replay("failed-orders.dead", "failed-orders")
-                .all()
-                .summary(Patience.limit())
-                .letters());
+        assertEquals(1, countLetters(bowline, "failed-orders.dead", "failed-orders"));
 
         bowline.replay("orders.dead", "billing").ids(Set.of("both")).run(Patience.limit());
         producer.send(order("billing-2")).join();
@@ -169,10 +163,19 @@ final class FailedOrdersIT {
         assertEquals(Set.of("both", "both again"), failuresOfBilling);
         assertEquals(List.of("both", "billing-1", "billing-2"), readMarks(sql));
 
+        long lettersOfBilling = countLetters(bowline, "orders.dead", "billing");
         bowline.replay("failed-orders.dead", "failed-orders").all().run(Patience.limit());
-        Patience.until("it is back in orders", () -> unreadableCallsOfBilling.get() > 1);
+        Patience.until(
+            "it has passed the filter and failed again",
+            () -> countLetters(bowline, "failed-orders.dead", "failed-orders") == 1);
+        assertEquals(lettersOfBilling, countLetters(bowline, "orders.dead", "billing"));
+        assertEquals(1, unreadableCallsOfBilling.get());
       }
     }
+  }
+
+  private static long countLetters(Bowline bowline, String topic, String group) {
+    return bowline.replay(topic, group).summary(Patience.limit()).letters();
   }
 
   private static Message order(String id) {

@@ -10,6 +10,7 @@ import static io.bowline.message.DeadLetterHeaders.GROUP;
 import static io.bowline.message.DeadLetterHeaders.LANE;
 import static io.bowline.message.DeadLetterHeaders.NUMBER;
 import static io.bowline.message.DeadLetterHeaders.POSITION;
+import static io.bowline.message.DeadLetterHeaders.PREFIX;
 import static io.bowline.message.DeadLetterHeaders.REASON;
 import static io.bowline.message.DeadLetterHeaders.SOURCE;
 import static io.bowline.message.DeadLetterHeaders.STACK;
@@ -18,6 +19,7 @@ import static io.bowline.message.DeadLetterHeaders.TOPIC;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
+import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.FormerIdSuffix;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -55,43 +57,32 @@ final class DeadLetterFactory {
   }
 
   /**
-   * Creates a dead letter without the stack summary and with a shorter reason, for a broker that
+   * Creates a dead letter without stack summaries and with shorter reasons, for a broker that
    * refused the full one.
    */
   Message withShortHeaders(Received received, Throwable failure, Instant failedAt) {
-    return copyWithFailureHeaders(received, failedAt, failure)
-        .header(
-            REASON,
-            Utf8Truncator.truncateToBytes(MAX_SHORT_REASON_BYTES, exceptionMessageOf(failure)))
-        .withoutHeaders(STACK::equals);
+    Message letter =
+        copyWithFailureHeaders(received, failedAt, failure)
+            .header(REASON, exceptionMessageOf(failure));
+    Map<String, String> reasons = new LinkedHashMap<>(letter.headers());
+    reasons.keySet().removeIf(name -> !name.startsWith(PREFIX) || !name.endsWith("-reason"));
+    reasons.replaceAll((name, text) -> Utf8Truncator.truncateToBytes(MAX_SHORT_REASON_BYTES, text));
+    return letter
+        .headers(reasons)
+        .withoutHeaders(name -> name.startsWith(PREFIX) && name.endsWith("-stack"));
   }
 
   private Message copyWithFailureHeaders(Received received, Instant failedAt, Throwable failure) {
     Map<String, String> why = new LinkedHashMap<>();
     why.put(EXCEPTION, Utf8Truncator.truncateToBytes(MAX_NAME_BYTES, failure.getClass().getName()));
     why.put(ATTEMPTS, Integer.toString(received.attempt()));
-    why.put(DEATHS, Integer.toString(1 + earlierDeadLetterCount(received)));
+    why.put(DEATHS, Integer.toString(1 + EarlierLetterHeaders.deathCount(received.headers())));
     why.put(GROUP, group);
     why.put(AT, failedAt.toString());
-    if (!received.headers().containsKey(TOPIC)) {
-      putOriginHeaders(received, why);
-    }
-    return FormerIdSuffix.copyWithFormerId(received, deadLetterTopic).headers(why);
-  }
-
-  /**
-   * How often the message was dead-lettered before. A dead letter that is dead-lettered again keeps
-   * its first origin.
-   */
-  private static int earlierDeadLetterCount(Received received) {
-    if (!received.headers().containsKey(TOPIC)) {
-      return 0;
-    }
-    try {
-      return Math.max(1, Integer.parseInt(received.headers().getOrDefault(DEATHS, "1")));
-    } catch (NumberFormatException garbled) {
-      return 1;
-    }
+    putOriginHeaders(received, why);
+    Message copy = FormerIdSuffix.copyWithFormerId(received, deadLetterTopic);
+    why.putAll(EarlierLetterHeaders.setAside(copy.headers()));
+    return copy.withoutHeaders(name -> name.startsWith(PREFIX)).headers(why);
   }
 
   private static void putOriginHeaders(Received received, Map<String, String> headers) {

@@ -18,8 +18,11 @@ public final class ReplayRestriction {
    */
   public static boolean excludesGroup(String group, Received message) {
     String restriction = message.headers().get(DeadLetterHeaders.REPLAY_FOR);
+    if (hasSeparateCopyForGroup(group, message)) {
+      return true;
+    }
     if (restriction == null) {
-      return hasSeparateCopyForGroup(group, message);
+      return false;
     }
     String run =
         " " + message.headers().getOrDefault(DeadLetterHeaders.REPLAY_RUN, ResentCopies.NO_RUN);
@@ -27,7 +30,12 @@ public final class ReplayRestriction {
       return false;
     }
     String addressee = restriction.substring(0, restriction.length() - run.length());
+    // A letter that was written back is for the group that reads the addressee's dead letters.
+    boolean isWriteBackForGroup =
+        message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR)
+            && group.equals(TopicSpec.replayGroup(addressee));
     return !addressee.equals(group)
+        && !isWriteBackForGroup
         && message
             .stamp()
             .filter(stamp -> stamp.source().equals(TopicSpec.replayGroup(addressee)))

@@ -14,6 +14,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.StampCodec;
 import java.time.Instant;
 import java.util.HashMap;
@@ -71,7 +72,7 @@ final class DeadLetterFactoryTest {
   }
 
   @Test
-  void aDeadLetterThatDiesKeepsItsFirstOriginAndCountsItsDeaths() {
+  void aDeadLetterThatDiesKeepsItsEarlierHeadersAndCountsItsDeaths() {
     Message first =
         copies.withFullHeaders(received(at("orders", 1, "55"), stamped("shop")), noBean, NOON);
     Message second = again(first, "mourners");
@@ -80,11 +81,22 @@ final class DeadLetterFactoryTest {
     assertEquals("3", headers.get("bowline-dead-deaths"));
     assertEquals("doctors", headers.get("bowline-dead-group"));
     assertEquals("worse", headers.get("bowline-dead-reason"));
-    for (String name : new String[] {"topic", "lane", "position", "source", "epoch", "number"}) {
-      String header = "bowline-dead-" + name;
-      assertEquals(first.headers().get(header), headers.get(header), header);
-    }
+    assertEquals("dead", headers.get("bowline-dead-topic"));
+    assertEquals("orders", received(at("worse", 0, "1"), headers).originalTopic());
+    Map<String, String> restored = EarlierLetterHeaders.restore(headers, "dead");
+    restored.put("h", "v");
+    assertEquals(second.headers(), restored);
     assertEquals("id-1", third.id().orElseThrow());
+  }
+
+  @Test
+  void theHeadersOfAMessageThatKeepsDyingStopGrowing() {
+    Message letter =
+        copies.withFullHeaders(received(at("orders", 1, "55"), stamped("shop")), noBean, NOON);
+    for (int death = 0; death < 4; death++) {
+      letter = again(letter, "mourners");
+    }
+    assertEquals(letter.headers().keySet(), again(letter, "mourners").headers().keySet());
   }
 
   private static Message again(Message dead, String group) {
@@ -115,7 +127,8 @@ final class DeadLetterFactoryTest {
     Message small = copies.withShortHeaders(arrived, wordy, NOON);
     assertNull(small.headers().get("bowline-dead-stack"));
     assertEquals("x".repeat(100) + "…", small.headers().get("bowline-dead-reason"));
-    assertEquals("orders", small.headers().get("bowline-dead-topic"));
+    assertNull(small.headers().get("bowline-dead-earlier-stack"));
+    assertEquals("x".repeat(100) + "…", small.headers().get("bowline-dead-earlier-reason"));
   }
 
   /** RocketMQ as installed takes 16 KiB of headers, and may write three bytes for one of these. */

@@ -335,7 +335,7 @@ final class AlertDrillIT {
 
     private void replayLetters(Runbook runbook, String cause) {
       runbook.run(
-          "bowline dead-letters replay \"$BROKER\" orders.dead billing --cause CAUSE --only-group",
+          "bowline dead-letters replay \"$BROKER\" orders.dead billing --cause CAUSE",
           Map.of("CAUSE", cause),
           0);
     }

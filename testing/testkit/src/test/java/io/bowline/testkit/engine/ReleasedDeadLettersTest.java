@@ -108,7 +108,7 @@ final class ReleasedDeadLettersTest {
 
   @Test
   void eachIsReplayedToItsTopicAndKnowsItsFirstStamp() {
-    assertEquals(3, fixture.replay().all().run(ReplayFixture.LONG).replayed());
+    assertEquals(3, fixture.replay().all().toAllGroups().run(ReplayFixture.LONG).replayed());
     assertEquals(0, fixture.deadLetters());
     Map<String, Map<String, String>> replayed = new HashMap<>();
     for (Outgoing message : fixture.broker.stored("orders")) {

@@ -5,6 +5,7 @@ import static io.bowline.testkit.engine.ReplayFixture.LONG;
 import static io.bowline.testkit.engine.ReplayFixture.dead;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.backlog.BacklogAlert;
@@ -20,9 +21,11 @@ import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -56,10 +59,10 @@ class ReplayToGroupTest {
   }
 
   @Test
-  void otherGroupsAcknowledgeItUnhandled() {
+  void otherGroupsSkipAReplayByDefault() {
     addMailer();
     fixture.send(dead("a", "k"), dead("b", "k"));
-    assertEquals(List.of(), fixture.replay().all().onlyToGroup().run(LONG).warnings());
+    assertEquals(List.of(), fixture.replay().all().run(LONG).warnings());
     fixture.send(Message.to("orders").id("c").key("k"));
     assertEquals(List.of("a", "b", "c"), ids("orders", "billing"));
     assertEquals(List.of("c"), ids("orders", "mailer"));
@@ -68,9 +71,9 @@ class ReplayToGroupTest {
   @Test
   void aReplayToAllWarnsOfOtherGroups() {
     fixture.send(dead("a", "k"));
-    assertEquals(List.of(), fixture.replay().all().dryRun().run(LONG).warnings());
+    assertEquals(List.of(), fixture.replay().all().toAllGroups().dryRun().run(LONG).warnings());
     addMailer();
-    List<String> warnings = fixture.replay().all().run(LONG).warnings();
+    List<String> warnings = fixture.replay().all().toAllGroups().run(LONG).warnings();
     assertTrue(
         warnings.get(0).contains("to orders also reaches the groups [mailer]"), warnings::toString);
     assertEquals(List.of("a"), ids("orders", "mailer"));
@@ -90,7 +93,7 @@ class ReplayToGroupTest {
     }
     assertFalse(
         fixture.broker.stored("dead").get(1).headers().containsKey(DeadLetterHeaders.REPLAY_FOR));
-    assertEquals(1, fixture.replay().all().run(LONG).replayed());
+    assertEquals(1, fixture.replay().all().toAllGroups().run(LONG).replayed());
     assertEquals(List.of("a"), ids("orders", "mailer"));
   }
 
@@ -127,13 +130,76 @@ class ReplayToGroupTest {
     assertEquals(List.of("forwarded", "for-others", "again"), ids("orders", "mailer"));
   }
 
-  /** The group failed on a dead letter of another group, and does not read the original topic. */
   @Test
-  void aLetterThatNoGroupWouldHandleStays() {
-    fixture.send(dead("a", "k").header(DeadLetterHeaders.DEATHS, "2"));
-    assertEquals(
-        Map.of(Fate.NO_ORIGIN, 1L), fixture.replay().all().onlyToGroup().run(LONG).counts());
+  void aReplayToOneGroupAndToAllIsRefused() {
+    fixture.send(dead("a", "k"));
+    assertThrows(
+        IllegalStateException.class,
+        () -> fixture.replay().all().onlyToGroup().toAllGroups().run(LONG));
     assertEquals(1, fixture.deadLetters());
+  }
+
+  /** Versions up to 1.10.0 left the topic of the first failure in the letter of the second. */
+  @Test
+  void aLetterWithOnlyAnEarlierTopicStaysUntilATopicOfItsGroupIsNamed() {
+    fixture.bowline.admin().ensure(TopicSpec.of("refunds").lanes(1).groups("billing"));
+    fixture.bowline.admin().ensure(TopicSpec.of("mails").lanes(1).groups("mailer"));
+    fixture.send(dead("a", "k").header(DeadLetterHeaders.DEATHS, "2"));
+
+    ReplayReport unnamed = fixture.replay().all().run(LONG);
+    assertEquals(Map.of(Fate.NO_ORIGIN, 1L), unnamed.counts());
+    assertTrue(unnamed.warnings().get(0).contains("--to-topic"), unnamed::toString);
+    assertThrows(TransportException.class, () -> fixture.replay().all().toTopic("mails").run(LONG));
+
+    assertEquals(1, fixture.replay().all().toTopic("refunds").run(LONG).replayed());
+    assertEquals(
+        List.of("orders"),
+        handled("refunds", "billing").stream().map(Received::originalTopic).toList());
+  }
+
+  @Test
+  void aLetterWithOnlyAnEarlierTopicCanGoToAllGroupsOfThatTopic() {
+    addMailer();
+    fixture.send(dead("a", "k").header(DeadLetterHeaders.DEATHS, "2"));
+
+    fixture.replay().all().toTopic("orders").toAllGroups().run(LONG);
+
+    assertFalse(handled("orders", "mailer").get(0).headers().containsKey(DeadLetterHeaders.TOPIC));
+  }
+
+  @Test
+  void aMessageWithTheHeadersOfALetterReturnsToTheTopicOnWhichItFailed() {
+    fixture.bowline.admin().ensure(TopicSpec.of("refunds").lanes(1).groups("billing"));
+    fixture.send(Message.to("refunds").id("refund").headers(dead("a", "k").headers()));
+    try (ReliableConsumer failing =
+        fixture
+            .bowline
+            .consumer("refunds", "billing")
+            .deadLetters("dead")
+            .start(
+                refund -> {
+                  throw new Unprocessable("down");
+                })) {
+      Patience.until(
+          "it is dead", () -> fixture.broker.unaccepted("refunds", failing.group()) == 0);
+    }
+
+    assertEquals(1, fixture.replay().all().run(LONG).replayed());
+
+    assertEquals(List.of("refund"), ids("refunds", "billing"));
+    assertEquals(List.of(), fixture.ids("orders"));
+  }
+
+  @Test
+  void listenersOfTheDeadLetterTopicSkipALetterThatWasWrittenBack() {
+    fixture.bowline.admin().ensure(TopicSpec.of("dead").lanes(4).groups("marking", "billing"));
+    fixture.send(dead("a", "k"), dead("b", "k"));
+
+    fixture.replay().ids(Set.of("b")).discard(LONG);
+
+    assertEquals(List.of("a", "b"), ids("dead", "marking"));
+    assertEquals(List.of("a", "b"), ids("dead", "billing"));
+    assertEquals(List.of("a"), ids("dead", "billing.replay"));
   }
 
   private static Message shed(String id) {
@@ -141,12 +207,12 @@ class ReplayToGroupTest {
   }
 
   @Test
-  void aShedMessageReturnsOnlyToItsGroupOrStays() {
+  void aShedMessageReturnsOnlyToItsGroup() {
     addMailer();
-    fixture.send(shed("a"), shed("b").header(DeadLetterHeaders.DEATHS, "2"));
-    ReplayReport report = fixture.replay().all().run(LONG);
+    fixture.send(shed("a"));
+    ReplayReport report = fixture.replay().all().toAllGroups().run(LONG);
     assertEquals(List.of(), report.warnings());
-    assertEquals(Map.of(Fate.REPLAYED, 1L, Fate.NO_ORIGIN, 1L), report.counts());
+    assertEquals(Map.of(Fate.REPLAYED, 1L), report.counts());
     assertEquals(List.of("a"), ids("orders", "billing"));
     assertEquals(List.of(), ids("orders", "mailer"));
   }

@@ -12,7 +12,6 @@ import io.bowline.rabbitmq.engine.audit.RabbitAudit;
 import io.bowline.rabbitmq.engine.connect.AmqpChannels;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
-import io.bowline.rabbitmq.engine.topology.ExchangeType;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner.ProvisionedQueues;
 import io.bowline.rabbitmq.engine.topology.QueueTraits;
@@ -209,12 +208,6 @@ public final class RabbitAdmin
           return true;
         });
     topics.evictFromCache(topic);
-  }
-
-  @Override
-  public boolean newGroupMayTakeUnrouted(String topic) {
-    return !topics.findTopic(topic).createdByBowline()
-        && Set.of(ExchangeType.TOPIC, ExchangeType.UNREAD).contains(topics.loadExchangeType(topic));
   }
 
   /** The exchange of another program may feed queues through further exchanges. */

@@ -20,12 +20,12 @@ import org.slf4j.LoggerFactory;
  * limit of their queue. Immutable.
  *
  * @param refusal why it may not, or null
- * @param warning why that is not known, or null
+ * @param mayDropReturned whether the limit is low or unknown
  */
-record DryRunSafetyCheck(@Nullable String refusal, @Nullable String warning) {
+record DryRunSafetyCheck(@Nullable String refusal, boolean mayDropReturned) {
   private static final Logger log = LoggerFactory.getLogger(DryRunSafetyCheck.class);
 
-  static final DryRunSafetyCheck PASSED = new DryRunSafetyCheck(null, null);
+  static final DryRunSafetyCheck PASSED = new DryRunSafetyCheck(null, false);
 
   /**
    * Checks whether a dry run could exceed the delivery limit of a replay group's dead-letter
@@ -38,9 +38,8 @@ record DryRunSafetyCheck(@Nullable String refusal, @Nullable String warning) {
     if (!target.isReplayGroup()) {
       return PASSED;
     }
-    Fact<List<RabbitQueueInfo>> facts = fetchQueueFacts(queueFactsLookup);
-    List<RabbitQueueInfo> queues = facts.value().orElse(List.of());
-    String warning = null;
+    List<RabbitQueueInfo> queues = fetchQueues(queueFactsLookup);
+    boolean isLimitUnknown = false;
     for (int lane = 0; lane < target.lanes(); lane++) {
       QueueTraits kind = target.queues().get(lane);
       String queue = target.queue(lane);
@@ -48,22 +47,20 @@ record DryRunSafetyCheck(@Nullable String refusal, @Nullable String warning) {
       long limit =
           DeliveryLimitLossReporter.effectiveLimit(queue, queues, kind.deliveryLimit(server));
       if (limit >= 0 && limit < GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT) {
-        return new DryRunSafetyCheck(formatRefusal(queue, limit, shown), null);
+        return new DryRunSafetyCheck(formatRefusal(queue, limit, shown), true);
       }
-      if (warning == null && kind.mayCountDeliveries() && !shown) {
-        warning = formatWarning(queue, facts);
-      }
+      isLimitUnknown |= kind.mayCountDeliveries() && !shown;
     }
-    return new DryRunSafetyCheck(null, warning);
+    return new DryRunSafetyCheck(null, isLimitUnknown);
   }
 
-  private static Fact<List<RabbitQueueInfo>> fetchQueueFacts(
+  private static List<RabbitQueueInfo> fetchQueues(
       Supplier<Fact<List<RabbitQueueInfo>>> queueFactsLookup) {
     try {
-      return queueFactsLookup.get();
+      return queueFactsLookup.get().value().orElse(List.of());
     } catch (RuntimeException unreadable) {
       log.debug("The delivery limits cannot be read", unreadable);
-      return Fact.unknown("the management API cannot be read", "check property management");
+      return List.of();
     }
   }
 
@@ -80,28 +77,9 @@ record DryRunSafetyCheck(@Nullable String refusal, @Nullable String warning) {
                 : ". Bowline sees a policy only with ?management= in the address");
   }
 
-  private static String formatWarning(String queue, Fact<List<RabbitQueueInfo>> facts) {
-    return ("Each look at dead letters counts as a delivery: if a policy sets a delivery-limit for"
-            + " their queues, the broker drops them at that limit. The policy of queue %s was not"
-            + " checked: %s")
-        .formatted(
-            queue,
-            facts.value().isPresent()
-                ? "the management API does not show that queue"
-                : facts.why() + "; " + facts.remedy());
-  }
-
-  boolean isRefused() {
-    return refusal != null;
-  }
-
-  /** Throws the refusal, or logs the warning. */
-  void throwOrWarn() {
+  void throwIfRefused() {
     if (refusal != null) {
       throw new TransportException(Verdict.REFUSED, refusal);
-    }
-    if (warning != null) {
-      log.warn("{}", warning);
     }
   }
 }

@@ -6,6 +6,8 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.EarlierLetterHeaders;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.names.TopicAndGroup;
@@ -175,7 +177,9 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
   private @Nullable TopicAndGroup owningGroup(Outgoing message) {
     String group =
         lastReplayQueueChecks.isEmpty() ? null : message.headers().get(DeadLetterHeaders.GROUP);
-    return group == null ? null : new TopicAndGroup(message.topic(), group);
+    return group == null || EarlierLetterHeaders.isReturnedMessage(message.headers())
+        ? null
+        : new TopicAndGroup(message.topic(), group);
   }
 
   /**
@@ -194,6 +198,37 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
   @Override
   public void routeReplays(String topic, String group) {
     replayRouter.prepareRoute(new TopicAndGroup(topic, group));
+  }
+
+  @Override
+  public boolean mayShareQueue(String topic, String group) {
+    return configuredReplayQueue(new TopicAndGroup(topic, group)) != null;
+  }
+
+  @Override
+  public void requireWriteBack(String topic, String group) {
+    if (mayShareQueue(topic, group) || !topics.findTopic(topic).createdByBowline()) {
+      throw unsafeLookFailure(topic, "Bowline did not create their exchange or queue");
+    }
+    try {
+      // Removing a binding that does not exist changes nothing, and needs write permission.
+      topics.runRequest(
+          "check the permissions for exchange " + topic,
+          on -> on.exchangeUnbind(topic, topic, "bowline-permission-check"));
+    } catch (TransportException failure) {
+      throw RabbitErrorClassifier.isForbidden(failure)
+          ? unsafeLookFailure(topic, "this user needs read and write permission on that exchange")
+          : failure;
+    }
+  }
+
+  private static TransportException unsafeLookFailure(String topic, String reason) {
+    return new TransportException(
+        Verdict.REFUSED,
+        ("The dead letters of %s were not fetched, since a policy's delivery limit could drop them."
+                + " They cannot be written back instead: %s. Add ?management= to the address, with"
+                + " a user who may read the policies of their queues")
+            .formatted(topic, reason));
   }
 
   @Override

@@ -102,6 +102,19 @@ final class RabbitDeadLetterQueuesIT {
     }
   }
 
+  @Test
+  void aUserWhoSeesNoPolicyAndMayNotWriteBackFetchesNoLetter() {
+    ensure("mail");
+    send(uncheckedLetter());
+    try (Bowline limited = connect(new Rights("^$", "^$", "^" + topic))) {
+      TransportException refused =
+          assertThrows(
+              TransportException.class,
+              () -> limited.replay(dead, "mail").summary(Patience.limit()));
+      assertTrue(refused.toString().contains("write permission on that"), refused::toString);
+    }
+  }
+
   /** When a group got the queue of its replay, in relation to its letter. */
   enum Created {
     BEFORE,

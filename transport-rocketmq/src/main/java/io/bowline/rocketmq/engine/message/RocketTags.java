@@ -3,6 +3,7 @@ package io.bowline.rocketmq.engine.message;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.message.engine.StampCodec;
 import io.bowline.transport.Outgoing;
@@ -53,7 +54,8 @@ public final class RocketTags {
   private static boolean isReplayed(Outgoing message) {
     Map<String, String> headers = message.headers();
     return headers.containsKey(DeadLetterHeaders.REPLAY_RUN)
-        && !headers.containsKey(DeadLetterHeaders.TOPIC)
+        && (!headers.containsKey(DeadLetterHeaders.TOPIC)
+            || EarlierLetterHeaders.isReturnedMessage(headers))
         && StampCodec.read(headers.getOrDefault(StampCodec.HEADER, ""))
             .filter(stamp -> ReplayGroups.isReplayGroup(stamp.source()))
             .isPresent();
