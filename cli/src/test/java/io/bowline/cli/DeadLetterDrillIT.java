@@ -62,9 +62,9 @@ final class DeadLetterDrillIT {
     assertEquals(ORDERS, fine("", "list", "--since", "1d").json().get("letters").size());
 
     String cause = closed.get("id").asText();
-    Result toAll = fine("", "replay", "--cause", cause, "--dry-run");
+    Result toAll = fine("", "replay", "--cause", cause, "--all-groups", "--dry-run");
     assertTrue(toAll.err().contains(incident.mailer), toAll::toString);
-    assertEquals(OUTAGES, count("REPLAYED", fine("", "replay", "--cause", cause, "--only-group")));
+    assertEquals(OUTAGES, count("REPLAYED", fine("", "replay", "--cause", cause)));
     assertEquals(1, discarded(fine("", "discard", "--reason", "test order", "--dry-run")));
     assertEquals(1, discarded(fine("", "discard", "--reason", "test order")));
     assertEquals(1, count("REPLAYED", fine("100", "correct", "typo", "-")));

@@ -73,7 +73,8 @@ final class DottedNamesOnRocketIT {
                   address,
                   dashed(dead),
                   dashed(billing),
-                  "--id=order-1"));
+                  "--id=order-1",
+                  "--all-groups"));
       assertEquals(0, replay.status(), replay::toString);
       replayTheRestInTheConsole();
       Patience.until("both are billed", () -> billed.size() == 2);

@@ -144,7 +144,9 @@ final class SameDayIT {
     }
     ledger.openAccount(WITHOUT_ACCOUNT);
     Operator.run(
-        0, "dead-letters", List.of("replay", address, DEAD_LETTERS, BeanService.GROUP, "--all"));
+        0,
+        "dead-letters",
+        List.of("replay", address, DEAD_LETTERS, BeanService.GROUP, "--all", "--all-groups"));
     awaitEffects(service);
   }
 
