@@ -27,7 +27,7 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
           cache: maven
-      # Linting and the comparison with releases are part of the full check below.
+      # Linting and the checks against the last release are part of the full check below.
       - run: mvn -B -ntp -T 2 package
       - if: failure()
         uses: actions/upload-artifact@v6
@@ -61,7 +61,7 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # scripts/released builds earlier commits
+          fetch-depth: 0 # scripts/released builds the last release
       - name: Cache Maven's downloads
         uses: actions/cache@v5
         with:

@@ -11,7 +11,7 @@
 
   <artifactId>bowline-compatibility</artifactId>
   <name>Bowline compatibility</name>
-  <description>Tests that programs written against a released version keep working</description>
+  <description>Tests that the last release runs beside this version</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>
@@ -21,23 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.bowline</groupId>
-      <artifactId>bowline-cli</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.bowline</groupId>
       <artifactId>bowline-core</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.bowline</groupId>
-      <artifactId>bowline-codec-jackson</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.bowline</groupId>
-      <artifactId>bowline-codec-kafka</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -65,35 +49,7 @@
       <artifactId>bowline-store-jdbc</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>io.bowline</groupId>
-      <artifactId>bowline-store-mongodb</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.bowline</groupId>
-      <artifactId>bowline-store-redis</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.bowline</groupId>
-      <artifactId>bowline-store-zookeeper</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <!-- Built first, because their classes are compared; not on the class path. -->
-    <dependency>
-      <groupId>io.bowline</groupId>
-      <artifactId>bowline-spring-boot-starter</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
+    <!-- Built first, because the tests start them; not on the class path. -->
     <dependency>
       <groupId>io.bowline</groupId>
       <artifactId>bowline-server-kafka</artifactId>
@@ -121,12 +77,6 @@
       </exclusions>
     </dependency>
     <dependency>
-      <groupId>com.github.siom79.japicmp</groupId>
-      <artifactId>japicmp</artifactId>
-      <version>0.27.0</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
       <scope>test</scope>
@@ -146,22 +96,14 @@
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- These are optional for users, but japicmp loads the supertypes of every class. -->
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>jakarta.transaction</groupId>
-      <artifactId>jakarta.transaction-api</artifactId>
-      <version>${jakarta-transaction.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-api</artifactId>
-      <version>${opentelemetry.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

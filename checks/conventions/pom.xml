@@ -22,10 +22,36 @@
   </properties>
 
   <dependencies>
-    <!-- Only built first: TutorialIT starts its services on their own class path. -->
+    <!-- Only built first: TutorialIT and ReleasedProgramsIT start services on their class paths. -->
     <dependency>
       <groupId>io.bowline</groupId>
       <artifactId>bowline-example-tutorial</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
+      <artifactId>bowline-example-spring-boot</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.bowline</groupId>
+      <artifactId>bowline-example-spring-mongodb</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>

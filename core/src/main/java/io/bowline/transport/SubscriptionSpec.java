@@ -10,7 +10,7 @@ import java.util.Objects;
  *
  * @param topic the topic; it must exist
  * @param group the group that shares the messages; a new group starts with the oldest retained
- *     message, unless {@link Transport#startGroup} was called
+ *     message, unless {@link GroupStarting#start} was called
  * @param maxUnsettled the most unsettled deliveries of this member: a hint for prefetching; {@link
  *     Subscription#poll} is never asked for more
  * @param maxSpan how far a lane may be read beyond its oldest unsettled message, on brokers that

@@ -52,12 +52,12 @@ final class DowngradeIT {
 
   @Test
   void theLastReleaseHandlesWhatWaitsOnceAndInOrder() throws Exception {
-    List<ReleasedJars> releases = ReleasedJars.given();
+    String lastRelease = LastRelease.classPath();
     createTables();
     leaveMessagesWaiting();
 
     query("delete from failing returning number");
-    Process service = released.start(releases.get(releases.size() - 1).classPath(), topic, "old");
+    Process service = released.start(lastRelease, topic, "old");
 
     Patience.until("all is handled", () -> handled("%").size() >= 6, () -> handled("%"));
     ServiceProcesses.leave(service);

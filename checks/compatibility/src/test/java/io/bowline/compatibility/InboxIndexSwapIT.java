@@ -25,19 +25,19 @@ final class InboxIndexSwapIT {
 
   @Test
   void eachMessageTakesEffectOnceBesideAConsumerOfTheLastRelease() throws Exception {
-    List<ReleasedJars> releases = ReleasedJars.given();
+    String lastRelease = LastRelease.classPath();
     try (BrokerServer server = LocalPostgres.startNew();
         database;
         ServiceProcesses services = new ServiceProcesses(RacingConsumer.class, server, server)) {
       database.setJdbcUrl(server.address());
       JdbcSchema.of(database).only("inbox").create();
       execute("create table effects (id text, service text)");
-      services.start(releases.get(releases.size() - 1).classPath(), "index-swap", "released");
+      services.start(lastRelease, "index-swap", "released");
       services.start(System.getProperty("java.class.path"), "index-swap", "today");
       awaitEffectsOfBoth();
 
       for (String order : List.of("time", "key")) {
-        String script = Files.readString(ReleasedJars.ROOT.resolve(SCRIPT.formatted(order)));
+        String script = Files.readString(LastRelease.ROOT.resolve(SCRIPT.formatted(order)));
         for (String statement : script.split("\n\n", -1)) {
           execute(statement);
           awaitEffectsOfBoth();

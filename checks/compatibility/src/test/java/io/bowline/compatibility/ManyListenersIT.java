@@ -86,8 +86,7 @@ final class ManyListenersIT {
   @CsvSource({"kafka,false", "kafka,true", "rabbitmq,false", "rabbitmq,true"})
   void todayHandlesAllWithoutRepeatsAndFetchesNoMoreThanTheLastRelease(String broker, boolean busy)
       throws Exception {
-    List<ReleasedJars> releases = ReleasedJars.given();
-    ReleasedJars last = releases.get(releases.size() - 1);
+    String lastRelease = LastRelease.classPath();
     String address = (broker.equals("kafka") ? Servers.kafka() : Servers.rabbitmq()).address();
     List<Backlog> backlogs =
         new ArrayList<>(Collections.nCopies(LISTENERS, busy ? Backlog.EVEN : Backlog.IDLE));
@@ -96,12 +95,13 @@ final class ManyListenersIT {
       backlogs.set(LISTENERS - 1, Backlog.LARGE_AFTER_SMALL);
     }
 
-    Counts before = run(last.classPath(), address, backlogs, STANDSTILL);
+    Counts before = run(lastRelease, address, backlogs, STANDSTILL);
     Counts today = run(System.getProperty("java.class.path"), address, backlogs, Patience.limit());
 
     long stored = backlogs.stream().mapToLong(Backlog::bytes).sum();
     String seen =
-        "%s, %,d bytes of bodies; %s: %s, today: %s".formatted(broker, stored, last, before, today);
+        "%s, %,d bytes of bodies; last release: %s, today: %s"
+            .formatted(broker, stored, before, today);
     System.out.println("[bowline] " + seen);
     assertEquals(healthy(backlogs), today.handled(), seen);
     assertEquals(0, today.repeats(), seen);

@@ -25,17 +25,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Consumers of 1.9.0, which do not know of resent copies, treat them as today's do. */
+/** Consumers of the last release treat resent copies as today's do. */
 @Tag("long")
 final class ResentCopyUpgradeIT {
-  private static final String LAST_RELEASE_WITHOUT_COPIES = "e378d37";
-
   private final String topic = "copies-" + UUID.randomUUID().toString().substring(0, 8);
 
   @ParameterizedTest
   @ValueSource(strings = {"kafka", "rabbitmq", "rocketmq"})
   void otherGroupsSkipACopyAndItsOwnGroupAppliesItsTagFilter(String kind) throws Exception {
-    ReleasedJars released = releaseToTry();
+    String lastRelease = LastRelease.classPath();
     BrokerServer broker =
         switch (kind) {
           case "kafka" -> Servers.kafka();
@@ -56,7 +54,7 @@ final class ResentCopyUpgradeIT {
             .ensure(TopicSpec.of(topic).lanes(1).groups(topic + "-billing", topic + "-mail"));
         sendTwoCopiesAndAnOrder(bowline);
 
-        Process process = readers.start(released.classPath(), topic, "released");
+        Process process = readers.start(lastRelease, topic, "released");
         List<String> last = List.of("billing last paid", "mail last paid");
         Patience.until("the last order", () -> readCalls(statement).containsAll(last));
         ServiceProcesses.leave(process);
@@ -66,15 +64,6 @@ final class ResentCopyUpgradeIT {
             readCalls(statement));
       }
     }
-  }
-
-  /** Where only a later release is built, that one must do the same. */
-  private static ReleasedJars releaseToTry() throws Exception {
-    List<ReleasedJars> all = ReleasedJars.given();
-    return all.stream()
-        .filter(release -> release.commit().equals(LAST_RELEASE_WITHOUT_COPIES))
-        .findFirst()
-        .orElse(all.get(all.size() - 1));
   }
 
   /** They have one key, so the order is handled after the copies. */

@@ -18,7 +18,6 @@ import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
-import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -27,15 +26,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.Test;
 
 /**
- * A group on the classes of a release gets a retry store and gives it up again, one member after
- * the other and by way of {@code drainRetryStore}, while a message of each key fails.
+ * A group on the classes of the last release gets a retry store and gives it up again, one member
+ * after the other and by way of {@code drainRetryStore}, while a message of each key fails.
  */
 @Tag("long")
 final class RetryStoreUpgradeIT {
@@ -67,14 +64,13 @@ final class RetryStoreUpgradeIT {
     server.close();
   }
 
-  @ParameterizedTest(name = "from {0}")
-  @MethodSource("io.bowline.compatibility.ReleasedJars#given")
-  void nothingIsLostOrOvertakenOnTheWayThereAndBack(ReleasedJars released) throws Exception {
-    prepare(released);
+  @Test
+  void nothingIsLostOrOvertakenOnTheWayThereAndBack() throws Exception {
+    prepare();
     RetryStore store = JdbcRetryStore.in(database);
     StoredKeys stored = store.keys(topic, UpgradedService.group(topic));
 
-    Process before = members.start(released.classPath(), topic, "before");
+    Process before = members.start(LastRelease.classPath(), topic, "before");
     sendRound();
     awaitAllHandled();
     FailingConsumer.builder(bowline, topic)
@@ -103,7 +99,7 @@ final class RetryStoreUpgradeIT {
     ask("delete from failing returning number");
     Patience.until("the store is empty", () -> stored.summary().keys() == 0, stored::summary);
 
-    members.start(released.classPath(), topic, "after");
+    members.start(LastRelease.classPath(), topic, "after");
     Patience.until(
         "the released member takes part",
         () -> {
@@ -114,21 +110,15 @@ final class RetryStoreUpgradeIT {
     assertEquals(0, ask(OVERTAKEN), "first successes out of order");
   }
 
-  static Stream<ReleasedJars> withRetryStore() throws IOException {
-    return ReleasedJars.given().stream()
-        .dropWhile(released -> !released.commit().equals("f7f4959"));
-  }
-
-  @ParameterizedTest(name = "of {0}")
-  @MethodSource("withRetryStore")
-  void aReleasedMemberSharesTheStoreWithANewOne(ReleasedJars released) throws Exception {
-    prepare(released);
+  @Test
+  void aReleasedMemberSharesTheStoreWithANewOne() throws Exception {
+    prepare();
     RetryStore store = JdbcRetryStore.in(database);
     StoredKeys stored = store.keys(topic, UpgradedService.group(topic));
     ask("insert into failing values (1) returning number");
     try (ServiceProcesses storing =
         new ServiceProcesses(FailingConsumer.Storing.class, broker, server)) {
-      Process before = storing.start(released.classPath(), topic, "before");
+      Process before = storing.start(LastRelease.classPath(), topic, "before");
       sendRound();
       Patience.until("all keys are stored", () -> stored.summary().keys() == KEYS, stored::summary);
       FailingConsumer.builder(bowline, topic)
@@ -145,8 +135,8 @@ final class RetryStoreUpgradeIT {
     assertEquals(0, ask(OVERTAKEN), "first successes out of order");
   }
 
-  private void prepare(ReleasedJars released) throws SQLException {
-    topic = "retry-store-from-" + released + "-" + UUID.randomUUID();
+  private void prepare() throws SQLException {
+    topic = "retry-store-" + UUID.randomUUID();
     bowline.admin().ensure(TopicSpec.of(topic).lanes(4).groups(UpgradedService.group(topic)));
     database.setJdbcUrl(server.address());
     JdbcSchema.of(database).create();

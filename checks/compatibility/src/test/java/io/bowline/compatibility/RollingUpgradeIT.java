@@ -4,11 +4,7 @@ package io.bowline.compatibility;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
-import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.JdbcSchema;
-import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;
@@ -19,21 +15,16 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.Test;
 
 /**
- * Services on the classes of a release are replaced by services on today's, one after the other,
- * while both write to one outbox, relay it, read as one group and take one lock.
+ * Services on the classes of the last release are replaced by services on today's and back, one
+ * after the other, while both write to one outbox, relay it, read as one group and take one lock.
  */
-@Tag("long")
 final class RollingUpgradeIT {
   private static final String LOST =
       "select message_key, number from sent except all select message_key, number from effects";
@@ -43,10 +34,10 @@ final class RollingUpgradeIT {
       "select number, lag(number) over (partition by message_key order by place) as before"
           + " from effects";
 
-  /** The first two services are released ones, and a key begins with the name of its sender. */
+  /** Services 2 and 3 are today's, and a key begins with the name of its sender. */
   private static final String MIXED =
-      "select least(count(*) filter (where message_key < 'service-2' and service >= 'service-2'),"
-          + " count(*) filter (where message_key >= 'service-2' and service < 'service-2'))"
+      "select least(count(*) filter (where message_key ~ '^service-[23]' and service !~ '[23]'),"
+          + " count(*) filter (where message_key !~ '^service-[23]' and service ~ '[23]'))"
           + " from effects";
 
   /** How many messages a new service handles before the next one comes. */
@@ -68,14 +59,13 @@ final class RollingUpgradeIT {
     server.close();
   }
 
-  @ParameterizedTest(name = "from {0}")
-  @MethodSource("io.bowline.compatibility.ReleasedJars#given")
-  void nothingIsLostRepeatedOrOutOfOrder(ReleasedJars released) throws Exception {
-    String topic = "upgrade-from-" + released;
+  @Test
+  void nothingIsLostRepeatedOrOutOfOrder() throws Exception {
+    String topic = "upgrade";
     prepare(topic);
-    String before = released.classPath();
+    String before = LastRelease.classPath();
     String today = System.getProperty("java.class.path");
-    for (String classPath : List.of(before, before, today, today)) {
+    for (String classPath : List.of(before, before, today, today, before, before)) {
       String name = "service-" + services.count();
       running.add(services.start(classPath, topic, name));
       String handled = "select count(*) from effects where service = '" + name + "'";
@@ -94,33 +84,6 @@ final class RollingUpgradeIT {
       ServiceProcesses.leave(service);
     }
     check();
-  }
-
-  @ParameterizedTest(name = "of {0}")
-  @MethodSource("io.bowline.compatibility.ReleasedJars#given")
-  void aReleasedRelaySendsAScheduledMessageOnlyAfterItsRelease(ReleasedJars released)
-      throws Exception {
-    String topic = "scheduled-beside-" + released;
-    prepare(topic);
-    try (HikariDataSource pool = new HikariDataSource()) {
-      pool.setJdbcUrl(server.address());
-      JdbcSchema.of(pool).create();
-      JdbcOutbox outbox = JdbcOutbox.in(pool, topic).scheduling();
-      Message message = Message.to(topic).key("scheduled");
-      Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
-      outbox.inTransaction(c -> outbox.schedule(c, message.text("1"), tomorrow));
-      outbox.inTransaction(c -> outbox.schedule(c, message.text("2"), Instant.EPOCH));
-      Process service = services.start(released.classPath(), topic, "service-0");
-      Patience.until("it relays", () -> ask("select count(*) from effects") > PROGRESS);
-      String sent = "select sum(number) from effects where message_key = 'scheduled'";
-      assertEquals(0, ask(sent));
-
-      Patience.until("today's classes release one", () -> outbox.releaseDue() == 1);
-      Patience.until("it is sent", () -> ask(sent) > 0);
-      ServiceProcesses.leave(service);
-      assertEquals(2, ask(sent));
-      assertEquals(1, outbox.countScheduled(9));
-    }
   }
 
   private void prepare(String topic) throws SQLException {

@@ -159,6 +159,8 @@ final class ArchitectureTest {
                   "io.bowline.producer..",
                   "io.bowline.consumer..",
                   "io.bowline.cli..",
+                  "io.bowline.move..",
+                  "io.bowline.outbox..",
                   "io.bowline.replay..",
                   "io.bowline.kafka..",
                   "io.bowline.rabbitmq..",

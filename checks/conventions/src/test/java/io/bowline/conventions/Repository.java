@@ -28,7 +28,10 @@ final class Repository {
   }
 
   static List<SourceFile> files() {
-    Path root = root();
+    return filesIn(root());
+  }
+
+  static List<SourceFile> filesIn(Path root) {
     List<SourceFile> files = new ArrayList<>();
     try {
       Files.walkFileTree(root, new Collector(root, files));

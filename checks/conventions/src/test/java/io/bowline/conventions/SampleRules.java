@@ -57,6 +57,11 @@ final class SampleRules {
     this.files = files;
   }
 
+  /** Whether a file is a page whose samples users may copy. */
+  static boolean isForUsers(SourceFile file) {
+    return file.path().matches("(README|examples/tutorial/README|docs/.*)\\.md");
+  }
+
   /** The compiler's errors in the Java blocks of these pages. */
   Stream<Finding> errors(List<SourceFile> pages) {
     String imports = automaticImports();

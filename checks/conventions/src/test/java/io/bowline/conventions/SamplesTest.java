@@ -11,9 +11,8 @@ import org.junit.jupiter.api.Test;
 final class SamplesTest {
   private static final List<SourceFile> FILES = Repository.files();
   private static final SampleRules SAMPLES = new SampleRules(FILES);
-  private static final String PAGE_PATH = "(README|examples/tutorial/README|docs/.*)\\.md";
   private static final List<SourceFile> PAGES =
-      FILES.stream().filter(file -> file.path().matches(PAGE_PATH)).toList();
+      FILES.stream().filter(SampleRules::isForUsers).toList();
 
   @Test
   void javaBlocksCompile() {

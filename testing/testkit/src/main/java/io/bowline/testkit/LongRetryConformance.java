@@ -56,8 +56,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests consumers with a {@linkplain ConsumerBuilder#retryStore retry store}, with the transport
  * under test on a real broker and the store in memory. The transport must report each change of a
- * lane's owner, or say that it shares lanes, and must {@linkplain Transport#encodeHeaderValue
- * encode} the header values of its client.
+ * lane's owner, or say that it shares lanes, and must {@linkplain
+ * io.bowline.transport.HeaderCodec#encode encode} the header values of its client.
  *
  * <pre>{@code
  * final class KafkaLongRetriesIT extends LongRetryConformance {

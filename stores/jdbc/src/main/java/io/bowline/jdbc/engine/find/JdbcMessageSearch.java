@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * the whole table. Thread-safe.
  *
  * <p>Each search returns empty if the database does not have its table. It throws a {@link
- * JdbcStoreException} if the database fails or a statement takes more than 5 s, and an
- * IllegalStateException if the account may not read the table.
+ * io.bowline.jdbc.JdbcStoreException} if the database fails or a statement takes more than 5 s, and
+ * an IllegalStateException if the account may not read the table.
  */
 public final class JdbcMessageSearch {
   /** The most rows that a search by text reads in vain, since only their headers have the text. */
