@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -8,6 +10,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -22,9 +27,14 @@ final class DeclarationCounter implements AutoCloseable {
   /** The classes and methods of exchange.declare, queue.declare and queue.bind. */
   private static final Set<Integer> COUNTED = Set.of(40 << 16 | 10, 50 << 16 | 10, 50 << 16 | 20);
 
+  private static final int DECLARE_QUEUE = 50 << 16 | 10;
+
   private final ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final AtomicInteger count = new AtomicInteger();
+
+  private final Map<List<Object>, String> topicsOfUnansweredDeclarations = new HashMap<>();
+  private final AtomicInteger mostTopicsAtOnce = new AtomicInteger();
 
   DeclarationCounter(int brokerPort) throws IOException {
     var unused = threads.submit(() -> acceptUntilClosed(brokerPort));
@@ -40,6 +50,31 @@ final class DeclarationCounter implements AutoCloseable {
     return count.get() - before;
   }
 
+  /** The most topics whose queues were being declared at one time, not counting look-ups. */
+  int mostTopicsAtOnce() {
+    return mostTopicsAtOnce.get();
+  }
+
+  private synchronized void onRequest(Socket client, short channel, ByteBuffer method) {
+    if (method.getInt() != DECLARE_QUEUE) {
+      return;
+    }
+    method.getShort(); // reserved
+    byte[] queue = new byte[Byte.toUnsignedInt(method.get())];
+    method.get(queue);
+    boolean isPassive = (method.get() & 1) != 0;
+    if (!isPassive) {
+      String topic = new String(queue, UTF_8).replaceFirst("(\\.[^.]+){2}$", "");
+      topicsOfUnansweredDeclarations.put(List.of(client, channel), topic);
+      mostTopicsAtOnce.accumulateAndGet(
+          Set.copyOf(topicsOfUnansweredDeclarations.values()).size(), Math::max);
+    }
+  }
+
+  private synchronized void onAnswer(Socket client, short channel) {
+    topicsOfUnansweredDeclarations.remove(List.of(client, channel));
+  }
+
   private boolean acceptUntilClosed(int brokerPort) throws IOException {
     while (!port.isClosed()) {
       Socket client = port.accept();
@@ -52,9 +87,18 @@ final class DeclarationCounter implements AutoCloseable {
     return true;
   }
 
-  private static long forwardAnswers(Socket broker, Socket client) throws IOException {
+  private boolean forwardAnswers(Socket broker, Socket client) throws IOException {
     try (client) {
-      return broker.getInputStream().transferTo(client.getOutputStream());
+      DataInputStream in = new DataInputStream(broker.getInputStream());
+      OutputStream out = client.getOutputStream();
+      for (byte[] header = new byte[FRAME_HEADER_BYTES]; !broker.isClosed(); ) {
+        in.readFully(header);
+        byte[] rest = in.readNBytes(ByteBuffer.wrap(header).getInt(3) + 1);
+        onAnswer(client, ByteBuffer.wrap(header).getShort(1));
+        out.write(header);
+        out.write(rest);
+      }
+      return true;
     }
   }
 
@@ -68,6 +112,7 @@ final class DeclarationCounter implements AutoCloseable {
         byte[] rest = in.readNBytes(ByteBuffer.wrap(header).getInt(3) + 1);
         if (header[0] == METHOD_FRAME && COUNTED.contains(ByteBuffer.wrap(rest).getInt())) {
           count.incrementAndGet();
+          onRequest(client, ByteBuffer.wrap(header).getShort(1), ByteBuffer.wrap(rest));
         }
         out.write(header);
         out.write(rest);

@@ -3,6 +3,8 @@ package io.bowline.rabbitmq;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
@@ -15,6 +17,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,6 +62,54 @@ final class RabbitDeadQueueIT {
             FIND.formatted(queue) + "ra:restart_server(quorum_queues, amqqueue:get_pid(Q)).");
         assertEquals("back", received(transport, dead, well, "dead", 0, "back"));
       }
+    }
+  }
+
+  /** A kill leaves the queue without a process, and the group without its queue of members. */
+  @Test
+  void ensureAndHealthNameAQueueWhoseCreationWasCutOffAndDeletingItCuresThem() {
+    TopicSpec spec = TopicSpec.of("cut").lanes(2).groups("g");
+    String dead = RabbitNames.queue("cut", "g", 1);
+    try (LocalRabbit server = LocalRabbit.startNewest();
+        Transport transport = Transports.open(Patience.config(server.address()))) {
+      transport.admin().ensure(spec);
+      server.control(
+          "eval",
+          FIND.formatted(dead) + "ra:force_delete_server(quorum_queues, amqqueue:get_pid(Q)).");
+      server.control("delete_queue", RabbitNames.membersQueue("cut", "g"));
+
+      String refusal =
+          assertThrows(TransportException.class, () -> transport.admin().ensure(spec)).toString();
+      assertTrue(refusal.contains("[" + dead + "]") && refusal.contains("delete_queue"), refusal);
+
+      try (Subscription member =
+          transport.subscribe(new SubscriptionSpec("cut", "g", 10), new Diary())) {
+        Patience.until(
+            "health names the queue and the cure",
+            () -> {
+              member.poll(1, Duration.ofMillis(50));
+              return member.readFailure().orElse("").matches(".*" + dead + ".*delete_queue.*");
+            },
+            member::readFailure);
+      }
+
+      server.control("delete_queue", dead);
+      Patience.until("the connection is open again", () -> isEnsured(transport, spec));
+      try (Subscription member =
+          transport.subscribe(new SubscriptionSpec("cut", "g", 10), new Diary())) {
+        Patience.until(
+            "a message is confirmed",
+            () -> RabbitEnvironment.isConfirmed(transport.send(message("cut", 1, "cured"))));
+        Patience.until("it arrives", () -> !member.poll(1, Duration.ofMillis(50)).isEmpty());
+      }
+    }
+  }
+
+  private static boolean isEnsured(Transport transport, TopicSpec spec) {
+    try {
+      return transport.admin().ensure(spec).isAsAsked();
+    } catch (TransportException reconnecting) {
+      return false;
     }
   }
 

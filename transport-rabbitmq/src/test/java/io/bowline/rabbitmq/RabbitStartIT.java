@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.engine.ParallelTasks;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment.Diary;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
@@ -18,6 +19,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.engine.BatchingAdmin;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -55,6 +57,18 @@ final class RabbitStartIT {
           () -> assertEquals(4 * LANES + 2 + 1, broker.countDuring(startConsumer)));
       // Later it asks for the exchange, its guard, the last lane and the one behind it.
       assertEquals(4, broker.countDuring(() -> service.lanes(topic)));
+    }
+  }
+
+  @Test
+  void theQueuesOfOnlyOneTopicAreCreatedAtATime() throws IOException {
+    int port = Integer.parseInt(env.config().address().hosts(5672).get(0).replaceFirst(".*:", ""));
+    try (DeclarationCounter broker = new DeclarationCounter(port)) {
+      Transport service = env.open(Patience.config(broker.address()));
+      ParallelTasks.runConcurrently(
+          List.of(topic + "a", topic + "b", topic + "c"),
+          name -> service.admin().ensure(TopicSpec.of(name).lanes(LANES).groups("g")));
+      assertEquals(1, broker.mostTopicsAtOnce());
     }
   }
 

@@ -99,10 +99,10 @@ final class GroupMemberCounter {
       if (joining != null) {
         AmqpChannels.abort(joining);
       }
+      joinFailure = RabbitErrorClassifier.describe(e) + " (queue " + membersQueue + ")";
       if (probe.startIfConnectionEnded(e)) {
         return;
       }
-      joinFailure = RabbitErrorClassifier.describe(e);
       joinBackoff.recordFailure(System.nanoTime());
       throw e;
     }

@@ -30,6 +30,7 @@ final class SubscriptionChannels {
   private static final int MAX_LISTED_LANES = 16;
 
   private final List<ChannelLaneSet> laneSets = new ArrayList<>();
+  private final ConsumeTarget target;
   private final int laneCount;
   private final Function<List<Integer>, ChannelLaneSet> laneSetFactory;
 
@@ -45,6 +46,7 @@ final class SubscriptionChannels {
       ChangeSignal signal,
       PrefetchLimit limit,
       DeliveryLimitLossReporter deliveryLimits) {
+    this.target = target;
     this.laneCount = target.lanes();
     this.laneSetFactory =
         lanes -> new ChannelLaneSet(target, lanes, consuming, signal, limit, deliveryLimits);
@@ -145,7 +147,9 @@ final class SubscriptionChannels {
       return Optional.empty();
     }
     String which = lanes.size() > MAX_LISTED_LANES ? lanes.size() + " lanes" : "lanes " + lanes;
-    return Optional.of("the queues of " + which + " cannot be consumed: " + first);
+    List<String> queues = lanes.stream().limit(MAX_LISTED_LANES).map(target::queue).toList();
+    return Optional.of(
+        "the queues of %s cannot be consumed: %s (queues %s)".formatted(which, first, queues));
   }
 
   /** The lanes whose channel ended, each with the reason. */

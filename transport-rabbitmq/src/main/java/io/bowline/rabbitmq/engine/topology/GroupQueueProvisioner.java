@@ -34,7 +34,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,6 +75,8 @@ public final class GroupQueueProvisioner {
   private final RabbitTopicLookup topics;
   private final Optional<Duration> queueExpiry;
   private final QueueMapping mapping;
+  private final DeadQueueCheck deadQueues;
+  private final QueueCreationGate creationGate = new QueueCreationGate();
   private final LateGroupWarner lateGroupWarner = new LateGroupWarner();
   private final ThrottledLog throttledLog = new ThrottledLog(log);
 
@@ -96,7 +97,11 @@ public final class GroupQueueProvisioner {
    * deleted.
    */
   public GroupQueueProvisioner(
-      RabbitTopicLookup topics, Optional<Duration> queueExpiry, QueueMapping mapping) {
+      RabbitTopicLookup topics,
+      Optional<Duration> queueExpiry,
+      QueueMapping mapping,
+      DeadQueueCheck deadQueues) {
+    this.deadQueues = deadQueues;
     this.topics = topics;
     this.queueExpiry = queueExpiry;
     this.mapping = mapping;
@@ -218,6 +223,9 @@ public final class GroupQueueProvisioner {
    */
   public ProvisionedQueues provideQueues(
       String topic, String group, TopicLayout topicInfo, Mode mode, boolean newTopic) {
+    if (mode == Mode.MAKE && !newTopic && topicInfo.createdByBowline()) {
+      refuseDeadQueues(topic, group, topicInfo.lanes());
+    }
     ProvisionedQueues provided =
         mode == Mode.MAKE && !newTopic
             ? addGroup(topic, group, topicInfo, BindingKeys.ALL)
@@ -229,6 +237,35 @@ public final class GroupQueueProvisioner {
       }
     }
     return provided;
+  }
+
+  /**
+   * Tries the queues of a group whose creation was cut off. The queue of members shows that, since
+   * it is created last, so a complete group costs one look-up.
+   */
+  private void refuseDeadQueues(String topic, String group, int lanes) {
+    if (hasMembersQueue(topic, group)) {
+      return;
+    }
+    Set<Integer> missing = findMissingLanes(topic, group, lanes);
+    if (missing.size() == lanes) {
+      return;
+    }
+    // Another instance may be creating them right now.
+    new ChangeSignal().awaitSignalAfter(0, WAIT_AFTER_CREATION.toNanos());
+    if (!hasMembersQueue(topic, group)) {
+      deadQueues.requireAlive(
+          IntStream.range(0, lanes)
+              .filter(lane -> !missing.contains(lane))
+              .mapToObj(lane -> RabbitNames.queue(topic, group, lane))
+              .toList());
+    }
+  }
+
+  private boolean hasMembersQueue(String topic, String group) {
+    String queue = RabbitNames.membersQueue(topic, group);
+    return !topics.withChannel(
+        "look for queue " + queue, channels -> channels.isQueueDeleted(queue));
   }
 
   /**
@@ -329,12 +366,7 @@ public final class GroupQueueProvisioner {
                   what,
                   channels ->
                       declareQueue(
-                          channels,
-                          members,
-                          replicasByTopic.get(topic),
-                          MEMBERS_QUEUE_ARGUMENTS,
-                          topicInfo,
-                          mode))
+                          channels, members, topic, MEMBERS_QUEUE_ARGUMENTS, topicInfo, mode))
               .part());
     }
     ProvisionedQueues provided = new ProvisionedQueues(parts, kinds);
@@ -370,12 +402,7 @@ public final class GroupQueueProvisioner {
       AmqpChannels channels, LaneQueueSpec laneQueue, TopicLayout topicInfo, Mode mode) {
     DeclaredQueue queue =
         declareQueue(
-            channels,
-            laneQueue.queue(),
-            replicasByTopic.get(laneQueue.topic()),
-            LANE_QUEUE_ARGUMENTS,
-            topicInfo,
-            mode);
+            channels, laneQueue.queue(), laneQueue.topic(), LANE_QUEUE_ARGUMENTS, topicInfo, mode);
     State state = queue.part().state();
     boolean made =
         state == State.MADE || (mode == Mode.MAKE && unboundQueues.contains(laneQueue.queue()));
@@ -426,7 +453,7 @@ public final class GroupQueueProvisioner {
   private DeclaredQueue declareQueue(
       AmqpChannels channels,
       String queue,
-      @Nullable Integer replicaCount,
+      String topicName,
       Map<String, Object> baseArguments,
       TopicLayout topic,
       Mode mode) {
@@ -444,12 +471,15 @@ public final class GroupQueueProvisioner {
         unboundQueues.add(queue);
       }
     }
+    Integer replicaCount = replicasByTopic.get(topicName);
     if (!old && replicaCount != null) {
       arguments.put(QueueTraits.REPLICAS_ARGUMENT, replicaCount);
     }
     try {
       Map<String, Object> found =
-          QueueArgumentReader.declareAndReadArguments(channels, queue, arguments);
+          old
+              ? QueueArgumentReader.declareAndReadArguments(channels, queue, arguments)
+              : createQueue(channels, topicName, queue, arguments);
       QueueTraits actual = QueueTraits.of(found);
       if (!old) {
         return new DeclaredQueue(Part.absent(mode, what, wanted), actual);
@@ -479,6 +509,17 @@ public final class GroupQueueProvisioner {
         warnOfDifference(part, false);
       }
       return new DeclaredQueue(part, QueueTraits.ofRefusal(answer));
+    }
+  }
+
+  private Map<String, Object> createQueue(
+      AmqpChannels channels, String topic, String queue, Map<String, Object> arguments)
+      throws IOException {
+    creationGate.enter(topic);
+    try {
+      return QueueArgumentReader.declareAndReadArguments(channels, queue, arguments);
+    } finally {
+      creationGate.leave();
     }
   }
 
