@@ -61,6 +61,7 @@ public final class JdbcInbox implements AutoCloseable {
   private final List<ExpiredRowSweeper> expiredRowSweepers;
   private final PurgeScheduler purge = new PurgeScheduler();
   private final Duration retention;
+  private final boolean isRetentionSet;
   private final OneGroupPerTopicCheck servedGroups;
   private final HandlerStores stores;
 
@@ -74,6 +75,7 @@ public final class JdbcInbox implements AutoCloseable {
             settings.timeout,
             settings.transactionManager);
     this.retention = settings.retention;
+    this.isRetentionSet = settings.isRetentionSet;
     this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, settings.group);
     this.stores =
         HandlerStores.inbox(
@@ -168,9 +170,18 @@ public final class JdbcInbox implements AutoCloseable {
    * topics that this object has served are deleted. If it has served none, as in a job that only
    * purges, this call deletes those of all topics.
    *
+   * @throws IllegalStateException if it has served no topic and {@link JdbcInboxBuilder#remembers}
+   *     is not set
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */
   public long purge() {
+    if (!isRetentionSet
+        && expiredRowSweepers.stream().anyMatch(ExpiredRowSweeper::hasNoOwnerToPurge)) {
+      throw new IllegalStateException(
+          "Nothing is purged: this inbox has served no topic, so it cannot know how long its group"
+              + " must remember, and a message whose row is deleted too early takes effect twice."
+              + " Set remembers to the longest time of the group's inboxes");
+    }
     return expiredRowSweepers.stream()
         .mapToLong(
             sweep ->

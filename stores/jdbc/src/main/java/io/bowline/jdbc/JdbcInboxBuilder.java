@@ -27,6 +27,7 @@ public final class JdbcInboxBuilder {
   DataSource database;
   final String group;
   Duration retention = DEFAULT_REMEMBERS;
+  boolean isRetentionSet;
   Duration timeout = DEFAULT_TIMEOUT;
   @Nullable Duration purgeInterval = DEFAULT_PURGE_EVERY;
   @Nullable ManagedTransactions transactionManager;
@@ -48,6 +49,7 @@ public final class JdbcInboxBuilder {
    */
   public JdbcInboxBuilder remembers(Duration minRetention) {
     this.retention = requirePositiveAndCap("remembers", minRetention);
+    this.isRetentionSet = true;
     return this;
   }
 

@@ -197,7 +197,12 @@ final class JakartaTransactionsIT {
       fixture = new InboxFixture(kind.pooled());
       pool = Narayana.pool(kind.server().address(), provider);
       transactions = JakartaTransactions.of(MANAGER, pool);
-      inbox = JdbcInbox.in(pool, "billing").transactions(transactions).purgeByHand().open();
+      inbox =
+          JdbcInbox.in(pool, "billing")
+              .transactions(transactions)
+              .remembers(JdbcInboxBuilder.DEFAULT_REMEMBERS)
+              .purgeByHand()
+              .open();
       outbox = JdbcOutbox.in(pool, UUID.randomUUID().toString()).transactions(transactions);
     }
 

@@ -11,6 +11,7 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.jdbc.JdbcDedupeStore;
 import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.engine.find.JdbcMessageSearch;
 import io.bowline.jdbc.engine.inbox.InboxRows;
@@ -51,7 +52,11 @@ final class DerivedIdsIT {
 
   DerivedIdsIT(TestDatabases kind) throws SQLException {
     fixture = new InboxFixture(kind.pooled());
-    inbox = JdbcInbox.in(fixture.database, group).purgeByHand().open();
+    inbox =
+        JdbcInbox.in(fixture.database, group)
+            .remembers(JdbcInboxBuilder.DEFAULT_REMEMBERS)
+            .purgeByHand()
+            .open();
     handler = inbox.handler((message, connection) -> applied.add(message.id()));
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Handler;
 import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.testkit.engine.Seed;
 import java.sql.SQLException;
@@ -51,7 +52,10 @@ final class JdbcInboxPurgeIT {
   }
 
   private JdbcInbox inbox() {
-    return JdbcInbox.in(fixture.database, group).purgeByHand().open();
+    return JdbcInbox.in(fixture.database, group)
+        .remembers(JdbcInboxBuilder.DEFAULT_REMEMBERS)
+        .purgeByHand()
+        .open();
   }
 
   private static List<String> ids() {

@@ -227,6 +227,23 @@ final class JdbcInboxTest {
     assertEquals(0, inbox.purge());
   }
 
+  @Test
+  void aJobThatOnlyPurgesMustSayHowLongTheGroupRemembers() throws Exception {
+    deducting().handle(fixture.message("m"));
+    age(16 * 24);
+    try (JdbcInbox job = JdbcInbox.in(fixture.database, "billing").purgeByHand().open()) {
+      assertThrows(IllegalStateException.class, job::purge);
+    }
+    assertEquals(1, fixture.remembered());
+    try (JdbcInbox job =
+        JdbcInbox.in(fixture.database, "billing")
+            .remembers(Duration.ofDays(15))
+            .purgeByHand()
+            .open()) {
+      assertEquals(1, job.purge());
+    }
+  }
+
   /** Of group billing. */
   private void age(int hours) throws SQLException {
     fixture.sql(
