@@ -11,6 +11,8 @@ import io.bowline.transport.Provisioning;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.Connected;
 import java.time.Instant;
 import java.util.Optional;
@@ -57,6 +59,20 @@ record BrokerMoveEndpoint(Bowline bowline, Transport transport, BrokerIdentity i
                 new IllegalStateException(
                     "A move needs to choose where a group starts, which " + this + " cannot"))
         .start(new SubscriptionSpec(topic, group, 1), time);
+  }
+
+  /**
+   * Counts what a group would read if it has no position yet; 0 if it has one, or that is unknown.
+   */
+  long countMessagesOfNewGroup(String topic, String group) {
+    try {
+      return admin().groups(topic).contains(group) ? 0 : admin().backlog(topic, group).messages();
+    } catch (TransportException failure) {
+      if (failure.verdict() != Verdict.REFUSED) {
+        throw failure;
+      }
+      return 0;
+    }
   }
 
   /** Returns the number of lanes of a topic; empty if the topic does not exist. */

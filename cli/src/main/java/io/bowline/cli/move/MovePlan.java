@@ -83,7 +83,28 @@ record MovePlan(
     requireAllFound("No --store has the outbox", request.outboxes, plan.outboxes, "");
     requireAllOutboxTopicsMove(request, from, services);
     plan.requiredTopicSpecs().forEach(to.admin()::plan);
+    if (to.hasSharedLog() && !services.allHaveMoved()) {
+      topics.forEach(topic -> requireNoMessagesForNewGroups(topic, to));
+    }
     return plan;
+  }
+
+  /**
+   * A group that is new on a broker starts at the oldest message. Those that are there before the
+   * move may come from a mirror, or from the time before an earlier move.
+   */
+  private static void requireNoMessagesForNewGroups(TopicSpec topic, BrokerMoveEndpoint to) {
+    if (to.laneCount(topic.topic()).isEmpty()) {
+      return;
+    }
+    for (String group : topic.groups()) {
+      long messages = to.countMessagesOfNewGroup(topic.topic(), group);
+      if (messages > 0) {
+        throw new IllegalStateException(
+            "Topic %s on %s has %s already, and group %s has no position there, so it would process them, perhaps for the second time. Set its position with the broker's tools, or delete the topic there"
+                .formatted(topic.topic(), to, Plural.of(messages, "message"), group));
+      }
+    }
   }
 
   /** Builds the plan from the stores' records, without asking the old broker. */

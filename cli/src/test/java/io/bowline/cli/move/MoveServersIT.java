@@ -125,6 +125,27 @@ final class MoveServersIT {
   }
 
   @Test
+  void aGroupIsNotMovedOntoMessagesThatItWouldProcessAgain() {
+    String mirrored = "mirrored-" + UUID.randomUUID();
+    String oldAddress = "identified://old?cluster=" + mirrored;
+    String newAddress = Servers.kafka().address();
+    try (Bowline original = Patience.connect(oldAddress);
+        Bowline mirror = Patience.connect(newAddress);
+        ReliableProducer copier = mirror.producer("mirror").open()) {
+      original.admin().ensure(TopicSpec.of(mirrored).lanes(1).groups(mirrored + "-billing"));
+      mirror.admin().ensure(TopicSpec.of(mirrored).lanes(1));
+      copier.send(Message.to(mirrored).text("processed long ago")).join();
+
+      Result refused =
+          Shell.run(Shell.patient("move", oldAddress, newAddress, mirrored, "--quiet=50ms"));
+
+      assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused::toString);
+      assertTrue(refused.err().contains("has no position there"), refused::toString);
+      assertEquals(List.of(), mirror.admin().groups(mirrored));
+    }
+  }
+
+  @Test
   void aGroupInRedisMovesFromKafkaToRabbitMq() {
     String store = Servers.redis().address();
     try (RedisAccess redis = RedisAccess.connect(store)) {
