@@ -43,7 +43,7 @@ public record TimeRange(@Nullable Instant since, @Nullable Instant until, ZoneId
 
   private static ZoneId parseZone(String text) {
     try {
-      return ZoneId.of(text);
+      return TypedTime.parseZone(text);
     } catch (DateTimeException unknown) {
       throw new IllegalArgumentException(
           "'%s' is not a time zone: write it like Europe/Berlin, UTC or +01:00"

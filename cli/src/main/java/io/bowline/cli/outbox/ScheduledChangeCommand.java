@@ -7,14 +7,15 @@ import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.cli.text.Spans;
 import io.bowline.cli.text.TypedTime;
-import io.bowline.engine.Durations;
 import io.bowline.jdbc.JdbcOutbox;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -138,7 +139,11 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
     /** Parses the new due time, for which a duration counts forward from now. */
     private Instant parseDueTime() {
       Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-      return Durations.parse(dueTimeText.strip())
+      if (dueTimeText.strip().toLowerCase(Locale.ROOT).endsWith("ago")) {
+        throw new IllegalArgumentException(
+            "WHEN is in the past. Write 2h for two hours from now, or: now");
+      }
+      return Spans.read(dueTimeText)
           .map(now::plus)
           .orElseGet(() -> TypedTime.parse(dueTimeText, ZoneOffset.UTC, now).requireZone());
     }

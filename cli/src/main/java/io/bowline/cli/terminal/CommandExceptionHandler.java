@@ -3,6 +3,7 @@ package io.bowline.cli.terminal;
 
 import java.io.PrintWriter;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
@@ -81,12 +82,24 @@ public final class CommandExceptionHandler
    */
   private void printError(CommandLine command, String message) {
     String shown =
-        secrets
-            .hideIn(message)
+        escapeTypedLineBreaks(command, secrets.hideIn(message))
             .lines()
             .map(CommandOutput::escapeControls)
             .collect(Collectors.joining("\n    "));
     String line = command.getCommandSpec().qualifiedName() + ": " + shown;
     command.getErr().println(command.getColorScheme().errorText(line));
+  }
+
+  /** Leaves only the line breaks of the error itself, and none of an argument that it quotes. */
+  private static String escapeTypedLineBreaks(CommandLine command, String message) {
+    ParseResult parsed = command.getParseResult();
+    String shown = message;
+    for (String argument : parsed == null ? List.<String>of() : parsed.originalArgs()) {
+      String value = argument.replaceFirst("^--[\\w-]+=", "");
+      if (!value.isBlank()) {
+        shown = shown.replace(value, CommandOutput.escapeControls(value));
+      }
+    }
+    return shown;
   }
 }

@@ -118,7 +118,11 @@ public final class SendCommand extends Subcommand.BrokerCommand {
 
   private byte[] readBodyFromStdin() {
     WrongUsage.requireWithin("--max-mib", maxStdinMib, 1, 1_024);
-    return input.read(null, maxStdinMib, "check the input, or raise --max-mib");
+    byte[] read = input.read(null, maxStdinMib, "check the input, or raise --max-mib");
+    if (read.length == 0) { // as after a failed step of a pipe
+      throw new WrongUsage("Standard input is empty. For an empty body, give '' as BODY");
+    }
+    return read;
   }
 
   private int reportConfirmed(Receipt receipt) {

@@ -124,7 +124,13 @@ final class ScheduledCommandsTest {
   void wrongArgumentsChangeNothing() {
     for (String when :
         new String[] {
-          "soon", "1800000000", "2030-01-31T09:00", "3000-01-01T00:00Z", "999999999d"
+          "soon",
+          "2h ago",
+          "9:00 UTC",
+          "1800000000",
+          "2030-01-31T09:00",
+          "3000-01-01T00:00Z",
+          "999999999d"
         }) {
       run(ExitStatus.WRONG_USAGE, "reschedule", "reminder-7", when);
     }

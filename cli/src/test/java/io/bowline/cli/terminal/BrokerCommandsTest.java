@@ -297,6 +297,13 @@ final class BrokerCommandsTest {
   }
 
   @Test
+  void anEmptyStandardInputIsNotSent() {
+    Result refused = Shell.run("send", address, "beans");
+    assertEquals(ExitStatus.WRONG_USAGE, refused.status(), refused::toString);
+    assertEquals(ExitStatus.OK, Shell.run("send", address, "beans", "").status());
+  }
+
+  @Test
   void resultsAndErrorsEscapeWhatWasTyped() {
     String text = "a\u001b[2J\u009b\rb\nforged";
     String[][] commands = {
@@ -304,13 +311,14 @@ final class BrokerCommandsTest {
       {"send", address, text, "100"},
       {"audit", address, text},
       {"backlog", address, "beans", text},
-      {"tail", address, "beans", "--count", text}
+      {"tail", address, "beans", "--count", text},
+      {"tail", address, "beans", "--count=" + text}
     };
     for (String[] command : commands) {
       Result result = Shell.run(command);
       String printed = result.out() + result.err();
       assertTrue(printed.contains("forged"), printed);
-      assertFalse(printed.matches("(?s).*([\\x1b\\x9b\r]|\nforged).*"), printed);
+      assertFalse(printed.matches("(?s).*([\\x1b\\x9b\r]|\n *forged).*"), printed);
     }
   }
 

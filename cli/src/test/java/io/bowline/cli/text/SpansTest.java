@@ -15,6 +15,10 @@ final class SpansTest {
     assertEquals(Duration.ofSeconds(10), Spans.parse("10"));
     assertEquals(Duration.ofMinutes(5), Spans.parse("5m"));
     assertEquals(Duration.ofDays(1), Spans.parse("1d"));
+    assertEquals(Duration.ofHours(2), Spans.parse("2H"));
+    assertEquals(Duration.ofMinutes(90), Spans.parse("1h30m"));
+    assertEquals(Duration.ofHours(2), Spans.parse("2h 0m"));
+    assertEquals(Duration.ofSeconds(65), Spans.parse("1 min 5 s"));
   }
 
   @Test
