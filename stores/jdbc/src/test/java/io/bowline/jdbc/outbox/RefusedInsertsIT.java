@@ -9,16 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Message;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -42,26 +41,26 @@ final class RefusedInsertsIT {
     JdbcOutbox plain = JdbcOutbox.in(database, "shop");
     for (JdbcOutbox outbox : List.of(plain, plain.keySequences("shop"))) {
       for (List<Message> orders : List.of(List.of(ORDER), List.of(ORDER, ORDER))) {
-        String trace =
-            traceOf(
+        String said =
+            textsOf(
                 assertThrows(
                     Exception.class,
                     () -> outbox.inTransaction(connection -> outbox.append(connection, orders))));
-        assertTrue(trace.contains("closed"), trace);
+        assertTrue(said.contains("closed"), said);
         for (String secret : List.of(CARD, TOKEN)) {
-          assertFalse(trace.contains(secret), trace);
-          assertFalse(trace.contains(HexFormat.of().formatHex(secret.getBytes(UTF_8))), trace);
+          assertFalse(said.contains(secret), said);
+          assertFalse(said.contains(HexFormat.of().formatHex(secret.getBytes(UTF_8))), said);
         }
       }
     }
   }
 
-  private static String traceOf(Exception failure) {
-    StringWriter trace = new StringWriter();
-    failure.printStackTrace(new PrintWriter(trace));
-    SqlFailureClassifier.chainedFailures(
-            SqlFailureClassifier.findSqlException(failure).orElseThrow())
-        .forEach(next -> next.printStackTrace(new PrintWriter(trace)));
-    return trace.toString().toLowerCase(Locale.ROOT);
+  private static String textsOf(Throwable failure) {
+    StringBuilder texts = new StringBuilder(failure.toString().toLowerCase(Locale.ROOT));
+    SQLException next = failure instanceof SQLException sql ? sql.getNextException() : null;
+    Stream.concat(Stream.of(failure.getCause(), next), Stream.of(failure.getSuppressed()))
+        .filter(Objects::nonNull)
+        .forEach(other -> texts.append('\n').append(textsOf(other)));
+    return texts.toString();
   }
 }
