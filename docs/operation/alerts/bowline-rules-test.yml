@@ -388,6 +388,29 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineHandlersFail", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
             value: 1
+  - name: BowlineMessagesWait
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_outage_messages{instance="a",group="billing",topic="orders"}'
+        values: '0x5 40x8 0x10'
+      - series: 'bowline_consumer_outage_messages{instance="quiet",group="mail",topic="orders"}'
+        values: '0x5 1 1 0x18'
+      - series: 'bowline_consumer_outage_messages{instance="open",group="tax",topic="orders"}'
+        values: '0x5 9x2 0x18'
+      - series: 'bowline_consumer_circuit_open{instance="open",group="tax",topic="orders"}'
+        values: '0x5 1x2 0x18'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 7m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 8m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineMessagesWait", alertstate="firing", group="billing", instance="a", severity="page", topic="orders"}'
+            value: 1
+      - expr: ALERTS{alertstate="firing", severity="page"}
+        eval_time: 15m
+        exp_samples: []
   - name: BowlineCircuitOpen
     interval: 1m
     input_series:

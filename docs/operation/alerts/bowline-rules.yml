@@ -214,6 +214,19 @@ groups:
           summary: "More than 5 % of the handler calls of {{ $labels.group }} on {{ $labels.topic }} fail"
           description: "The messages are retried, and later messages of their keys wait."
           runbook: docs/operation/runbooks.md#bowlinehandlersfail
+      # An open circuit and a database that is away have pages of their own.
+      - alert: BowlineMessagesWait
+        expr: |-
+          max by (instance, group, topic) (bowline_consumer_outage_messages) > 0
+            unless max by (instance, group, topic) (bowline_consumer_circuit_open) > 0
+            unless max by (instance, group, topic) (bowline_consumer_store_unreachable) > 0
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: "Messages of {{ $labels.group }} on {{ $labels.topic }} wait for the end of an outage"
+          description: "Their calls keep failing, so a dependency is probably down. They continue in their order when it is back."
+          runbook: docs/operation/runbooks.md#bowlinemessageswait
       # The gauge is 0 while the consumer is paused. A database that is away has a page of its own.
       - alert: BowlineCircuitOpen
         expr: |-
@@ -224,7 +237,7 @@ groups:
           severity: page
         annotations:
           summary: "The circuit breaker of {{ $labels.group }} on {{ $labels.topic }} is open"
-          description: "A dependency is down, and this instance's messages wait. After 30 minutes they begin to become dead letters."
+          description: "A dependency is down, and this instance's messages wait. After 30 minutes they can begin to become dead letters."
           runbook: docs/operation/runbooks.md#bowlinecircuitopen
       # Ten dead letters that are also a tenth of the finished messages, whatever their cause.
       # The second operand is for a service with few messages, and ends five minutes after its last dead letter.
@@ -244,7 +257,7 @@ groups:
           severity: page
         annotations:
           summary: "Many messages of {{ $labels.topic }} become dead letters of {{ $labels.group }}"
-          description: "At least a tenth of the messages fail for good, so a dependency is probably down. Pause the listener until it is back."
+          description: "At least a tenth of the messages fail for good, so a sender, a release or a dependency is faulty. Pause the listener until that is repaired."
           runbook: docs/operation/runbooks.md#bowlinemanydeadletters
       - alert: BowlineLanesMove
         expr: |-

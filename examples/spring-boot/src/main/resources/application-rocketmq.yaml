@@ -5,3 +5,4 @@ bowline:
   listeners:
     billing:
       retry-store: { after: 100ms }
+      circuit-breaker: { failures: 10, max-backoff: 10s }

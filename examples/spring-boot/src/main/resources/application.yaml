@@ -26,11 +26,6 @@ bowline:
     billing:
       concurrency: 10
       gap-store: true
-      retry: { attempts: 8, backoff: 1s, max-backoff: 30s }
-      circuit-breaker:
-        failures: 10
-        max-backoff: 10s
-        exceptions: [java.net.ConnectException, java.net.NoRouteToHostException, java.net.UnknownHostException]
 management:
   server.port: 9081 # no Service or Ingress may expose this port
   endpoints.web.exposure.include: health,prometheus

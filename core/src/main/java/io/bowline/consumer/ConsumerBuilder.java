@@ -118,6 +118,7 @@ public final class ConsumerBuilder {
   private @Nullable Duration commitInterval;
   private Duration leaveWithin = DEFAULT_LEAVE_WITHIN;
   private Retry retry = Retry.attempts(Retry.DEFAULT_ATTEMPTS);
+  private boolean countsEveryFailure;
   private HandlerFailureClassifier failureClasses = HandlerFailureClassifier.DEFAULT;
   private @Nullable String deadLetterTopic;
   private int maxParkedKeys;
@@ -356,12 +357,43 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * How failed messages are retried. The default is 5 attempts, with waits from 100 ms to 30 s.
+   * Gives each message this many attempts, which an outage uses up too. The default is 5 attempts
+   * with waits from 100 ms to 30 s, which a message uses only while others of its type succeed.
    * Later messages of the same key wait; other keys continue.
    */
   public ConsumerBuilder retry(Retry retry) {
     this.retry = Objects.requireNonNull(retry);
+    return countEveryFailure();
+  }
+
+  /**
+   * Changes the waits of the retries, and not which failures use an attempt.
+   *
+   * @hidden for the starter
+   */
+  @Internal
+  public ConsumerBuilder backoff(Duration first, Duration longest) {
+    this.retry = retry.backoff(first, longest);
     return this;
+  }
+
+  /**
+   * Lets every failure use an attempt, so that a test does not wait for the end of an outage.
+   *
+   * @hidden for the starter
+   */
+  @Internal
+  public ConsumerBuilder countEveryFailure() {
+    this.countsEveryFailure = true;
+    return this;
+  }
+
+  /** A limit that the user has set is obeyed, and a test in memory does not wait. */
+  private boolean waitsOutOutages() {
+    return !countsEveryFailure
+        && attemptStore == null
+        && breakerGiveUpAfter == null
+        && !broker.isInMemory();
   }
 
   /**
@@ -628,10 +660,12 @@ public final class ConsumerBuilder {
    * intervals, and their failures do not count as attempts. Arriving messages wait in memory,
    * within its limits.
    *
-   * <p>Bad messages can look like an outage. So after 30 minutes without a success or a new message
-   * to try, the trial calls of messages that have failed before count as attempts. The circuit
-   * stays open until a call succeeds. But if the breaker names no exceptions, and every failure was
-   * one of the JDK's exceptions for bugs, it closes then, and such failures use up attempts.
+   * <p>With the default {@link #retry}, that is all. With a set number of attempts, the breaker
+   * must guess, since bad messages can look like an outage. So after 30 minutes without a success
+   * or a new message to try, the trial calls of messages that have failed before count as attempts.
+   * The circuit stays open until a call succeeds. But if the breaker names no exceptions, and every
+   * failure was one of the JDK's exceptions for bugs, it closes then, and such failures use up
+   * attempts.
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule) {
     this.breaker = Objects.requireNonNull(rule);
@@ -924,7 +958,7 @@ public final class ConsumerBuilder {
             dedupeIdentity,
             new RedeliveryWindow(redeliveredFor, replayedFor),
             stuckAfter),
-        new DispositionSettings(retry, failureClasses, deadLetterTopic),
+        new DispositionSettings(retry, waitsOutOutages(), failureClasses, deadLetterTopic),
         new SettlementSettings(commitInterval == null && handlerStores.isInbox()),
         new BacklogSettings(lagCheckInterval, backlogAlarm));
   }

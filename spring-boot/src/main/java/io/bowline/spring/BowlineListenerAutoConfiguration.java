@@ -137,7 +137,8 @@ public final class BowlineListenerAutoConfiguration {
                 new TestContextStoreIsolation(
                     beans.getBeanProvider(TestContextStoreReservation.class)),
                 hasOutbox(beans)
-                    || beans.getBeanNamesForType(SentLog.class, true, false).length > 0)),
+                    || beans.getBeanNamesForType(SentLog.class, true, false).length > 0,
+                beans.getBeanNamesForType(BowlineTester.class, true, false).length > 0)),
         events);
   }
 

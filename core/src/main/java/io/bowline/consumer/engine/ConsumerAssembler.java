@@ -22,6 +22,7 @@ import io.bowline.consumer.engine.disposition.FailureHandler;
 import io.bowline.consumer.engine.disposition.FailureHandlingComponents;
 import io.bowline.consumer.engine.disposition.FailurePolicy;
 import io.bowline.consumer.engine.disposition.OutOfTurnResender;
+import io.bowline.consumer.engine.disposition.OutageDetector;
 import io.bowline.consumer.engine.disposition.ParkedKeys;
 import io.bowline.consumer.engine.diversion.Diversion;
 import io.bowline.consumer.engine.diversion.DiversionChain;
@@ -149,11 +150,16 @@ public final class ConsumerAssembler {
     cleanupActions.push(threads::stop);
     DeadLetterSender deadLetterSender = createDeadLetterSender(threads);
     DispositionSettings disposition = settings.disposition();
+    OutageDetector outages =
+        disposition.waitsOutOutages()
+            ? new OutageDetector(disposition.retry(), clock::nanos)
+            : null;
     FailurePolicy failurePolicy =
         new FailurePolicy(
             disposition.retry(),
             disposition.failureClasses(),
-            disposition.deadLetterTopic() != null);
+            disposition.deadLetterTopic() != null,
+            outages);
     CallAdmissionGate gate = createAdmissionGate(clock, threads);
     cleanupActions.push(gate::close);
     ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold(threads);
@@ -164,7 +170,7 @@ public final class ConsumerAssembler {
         new StoreOutageDetector(describeConsumer(), settings.group(), broker.machine());
     GroupMembershipGuard membership = new GroupMembershipGuard(outageDetector, brokerChangeHold);
     ConsumerHealthMonitor healthMonitor =
-        createHealthMonitor(clock, gate, retryStoreAssembler, membership);
+        createHealthMonitor(clock, gate, retryStoreAssembler, membership, outages);
     MemoryBudget.MemoryQuota memoryQuota = createMemoryShare();
     ConsumerMeters meters = createMeters(healthMonitor, memoryQuota);
     cleanupActions.push(meters::close);
@@ -176,6 +182,8 @@ public final class ConsumerAssembler {
         compatibility::purgeLagSeconds);
     meters.registerOnHoldGauge(brokerChangeHold::isOnHold);
     meters.registerCircuitOpenGauge(healthMonitor::isHeldBackByCircuit);
+    meters.registerOutageGauge(
+        () -> outages == null || gate.isPaused() ? 0 : outages.countWaitingMessages());
     meters.registerFencedLanesGauge(healthMonitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parkedKeys == null ? 0 : parkedKeys.size());
     LoadShedder shedder = createLoadShedder(threads);
@@ -290,7 +298,7 @@ public final class ConsumerAssembler {
             broker,
             settings.subscription(),
             retrySettings,
-            settings.disposition().retry(),
+            settings.disposition().longestRetry(),
             settings.disposition().deadLetterTopic() != null,
             clock);
   }
@@ -386,7 +394,7 @@ public final class ConsumerAssembler {
             : new CircuitStateMachine(
                 breaker,
                 admission.breakerGiveUpAfter(),
-                disposition.retry(),
+                disposition.longestRetry(),
                 disposition.failureClasses(),
                 broker.machine().random());
     return new CallAdmissionGate(
@@ -402,7 +410,8 @@ public final class ConsumerAssembler {
       SteadyClock clock,
       CallAdmissionGate gate,
       @Nullable RetryStoreAssembler retryStoreAssembler,
-      GroupMembershipGuard membership) {
+      GroupMembershipGuard membership,
+      @Nullable OutageDetector outages) {
     long stuckAfterNanos = SteadyClock.nanos(settings.invocation().stuckAfter());
     Supplier<List<String>> externalReasons =
         () -> {
@@ -410,6 +419,9 @@ public final class ConsumerAssembler {
           reasons.addAll(membership.healthReasons());
           reasons.addAll(compatibility.healthRisks());
           reasons.addAll(AtRisk.of(broker.transport()));
+          if (outages != null) {
+            reasons.addAll(outages.healthReasons());
+          }
           if (retryStoreAssembler != null) {
             reasons.addAll(
                 retryStoreAssembler.healthReasons(

@@ -277,6 +277,7 @@ final class KeyQueueRunner {
   private CallResult invokeHandler(HandlerInvocation call) {
     call.sharesTransaction = handler.isSharingTransactions();
     hooks.onCallStarted(call);
+    failureHandler.onCallStarted(call);
     CompletionStage<?> stage = null;
     Throwable thrown = null;
     Throwable failureInBatch = call.firstMessage.attempts.takeFailureInBatch();
@@ -354,6 +355,7 @@ final class KeyQueueRunner {
     boolean countsAsAttempt = hooks.onCallEnded(call, failure);
     call.queue.onCallEnded(failure == null);
     if (failure == null) {
+      failureHandler.onCallSucceeded(call);
       call.finish();
       if (batcher != null && !call.handlerSkipped) {
         batcher.onCallSucceeded();

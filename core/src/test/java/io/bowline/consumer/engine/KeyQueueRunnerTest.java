@@ -51,7 +51,7 @@ class KeyQueueRunnerTest {
 
   private KeyQueueRunner worker(HandlerThreadPool threads) {
     FailurePolicy handling =
-        new FailurePolicy(Retry.attempts(3), HandlerFailureClassifier.DEFAULT, false);
+        new FailurePolicy(Retry.attempts(3), HandlerFailureClassifier.DEFAULT, false, null);
     CallAdmissionGate gate =
         new CallAdmissionGate(
             "test",

@@ -7,13 +7,11 @@ import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Received;
-import io.bowline.retry.Retry;
 import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Duration;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +53,6 @@ public final class BeanService implements AutoCloseable {
     bowline
         .consumer(topic, GROUP)
         .concurrency(HANDLERS)
-        .retry(Retry.attempts(5).backoff(Duration.ofMillis(100), Duration.ofSeconds(5)))
         .gapStore(JdbcGapStore.in(database)) // finds losses across restarts, too
         .onGap(gap -> log.error("Orders were lost: {}", gap))
         .start(inbox.handler(InboxHandler.typed(DeductBeans.JSON, BeanService::deduct)));

@@ -20,8 +20,6 @@ import io.bowline.mongodb.MongoInbox.MessageWork;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.mongodb.MongoSchema;
 import io.bowline.outbox.OutboxRelay;
-import io.bowline.retry.Retry;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -80,7 +78,6 @@ final class MongoShop implements Shop {
     MongoInbox inbox = MongoInbox.in(client, database, BeanService.GROUP);
     bowline
         .consumer(run.spec(), BeanService.GROUP)
-        .retry(Retry.attempts(5).backoff(Duration.ofMillis(100), Duration.ofSeconds(5)))
         .start(inbox.handler(MessageWork.typed(DeductBeans.JSON, this::deduct)));
   }
 

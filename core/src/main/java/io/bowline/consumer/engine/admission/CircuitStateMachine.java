@@ -6,16 +6,15 @@ import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.engine.failure.ClaimBusy;
 import io.bowline.consumer.engine.failure.Deferral;
+import io.bowline.consumer.engine.failure.FailureKind;
 import io.bowline.consumer.engine.failure.HandlerFailureClassifier;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
 import io.bowline.engine.Backoff;
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.retry.Retry;
-import java.time.DateTimeException;
 import java.time.Duration;
-import java.util.List;
-import java.util.NoSuchElementException;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -53,19 +52,8 @@ public final class CircuitStateMachine {
 
   private static final Duration ONE_SECOND = Duration.ofSeconds(1);
 
-  private static final List<Class<? extends Throwable>> PROGRAMMING_ERROR_CLASSES =
-      List.of(
-          NullPointerException.class,
-          IllegalArgumentException.class,
-          IllegalStateException.class,
-          ClassCastException.class,
-          IndexOutOfBoundsException.class,
-          ArithmeticException.class,
-          UnsupportedOperationException.class,
-          NoSuchElementException.class,
-          DateTimeException.class,
-          AssertionError.class,
-          StackOverflowError.class);
+  private static final Set<FailureKind> BUG_KINDS =
+      Set.of(FailureKind.BUG, FailureKind.ILLEGAL_STATE);
 
   private final CircuitBreaker breakerSettings;
   private final Retry messageRetry;
@@ -152,17 +140,11 @@ public final class CircuitStateMachine {
   }
 
   /**
-   * Whether the failure and all its causes are the JDK's exceptions for programming errors. Always
-   * false if the user has named the classes that show an outage.
+   * Whether the failure looks like a programming error. Always false if the user has named the
+   * classes that show an outage.
    */
   private boolean looksLikeBug(Throwable failure) {
-    return breakerSettings.on().isEmpty()
-        && CauseChain.of(failure).stream().allMatch(CircuitStateMachine::isProgrammingError);
-  }
-
-  private static boolean isProgrammingError(Throwable cause) {
-    return cause.getClass().getName().startsWith("java.")
-        && PROGRAMMING_ERROR_CLASSES.stream().anyMatch(known -> known.isInstance(cause));
+    return breakerSettings.on().isEmpty() && BUG_KINDS.contains(FailureKind.of(failure));
   }
 
   /**

@@ -10,6 +10,9 @@ sealed interface FailureDisposition {
   /** The message has used an attempt, and gets another one after the delay. */
   record TryAgain(Duration delay) implements FailureDisposition {}
 
+  /** The default retries suspect an outage, so the message goes on beyond its attempts. */
+  record AwaitEndOfOutage(Duration delay) implements FailureDisposition {}
+
   /**
    * A store or the handler cannot take the message now. It is retried without having used an
    * attempt.

@@ -54,6 +54,16 @@ public final class FailureHandler {
     this.retryStoreOffloader = retryStoreOffloader;
   }
 
+  /** The handler is about to be called. */
+  public void onCallStarted(HandlerInvocation call) {
+    failureComponents.policy().onCallStarted(call);
+  }
+
+  /** A call has succeeded, which shows that failures of other messages are no outage. */
+  public void onCallSucceeded(HandlerInvocation call) {
+    failureComponents.policy().onCallSucceeded(call);
+  }
+
   /**
    * Arranges what follows a failed call of one message. After that, the queue no longer belongs to
    * the caller.
@@ -86,6 +96,9 @@ public final class FailureHandler {
     if (next instanceof FailureDisposition.TryAgain again) {
       retryAfter(queue, message, again.delay(), failure);
       SafeLogging.runInScope(trace, () -> logRetry(message, again.delay(), failure));
+    } else if (next instanceof FailureDisposition.AwaitEndOfOutage wait) {
+      retryAfter(queue, message, wait.delay(), failure);
+      SafeLogging.runInScope(trace, () -> logWait(message, wait.delay(), failure));
     } else if (next instanceof FailureDisposition.Defer deferred) {
       deferMessage(queue, message, deferred.delay(), failure, trace);
     } else if (next instanceof FailureDisposition.LetLaterMessagesPass) {
@@ -141,6 +154,20 @@ public final class FailureHandler {
     } else if (log.isDebugEnabled()) {
       log.debug(
           "{} failed and is tried again in {}", inFlight.describeForLog(), format(delay), failure);
+    }
+  }
+
+  private void logWait(InFlightMessage inFlight, Duration delay, Throwable failure) {
+    logRetry(inFlight, delay, failure);
+    if (throttledLog.allows(OutageDetector.class.getName())) {
+      log.warn(
+          "{} has failed {} times by {}, and waits with its key, because this may be an outage. {}."
+              + " {}. Logged at most once a minute",
+          inFlight.describeForLog(),
+          inFlight.attempts.failedCalls(),
+          CauseChain.root(failure).getClass().getName(),
+          OutageDetector.describeWait(failure),
+          OutageDetector.ADVICE);
     }
   }
 

@@ -5,22 +5,47 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.engine.failure.ClaimBusy;
 import io.bowline.consumer.engine.failure.Deferral;
 import io.bowline.consumer.engine.failure.HandlerFailureClassifier;
+import io.bowline.consumer.engine.scheduling.HandlerInvocation;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.retry.Retry;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
-/** Decides what to do with a message whose handler threw. Pure. */
+/** Decides what to do with a message whose handler threw. Thread-safe. */
 public final class FailurePolicy {
   private final Retry retry;
   private final HandlerFailureClassifier failureClasses;
   private final boolean hasDeadLetterTopic;
+  private final @Nullable OutageDetector outages;
 
+  /**
+   * Creates the policy of one consumer.
+   *
+   * @param outages null if every failure uses an attempt
+   */
   public FailurePolicy(
-      Retry retry, HandlerFailureClassifier failureClasses, boolean hasDeadLetterTopic) {
+      Retry retry,
+      HandlerFailureClassifier failureClasses,
+      boolean hasDeadLetterTopic,
+      @Nullable OutageDetector outages) {
+    this.outages = outages;
     this.retry = retry;
     this.failureClasses = failureClasses;
     this.hasDeadLetterTopic = hasDeadLetterTopic;
+  }
+
+  void onCallStarted(HandlerInvocation call) {
+    if (outages != null) {
+      outages.onCallStarted(call);
+    }
+  }
+
+  void onCallSucceeded(HandlerInvocation call) {
+    if (outages != null) {
+      outages.onCallSucceeded(call);
+    }
   }
 
   /**
@@ -43,11 +68,22 @@ public final class FailurePolicy {
       return new FailureDisposition.Defer(
           failure instanceof ClaimBusy busy ? busy.capToRemainingLease(delay) : delay);
     }
+    OptionalInt backoffStep =
+        outages == null || failureClasses.isFatal(failure)
+            ? OptionalInt.empty()
+            : outages.recordFailure(message, failure);
     if (!countsAsAttempt) {
       return new FailureDisposition.AwaitCircuit();
     }
     FailureDisposition next =
         dispositionAfterFailures(message.attempts.usedAttempts(), failure, random);
+    if (outages != null && next instanceof FailureDisposition.DeadLetter) {
+      if (backoffStep.isPresent()) {
+        return new FailureDisposition.AwaitEndOfOutage(
+            retry.delayAfter(backoffStep.getAsInt(), random));
+      }
+      outages.forget(message);
+    }
     if (next instanceof FailureDisposition.RetryIndefinitely
         && failureClasses.mayUseDeadLetterRoute(failure)
         && message.delivery.hasDeadLetterRoute()) {

@@ -182,6 +182,13 @@ public final class ConsumerMeters implements AutoCloseable {
         () -> isOpen.getAsBoolean() ? 1 : 0);
   }
 
+  /** Registers a gauge for the failed messages that wait for the end of an outage. */
+  public void registerOutageGauge(DoubleSupplier waitingMessages) {
+    String what = "Failed messages that wait for the end of an outage";
+    meters.addSumGauge(
+        MeterSet.gaugeId("bowline.consumer.outage", "messages", what, tags), waitingMessages);
+  }
+
   /** Registers a gauge that is 1 while any of the conditions given to this method holds. */
   public void registerStoreUnreachableGauge(BooleanSupplier isUnreachable) {
     String what = "Whether the consumer cannot use one of its stores";

@@ -41,6 +41,9 @@ public final class HandlerInvocation {
   /** How many failures the circuit breaker had seen when the call was admitted. */
   public long breakerFailureCountAtAdmission;
 
+  /** The number of the last failure that the default retries had seen when the call started. */
+  public long failureNumberAtStart;
+
   /** Whether the call holds a permit of a concurrency limit that several consumers share. */
   public boolean hasSharedConcurrencyPermit;
 

@@ -125,11 +125,20 @@ public record ConsumerSettings(
   /**
    * What becomes of a message whose call has failed.
    *
+   * @param waitsOutOutages whether a failure uses an attempt only while other messages succeed
    * @param failureClasses which failures are retried
    * @param deadLetterTopic null for none
    */
   public record DispositionSettings(
-      Retry retry, HandlerFailureClassifier failureClasses, @Nullable String deadLetterTopic) {}
+      Retry retry,
+      boolean waitsOutOutages,
+      HandlerFailureClassifier failureClasses,
+      @Nullable String deadLetterTopic) {
+    /** The retries with the most attempts that a message can get. */
+    public Retry longestRetry() {
+      return waitsOutOutages ? Retry.forever().backoff(retry.first(), retry.longest()) : retry;
+    }
+  }
 
   /**
    * How finished messages are acknowledged.

@@ -46,7 +46,7 @@ class SingleKeyBatcherTest {
       new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(() -> 1, false), threads);
   private final FailureHandlingComponents rules =
       new FailureHandlingComponents(
-          new FailurePolicy(Retry.attempts(3), HandlerFailureClassifier.DEFAULT, false),
+          new FailurePolicy(Retry.attempts(3), HandlerFailureClassifier.DEFAULT, false, null),
           null,
           null,
           null,

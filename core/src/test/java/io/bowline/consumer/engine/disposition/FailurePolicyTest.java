@@ -26,9 +26,9 @@ class FailurePolicyTest {
   private final Retry retry = Retry.attempts(3).backoff(ofMillis(100), ofSeconds(30)).jitter(0);
   private final Random random = new Random(1);
   private final FailurePolicy withDeadLetters =
-      new FailurePolicy(retry, HandlerFailureClassifier.DEFAULT, true);
+      new FailurePolicy(retry, HandlerFailureClassifier.DEFAULT, true, null);
   private final FailurePolicy without =
-      new FailurePolicy(retry, HandlerFailureClassifier.DEFAULT, false);
+      new FailurePolicy(retry, HandlerFailureClassifier.DEFAULT, false, null);
 
   @Test
   void aFailureIsTriedAgainUpToTheLimit() {

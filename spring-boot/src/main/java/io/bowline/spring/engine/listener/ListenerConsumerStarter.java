@@ -360,6 +360,9 @@ public record ListenerConsumerStarter(
                 .ifPresent(queue -> useQueue(broker, declared, topic, queue));
             ConsumerBuilder builder = broker.consumer(topic, declared.group());
             settings.applyTo(builder, isNew);
+            if (startContext.hasTester) {
+              builder.countEveryFailure();
+            }
             concurrency.ifPresent(builder::concurrency);
             shared.ifPresent(builder::concurrencySharedBy);
             applyStoresAndCustomizers(builder, listener);

@@ -132,7 +132,8 @@ public record ListenerProperties(
   /**
    * Retries.
    *
-   * @param attempts Most attempts, the first included. Default: 5.
+   * @param attempts Most attempts, the first included. If it is set, an outage uses them up too.
+   *     Default: 5, used only while other messages succeed.
    * @param backoff Wait before the second attempt; it doubles with each one. Default: 100ms.
    * @param maxBackoff Longest wait between attempts. Default: 30s, or the first wait if that is
    *     longer.

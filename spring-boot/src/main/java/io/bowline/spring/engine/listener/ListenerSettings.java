@@ -344,9 +344,8 @@ public final class ListenerSettings {
 
   private void applyFailureHandling(ConsumerBuilder builder) {
     deadLetters().ifPresent(builder::deadLetters);
-    builder.retry(
-        Retry.attempts(resolveSetting(one -> one.retry().attempts()).orElse(Retry.DEFAULT_ATTEMPTS))
-            .backoff(firstBackoff(), longestBackoff()));
+    resolveSetting(one -> one.retry().attempts()).map(Retry::attempts).ifPresent(builder::retry);
+    builder.backoff(firstBackoff(), longestBackoff());
     resolveExceptionClasses(one -> one.fatal()).forEach(type -> builder.fatal(type));
     resolveExceptionClasses(one -> one.retryable()).forEach(type -> builder.retryable(type));
     if (parksKeys()) {

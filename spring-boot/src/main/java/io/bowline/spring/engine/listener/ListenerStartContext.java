@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class ListenerStartContext {
   final TestContextStoreIsolation testStores;
 
+  /** Whether a test has imported the tester, which must not wait for the end of an outage. */
+  final boolean hasTester;
+
   /** The groups of all listeners, running or not. */
   final Set<String> declaredGroups = ConcurrentHashMap.newKeySet();
 
@@ -23,7 +26,9 @@ public final class ListenerStartContext {
 
   private @Nullable InheritedThreadContext threadContext;
 
-  public ListenerStartContext(TestContextStoreIsolation testStores, boolean hasOutboxOrSentLog) {
+  public ListenerStartContext(
+      TestContextStoreIsolation testStores, boolean hasOutboxOrSentLog, boolean hasTester) {
+    this.hasTester = hasTester;
     this.usesStores = hasOutboxOrSentLog;
     this.testStores = testStores;
   }

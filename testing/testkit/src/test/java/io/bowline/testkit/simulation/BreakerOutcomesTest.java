@@ -141,7 +141,7 @@ final class BreakerOutcomesTest {
         result::toString);
   }
 
-  private static boolean isWithin(String range, int count) {
+  static boolean isWithin(String range, int count) {
     String[] ends = range.split("-", -1);
     return count >= Integer.parseInt(ends[0]) && count <= Integer.parseInt(ends[ends.length - 1]);
   }

@@ -133,7 +133,7 @@ final class PartnerScenario {
   }
 
   /** Hours of short, empty polls would take most of the simulation's time. */
-  private static Transport withLongerPolls(Transport client) {
+  static Transport withLongerPolls(Transport client) {
     return Proxies.replacing(
         Transport.class,
         client,

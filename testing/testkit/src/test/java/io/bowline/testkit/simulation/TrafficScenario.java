@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.testkit.simulation;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.CircuitBreaker;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.message.Lanes;
+import io.bowline.message.Received;
+import io.bowline.retry.Retry;
+import io.bowline.retrystore.InMemoryRetryStore;
+import io.bowline.telemetry.Telemetry;
+import io.bowline.transport.BrokerAddress;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.TransportConfig;
+import io.bowline.transport.engine.Connected;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Orders of 200 keys and two alternating types arrive at a steady pace, and the members of a group
+ * pass them to a partner that fails.
+ */
+final class TrafficScenario {
+  private static final int KEYS = 200;
+  private static final int LANES = 8;
+  private static final String ORDER_HEADER = "order";
+
+  /** How often the gauges are read, and how long they must be set before an alert fires. */
+  private static final Duration SCRAPE_INTERVAL = ofSeconds(30);
+
+  private static final Duration ALERT_AFTER = ofMinutes(2);
+
+  enum Setup {
+    DEFAULTS,
+    BATCHES,
+    BATCHES_ACROSS_KEYS,
+    SHARED_TRANSACTIONS,
+    RETRY_STORE,
+    BREAKER,
+    BREAKER_AND_RETRY_STORE,
+    SET_ATTEMPTS
+  }
+
+  interface Partner {
+    void call(int order, Duration now) throws Exception;
+  }
+
+  /**
+   * What came of the orders.
+   *
+   * @param lastLetterAt since the start; zero if there is no dead letter
+   * @param pagedAt when a paging alert fired first; null if none did
+   * @param healthAtPage the reasons of health at that time
+   */
+  record Result(
+      int deadLetters, Duration lastLetterAt, @Nullable Duration pagedAt, String healthAtPage) {}
+
+  private final VirtualTimeScheduler time;
+  private final SimulationLedger ledger;
+  private final SimulatedBroker broker;
+  private final SimulatedMachine service;
+  private final InMemoryRetryStore store;
+  private final MeterRegistry meters = new SimpleMeterRegistry();
+  private final int orders;
+  private final List<ReliableConsumer> members = new ArrayList<>();
+  private final Set<Integer> handled = new HashSet<>();
+  private final Map<Integer, Integer> lastOrderByKey = new HashMap<>();
+  private final List<Integer> overtaken = new ArrayList<>();
+  private final Set<String> deadLetters = new HashSet<>();
+  private Duration lastLetterAt = Duration.ZERO;
+  private Duration gaugesClearAt = Duration.ZERO;
+  private @Nullable Duration pagedAt;
+  private String healthAtPage = "";
+
+  TrafficScenario(long seed, int orders, Duration interval) {
+    this.orders = orders;
+    time = new VirtualTimeScheduler(seed);
+    ledger = new SimulationLedger(time);
+    service = createMachine("service");
+    store = new InMemoryRetryStore(service.clock());
+    broker = new SimulatedBroker(time, createMachine("broker"), ledger, BrokerFlaw.NONE);
+    broker.createTopic(SimulatedBroker.TOPIC, LANES);
+    broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
+    for (int order = 0; order < orders; order++) {
+      String id = "" + order;
+      String key = "k" + order % KEYS;
+      Map<String, String> headers =
+          Map.of(ORDER_HEADER, id, "bowline-type", order % 2 == 0 ? "placed" : "paid");
+      Outgoing message =
+          new Outgoing(id, SimulatedBroker.TOPIC, Lanes.of(key, LANES), key, headers, new byte[1]);
+      ledger.recordSent(id, new SimulationLedger.SentMessage("shop", key, order));
+      time.schedule(
+          broker.machine(), interval.multipliedBy(order), () -> broker.store(message, false));
+    }
+    ledger.setMessageStoredListener(
+        letter -> {
+          if (letter.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC) && letter.key() != null) {
+            deadLetters.add(letter.headers().get(ORDER_HEADER));
+            lastLetterAt = now();
+          }
+        });
+  }
+
+  private SimulatedMachine createMachine(String name) {
+    return new SimulatedMachine(
+        name, time, failure -> ledger.recordViolation("a thread ended by " + failure));
+  }
+
+  private Duration now() {
+    return Duration.ofNanos(time.nowNanos());
+  }
+
+  /** Lets a further member join at this time. */
+  void addMemberAt(Duration at, Setup setup, Partner partner) {
+    time.schedule(
+        service, at, () -> service.start(() -> members.add(startMember(setup, partner)), "start"));
+  }
+
+  /** Runs until each order is handled or a dead letter, and checks that no key was reordered. */
+  Result play(Setup setup, Partner partner) {
+    addMemberAt(Duration.ZERO, setup, partner);
+    time.schedule(service, SCRAPE_INTERVAL, this::scrape);
+    try {
+      time.runUntil(() -> handled.size() + deadLetters.size() >= orders, ofMinutes(150));
+    } finally {
+      time.crash(service);
+      time.crash(broker.machine());
+    }
+    assertEquals(orders, handled.size() + deadLetters.size(), "orders that have ended");
+    assertEquals(List.of(), overtaken, "orders that took effect after later ones of their keys");
+    return new Result(deadLetters.size(), lastLetterAt, pagedAt, healthAtPage);
+  }
+
+  private void scrape() {
+    if (!isSet("bowline.consumer.outage") && !isSet("bowline.consumer.circuit.open")) {
+      gaugesClearAt = now();
+    } else if (pagedAt == null && now().minus(gaugesClearAt).compareTo(ALERT_AFTER) > 0) {
+      pagedAt = now();
+      healthAtPage = members.get(0).health().reason();
+    }
+    time.schedule(service, SCRAPE_INTERVAL, this::scrape);
+  }
+
+  private boolean isSet(String gauge) {
+    return meters.get(gauge).gauges().stream().mapToDouble(Gauge::value).sum() > 0;
+  }
+
+  private ReliableConsumer startMember(Setup setup, Partner partner) {
+    SimulatedFaultRates network = new SimulatedFaultRates(time);
+    network.endFaults();
+    Connected connected =
+        new Connected(
+                PartnerScenario.withLongerPolls(new SimulatedTransport(broker, service, network)),
+                TransportConfig.of(BrokerAddress.parse("simulated://broker")),
+                opened -> {})
+            .machine(service)
+            .telemetry(Telemetry.NONE.meters(meters));
+    ConsumerBuilder builder =
+        new ConsumerBuilder(connected, SimulatedBroker.TOPIC, "group")
+            .deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC);
+    if (setup == Setup.RETRY_STORE || setup == Setup.BREAKER_AND_RETRY_STORE) {
+      builder.retryStore(store, ofMillis(100));
+    }
+    if (setup == Setup.BREAKER || setup == Setup.BREAKER_AND_RETRY_STORE) {
+      builder.circuitBreaker(CircuitBreaker.after(10).backoff(ofSeconds(1), ofSeconds(10)));
+    }
+    if (setup == Setup.SET_ATTEMPTS) {
+      builder.retry(Retry.attempts(Retry.DEFAULT_ATTEMPTS));
+    }
+    BatchHandler handler = batch -> handle(batch, partner);
+    return switch (setup) {
+      case BATCHES -> builder.startBatches(10, handler);
+      case BATCHES_ACROSS_KEYS -> builder.startBatchesAcrossKeys(10, handler);
+      case SHARED_TRANSACTIONS ->
+          builder.startSharingTransactions(10, handler, IllegalStateException::new);
+      default -> builder.start(order -> handle(List.of(order), partner));
+    };
+  }
+
+  private void handle(List<Received> batch, Partner partner) throws Exception {
+    service.sleepInVirtualTime(time.randomDurationUpTo(20));
+    List<Integer> numbers =
+        batch.stream()
+            .map(
+                order -> Integer.valueOf(Objects.requireNonNull(order.headers().get(ORDER_HEADER))))
+            .toList();
+    for (int order : numbers) {
+      partner.call(order, now());
+    }
+    for (int order : numbers) {
+      if (handled.add(order) && lastOrderByKey.merge(order % KEYS, order, Math::max) > order) {
+        overtaken.add(order);
+      }
+    }
+  }
+}
