@@ -65,6 +65,15 @@ public interface Delivery {
   int attempt();
 
   /**
+   * Whether the broker is known to drop the message if it is returned once more. The default
+   * retries then make it a dead letter instead of waiting. False by default. It may wait for the
+   * broker, and never throws.
+   */
+  default boolean isLastDelivery() {
+    return false;
+  }
+
+  /**
    * Whether the message's queue is known to have a dead-letter route of the broker's own. False by
    * default. It may wait for the broker, and never throws.
    */

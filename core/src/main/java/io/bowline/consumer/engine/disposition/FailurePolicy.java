@@ -78,7 +78,7 @@ public final class FailurePolicy {
     FailureDisposition next =
         dispositionAfterFailures(message.attempts.usedAttempts(), failure, random);
     if (outages != null && next instanceof FailureDisposition.DeadLetter) {
-      if (backoffStep.isPresent()) {
+      if (backoffStep.isPresent() && !message.delivery.isLastDelivery()) {
         return new FailureDisposition.AwaitEndOfOutage(
             retry.delayAfter(backoffStep.getAsInt(), random));
       }

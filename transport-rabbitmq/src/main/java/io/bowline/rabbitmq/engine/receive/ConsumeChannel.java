@@ -107,7 +107,8 @@ public final class ConsumeChannel {
       int maxPrefetch,
       Optional<String> namedQueue,
       boolean keepsOriginalMessageIds,
-      DeadLetterExchangeSender deadLetterSender) {
+      DeadLetterExchangeSender deadLetterSender,
+      DeliveryLimitLookup deliveryLimits) {
     public int lanes() {
       return queues.size();
     }
@@ -265,6 +266,14 @@ public final class ConsumeChannel {
     @Override
     public boolean hasRoute() {
       return target.deadLetterSender.hasRoute(target.queue(lane), target.queues.get(lane));
+    }
+
+    @Override
+    public long deliveryLimit() {
+      QueueTraits kind = target.queues.get(lane);
+      return kind.mayCountDeliveries()
+          ? target.deliveryLimits.limitOf(target.queue(lane), kind.deliveryLimit(serverVersion))
+          : -1;
     }
 
     @Override

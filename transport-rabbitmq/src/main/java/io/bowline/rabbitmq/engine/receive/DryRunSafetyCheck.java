@@ -54,8 +54,7 @@ record DryRunSafetyCheck(@Nullable String refusal, boolean mayDropReturned) {
     return new DryRunSafetyCheck(null, isLimitUnknown);
   }
 
-  private static List<RabbitQueueInfo> fetchQueues(
-      Supplier<Fact<List<RabbitQueueInfo>>> queueFactsLookup) {
+  static List<RabbitQueueInfo> fetchQueues(Supplier<Fact<List<RabbitQueueInfo>>> queueFactsLookup) {
     try {
       return queueFactsLookup.get().value().orElse(List.of());
     } catch (RuntimeException unreadable) {

@@ -28,6 +28,9 @@ final class RabbitDelivery implements Delivery {
   interface DeadLetterAction {
     boolean hasRoute();
 
+    /** How often the queue takes the message back before it gives it up; negative for no limit. */
+    long deliveryLimit();
+
     CompletableFuture<Void> send(RabbitDelivery delivery);
   }
 
@@ -167,6 +170,13 @@ final class RabbitDelivery implements Delivery {
   @Override
   public RawMessage raw() {
     return content.raw.get();
+  }
+
+  @Override
+  public boolean isLastDelivery() {
+    // A message that was returned more often shows that the limit does not apply.
+    return content.deadLetterAction != null
+        && content.deadLetterAction.deliveryLimit() == requeueCount;
   }
 
   @Override
