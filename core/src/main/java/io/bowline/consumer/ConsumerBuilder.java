@@ -331,10 +331,11 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * How far a lane may be read beyond its oldest unacknowledged message, on brokers that redeliver
-   * everything after it when the consumer crashes, such as Kafka. The default is 100,000 messages.
-   * At the limit the lane is paused until that message is acknowledged; other lanes continue. No
-   * effect on other brokers.
+   * How far a lane may be read beyond its oldest unacknowledged message, on brokers that keep one
+   * position for each lane, such as Kafka. The lane's next owner reads that far again, but skips
+   * the messages that a commit has recorded as finished. The default is 100,000 messages. At the
+   * limit the lane is paused until that message is acknowledged; other lanes continue. No effect on
+   * other brokers.
    */
   public ConsumerBuilder maxSpan(int messages) {
     this.maxMessagesPastOldestUnacknowledged =

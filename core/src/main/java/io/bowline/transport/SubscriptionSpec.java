@@ -14,9 +14,9 @@ import java.util.Objects;
  * @param maxUnsettled the most unsettled deliveries of this member: a hint for prefetching; {@link
  *     Subscription#poll} is never asked for more
  * @param maxSpan how far a lane may be read beyond its oldest unsettled message, on brokers that
- *     keep one position for each lane and redeliver everything after it when a member crashes. At
- *     the limit the lane is paused, and others continue. No effect on brokers that acknowledge each
- *     message by itself
+ *     keep one position for each lane and may redeliver everything after it when a member crashes.
+ *     At the limit the lane is paused, and others continue. No effect on brokers that acknowledge
+ *     each message by itself
  * @param commitInterval how long an accepted message may wait for its commit, on the same brokers.
  *     What was not committed is redelivered after a crash. No effect on brokers that acknowledge
  *     each message by itself

@@ -28,7 +28,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Offsets as released versions committed them, committed here by a plain client. Commit 8379868
- * wrote no metadata; 144c076c wrote the ids of the topic and of the cluster.
+ * wrote no metadata; 144c076c wrote the ids of the topic and of the cluster, and 2.0.0 adds the
+ * finished offsets.
  *
  * <p>These commits are never changed. For a new format, add a test with what {@code
  * Admin.listConsumerGroupOffsets} reports of a group of the released commit.
@@ -70,6 +71,12 @@ final class ReleasedKafkaCommitsIT {
   @Test
   void aCommitWithTheIdOfADeletedTopicSkipsNothing() {
     commitTwo(metadata("NlYow4sDTe6xfU4lhR1Eag"));
+    assertEquals("a", firstDelivered());
+  }
+
+  @Test
+  void aCommitWithFinishedOffsetsAndTheIdOfADeletedTopicSkipsNothing() {
+    commitTwo(metadata("NlYow4sDTe6xfU4lhR1Eag") + ";finished=2:0:1,2.");
     assertEquals("a", firstDelivered());
   }
 

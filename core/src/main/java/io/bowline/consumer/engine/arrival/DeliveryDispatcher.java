@@ -21,6 +21,7 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Fence;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.engine.AcceptanceRecording;
 import io.bowline.transport.engine.TopicGrowthMarkerWriter;
 import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.util.ArrayList;
@@ -31,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives polled messages: checks their sequence numbers for gaps, counts them as in memory, and
- * passes them to the handlers. Control records and filtered messages are finished here. Confined to
- * the polling thread.
+ * passes them to the handlers. Control records, filtered messages and those that were acknowledged
+ * before are finished here. Confined to the polling thread.
  */
 public final class DeliveryDispatcher {
   private static final Logger log = LoggerFactory.getLogger(DeliveryDispatcher.class);
@@ -49,6 +50,7 @@ public final class DeliveryDispatcher {
   private final List<ArrivalListener> listeners;
   private final @Nullable ReceivedWatermarkRecorder watermarkLog;
   private final InFlightMessage.DeliverySource deliverySource;
+  private final @Nullable AcceptanceRecording acceptances;
   private final boolean hasTagFilter;
   private final TypeAsTagWarnings tagWarnings;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
@@ -87,6 +89,10 @@ public final class DeliveryDispatcher {
     this.watermarkLog =
         sentLog == null ? null : new ReceivedWatermarkRecorder(sentLog, threads::execute);
     this.deliverySource = deliverySource;
+    this.acceptances = subscription.capability(AcceptanceRecording.class).orElse(null);
+    if (acceptances != null) {
+      acceptances.recordAcceptances();
+    }
     this.hasTagFilter = !spec.tags().passesAll();
     this.tagWarnings = new TypeAsTagWarnings(spec);
     if (hasTagFilter && TransportCapabilityLookup.lossFacts(subscription).isFiltered()) {
@@ -123,6 +129,10 @@ public final class DeliveryDispatcher {
       // The sequence number of a filtered message is tracked too, so that no gap is reported.
       // This must run before the message is held.
       gapTracker.onMessageArrived(delivery, message, deliveries);
+      if (confirmEarlierAcknowledgement(delivery, message)) {
+        passOver(delivery, message, ProcessingOutcome.ACKNOWLEDGED_BEFORE);
+        continue;
+      }
       InFlightMessage inFlight = addToHeldMessages(delivery, message);
       if (ReplayRestriction.excludesGroup(spec.group(), message)) {
         log.debug("{} was replayed for another group than {}", message, spec.group());
@@ -173,12 +183,27 @@ public final class DeliveryDispatcher {
               + " Logged at most once a minute",
           message);
     }
+    passOver(delivery, message, ProcessingOutcome.CONTROL_RECORD);
+  }
+
+  /** Whether a message was acknowledged before, and nothing suggests that its effect is lost. */
+  private boolean confirmEarlierAcknowledgement(Delivery delivery, Received message) {
+    if (acceptances == null || !acceptances.wasAcceptedBefore(delivery)) {
+      return false;
+    }
+    if (gapTracker.mayHaveLostEffectOf(delivery.lane(), message)) {
+      acceptances.forgetAcceptancesFrom(delivery);
+      return false;
+    }
+    return true;
+  }
+
+  private void passOver(Delivery delivery, Received message, ProcessingOutcome outcome) {
     InFlightMessage inFlight =
         new InFlightMessage(
             delivery, heldMessages.getOrCreateLane(delivery.lane()), message, deliverySource);
-
     heldMessages.addArrived(inFlight);
-    inFlight.finish(ProcessingOutcome.CONTROL_RECORD);
+    inFlight.finish(outcome);
   }
 
   private boolean passesTagFilter(Received message) {

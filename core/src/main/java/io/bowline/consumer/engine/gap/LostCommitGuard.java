@@ -154,6 +154,11 @@ public final class LostCommitGuard {
         lost.getMessage());
   }
 
+  /** Whether the handler is known to use an inbox. */
+  boolean hasInbox() {
+    return hasInbox.getAsBoolean();
+  }
+
   /** Whether nothing more may be saved or acknowledged in this subscription. */
   boolean mustRejoin() {
     return reasonToRejoin != null;

@@ -130,7 +130,7 @@ public final class RotatingLaneGapTracker {
   }
 
   private void repeatArrivalInDetector(InFlightMessage inFlight, long nowMillis) {
-    if (inFlight.isControlRecord()) {
+    if (inFlight.isPassedOver()) {
       Watermark.in(inFlight.message)
           .ifPresent(
               mark -> detector.onWatermarkArrived(inFlight.lane.lane, mark, true, nowMillis));

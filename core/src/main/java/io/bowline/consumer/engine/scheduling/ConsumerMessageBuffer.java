@@ -76,7 +76,7 @@ public final class ConsumerMessageBuffer {
   private void unlinkMessages(AssignedLaneState lane) {
     for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = lane.oldest()) {
       lane.remove(inFlight);
-      if (inFlight.callStartAndEndCount() == 0 && !inFlight.isControlRecord()) {
+      if (inFlight.callStartAndEndCount() == 0 && !inFlight.isPassedOver()) {
         earlierDeliveries.rememberDeliveryWithoutCall(inFlight);
       }
       if (inFlight.isRunning()

@@ -211,10 +211,11 @@ public final class InFlightMessage {
 
   /**
    * Whether this is a record that no handler sees: a watermark, or a seal or fence, which keep keys
-   * in order while a topic gets more lanes.
+   * in order while a topic gets more lanes, or a message that was acknowledged before.
    */
-  public boolean isControlRecord() {
-    return processingOutcome == ProcessingOutcome.CONTROL_RECORD;
+  public boolean isPassedOver() {
+    return processingOutcome == ProcessingOutcome.CONTROL_RECORD
+        || processingOutcome == ProcessingOutcome.ACKNOWLEDGED_BEFORE;
   }
 
   /** The message's position among the arrivals of its lane's assignment, from 1. */

@@ -20,6 +20,8 @@ public enum ProcessingOutcome {
   RESENT,
   /** The message's tag does not pass the consumer's filter. */
   FILTERED,
+  /** The group acknowledged the message earlier, while one before it in its lane was unfinished. */
+  ACKNOWLEDGED_BEFORE,
   /**
    * The record is not meant for a handler. It is a watermark, or a seal or fence, which keep keys
    * in order while a topic gets more lanes.

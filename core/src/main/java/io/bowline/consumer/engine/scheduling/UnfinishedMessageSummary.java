@@ -26,7 +26,7 @@ public final class UnfinishedMessageSummary {
    * count.
    */
   public static boolean willBeRedelivered(InFlightMessage inFlight) {
-    return !inFlight.acknowledged && !inFlight.isControlRecord();
+    return !inFlight.acknowledged && !inFlight.isPassedOver();
   }
 
   private void add(InFlightMessage inFlight) {

@@ -194,8 +194,8 @@ public final class MessageAcknowledger {
   }
 
   private void acknowledgeAndRelease(InFlightMessage inFlight) {
-    if (inFlight.isControlRecord()) {
-      // If the lane has moved to another member, that member skips the control record.
+    if (inFlight.isPassedOver()) {
+      // If the lane has moved to another member, that member passes over the record too.
       tryAcknowledge(inFlight);
     } else if (tryAcknowledge(inFlight)) {
       inFlight.acknowledged = true;

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -17,6 +18,11 @@ import org.jspecify.annotations.Nullable;
  * assignment, so that they do not decrease when a lane returns. Confined to the polling thread.
  */
 final class AssignedLaneTracker {
+  /** The default of the broker's {@code offset.metadata.max.bytes}. */
+  private static final int MAX_METADATA_CHARS = 4_096;
+
+  /** For the lists of all lanes: the broker stores a commit as one batch, by default of 1 MiB. */
+  private static final int MAX_LIST_CHARS_OF_COMMIT = 256 << 10;
 
   private final String topic;
   private final long maxOffsetSpan;
@@ -25,6 +31,10 @@ final class AssignedLaneTracker {
   private long lastAssignmentGeneration;
   private String commitMetadata = "";
   private boolean commitsEnabled = true;
+  private boolean listsFinishedOffsets;
+
+  /** The longest list of finished offsets that the broker may take. */
+  private int maxListChars = MAX_METADATA_CHARS;
 
   /**
    * @param maxOffsetSpan the most offsets of a lane between the oldest message that was not
@@ -49,6 +59,29 @@ final class AssignedLaneTracker {
    */
   void setStartOffset(int lane, long offset, boolean isCommitted) {
     Objects.requireNonNull(progressByLane.get(lane)).setStartOffset(offset, isCommitted);
+  }
+
+  /** Takes over the finished offsets of the commit at which a lane starts. */
+  void restoreFinished(int lane, OffsetAndMetadata commit) {
+    if (listsFinishedOffsets
+        && FinishedOffsets.withoutList(commit.metadata()).equals(commitMetadata)) {
+      Objects.requireNonNull(progressByLane.get(lane)).restoreFinished(commit);
+    }
+  }
+
+  /** Whether an earlier owner of its lane has finished a delivery's record. */
+  boolean wasFinishedBefore(KafkaDelivery delivery) {
+    PartitionProgress progress = progressByLane.get(delivery.lane());
+    return progress != null
+        && progress.wasFinishedBefore(delivery.assignmentGeneration(), delivery.offset());
+  }
+
+  /** Forgets what earlier owners have finished of a lane, from this delivery on. */
+  void forgetFinishedFrom(KafkaDelivery delivery) {
+    if (wasFinishedBefore(delivery)) {
+      Objects.requireNonNull(progressByLane.get(delivery.lane()))
+          .forgetFinishedFrom(delivery.offset());
+    }
   }
 
   /** Ends the assignment of these lanes; their deliveries can no longer be settled. */
@@ -101,8 +134,11 @@ final class AssignedLaneTracker {
       return null;
     }
     int attempt = 1 + takeEarlierAttempts(record);
-    progress.markHandedOut(record.offset(), attempt);
+    if (record.leaderEpoch().isEmpty()) {
+      progress.forgetFinishedFrom(record.offset()); // nothing shows that it is the same record
+    }
     progress.updateLeaderEpoch(record.leaderEpoch());
+    progress.markHandedOut(record.offset(), attempt);
     return new KafkaDelivery(record, progress.assignmentGeneration(), attempt);
   }
 
@@ -123,8 +159,8 @@ final class AssignedLaneTracker {
   void advancePosition(int lane, OffsetAndMetadata next) {
     PartitionProgress progress = progressByLane.get(lane);
     if (progress != null) {
-      progress.advancePosition(next.offset());
       progress.updateLeaderEpoch(next.leaderEpoch());
+      progress.advancePosition(next.offset());
     }
   }
 
@@ -161,20 +197,60 @@ final class AssignedLaneTracker {
     commitsEnabled = false;
   }
 
-  /** The offsets that have to be committed. */
+  /** Sets whether commits list the finished offsets beyond the committed one. */
+  void setListsFinishedOffsets(boolean lists) {
+    listsFinishedOffsets = lists;
+  }
+
+  /** All that has to be committed. */
   Map<TopicPartition, OffsetAndMetadata> committableOffsets() {
+    return collectOffsets(progress -> true);
+  }
+
+  /** What a periodic commit at this time is to carry. */
+  Map<TopicPartition, OffsetAndMetadata> takePeriodicOffsets(long now) {
+    return collectOffsets(progress -> progress.isListDue(now));
+  }
+
+  private Map<TopicPartition, OffsetAndMetadata> collectOffsets(
+      Predicate<PartitionProgress> isListDue) {
     if (!commitsEnabled) {
       return Map.of();
     }
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
     progressByLane.forEach(
-        (lane, progress) ->
-            progress
-                .committableOffset()
-                .ifPresent(
-                    offset ->
-                        offsets.put(toPartition(lane), toCommitWithLeaderEpoch(progress, offset))));
+        (lane, progress) -> {
+          boolean lists = listsFinishedOffsets && isListDue.test(progress);
+          String list = lists ? progress.listFinished(listCharsOfLane()) : "";
+          if (progress.committableOffset().isPresent()
+              || (lists && progress.isNewListAtCommittedOffset(list))) {
+            offsets.put(toPartition(lane), toCommitWithLeaderEpoch(progress, list));
+          }
+        });
     return offsets;
+  }
+
+  private int listCharsOfLane() {
+    return Math.min(
+        Math.min(maxListChars, MAX_METADATA_CHARS - commitMetadata.length()),
+        MAX_LIST_CHARS_OF_COMMIT / progressByLane.size());
+  }
+
+  /**
+   * Limits the lists of finished offsets to half of the longest in a commit that was refused.
+   *
+   * @return false if that commit had none
+   */
+  boolean shortenLists(Map<TopicPartition, OffsetAndMetadata> refused) {
+    int longest =
+        refused.values().stream()
+            .mapToInt(commit -> FinishedOffsets.listOf(commit).length())
+            .max()
+            .orElse(0);
+    if (longest > 0) {
+      maxListChars = Math.min(maxListChars, longest / 2);
+    }
+    return longest > 0;
   }
 
   /**
@@ -182,13 +258,16 @@ final class AssignedLaneTracker {
    * effect on a later assignment of a lane, whose offsets may belong to other messages.
    */
   Runnable createCommitCallback(Map<TopicPartition, OffsetAndMetadata> offsets) {
-    Map<PartitionProgress, Long> reached = new HashMap<>();
+    Map<PartitionProgress, OffsetAndMetadata> reached = new HashMap<>();
     offsets.forEach(
-        (partition, offset) ->
-            reached.put(
-                Objects.requireNonNull(progressByLane.get(partition.partition())),
-                offset.offset()));
-    return () -> reached.forEach(PartitionProgress::markCommitted);
+        (partition, commit) ->
+            reached.put(Objects.requireNonNull(progressByLane.get(partition.partition())), commit));
+    return () ->
+        reached.forEach(
+            (progress, commit) -> {
+              progress.markCommitted(commit.offset());
+              progress.markListCommitted(FinishedOffsets.listOf(commit));
+            });
   }
 
   /** Sets the metadata of the commits from now on. */
@@ -204,7 +283,10 @@ final class AssignedLaneTracker {
    * Adds the leader epoch, so that the next owner notices if the log was truncated below the
    * offset.
    */
-  private OffsetAndMetadata toCommitWithLeaderEpoch(PartitionProgress progress, long offset) {
-    return new OffsetAndMetadata(offset, progress.leaderEpoch(), commitMetadata);
+  private OffsetAndMetadata toCommitWithLeaderEpoch(PartitionProgress progress, String list) {
+    return new OffsetAndMetadata(
+        progress.lowestUnacceptedOffset(),
+        progress.leaderEpoch(),
+        list.isEmpty() ? commitMetadata : commitMetadata + list);
   }
 }

@@ -152,7 +152,7 @@ final class OffsetCommitter {
       return;
     }
     hasUncommittedProgress = false;
-    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committableOffsets();
+    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.takePeriodicOffsets(now);
     if (offsets.isEmpty()) {
       unsuccessfulSinceNanos = null;
       return;
@@ -167,9 +167,9 @@ final class OffsetCommitter {
     Runnable committed = lanes.createCommitCallback(offsets);
     try {
       consumer.commitAsync(
-          offsets, (ignored, failure) -> onCommitCompleted(committed, failure, now));
+          offsets, (ignored, failure) -> onCommitCompleted(offsets, committed, failure, now));
     } catch (RuntimeException e) {
-      onCommitCompleted(committed, e, now);
+      onCommitCompleted(offsets, committed, e, now);
     }
   }
 
@@ -180,7 +180,10 @@ final class OffsetCommitter {
   }
 
   private void onCommitCompleted(
-      Runnable onSuccess, @Nullable Exception failure, long sentAtNanos) {
+      Map<TopicPartition, OffsetAndMetadata> offsets,
+      Runnable onSuccess,
+      @Nullable Exception failure,
+      long sentAtNanos) {
     commitInFlight = false;
     if (failure == null) {
       unsuccessfulSinceNanos = null;
@@ -192,7 +195,9 @@ final class OffsetCommitter {
     postponedAtMostUntilNanos = nextCommitNanos;
     if (failure instanceof RuntimeException e && !(e instanceof RetriableException)) {
       unsuccessfulSinceNanos = null;
-      onCommitFailed(e);
+      if (!tryShortenLists(offsets, e)) {
+        onCommitFailed(e);
+      }
     } else {
       LOG.debug("A commit failed, and is repeated: {}", topicAndGroup, failure);
     }
@@ -215,11 +220,17 @@ final class OffsetCommitter {
       return;
     }
     Runnable committed = lanes.createCommitCallback(offsets);
+    long startNanos = System.nanoTime();
     try {
       consumer.commitSync(offsets, timeout);
       committed.run();
       commitFailed = false;
     } catch (RuntimeException e) {
+      if (tryShortenLists(offsets, e)) {
+        Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
+        commitAndWait(left.isNegative() ? Duration.ZERO : left);
+        return;
+      }
       refusedByRebalance = isRebalanceFailure(e);
       onCommitFailed(e);
       throwIfFatal();
@@ -239,6 +250,30 @@ final class OffsetCommitter {
    */
   private static boolean isRebalanceFailure(RuntimeException e) {
     return e instanceof RebalanceInProgressException || e instanceof CommitFailedException;
+  }
+
+  /**
+   * Shortens the lists of finished offsets if they may be why a commit was refused, so that they
+   * never keep an offset from being committed. Any unexpected answer counts, since other brokers
+   * with Kafka's protocol need not use {@code OffsetMetadataTooLarge}.
+   */
+  private boolean tryShortenLists(
+      Map<TopicPartition, OffsetAndMetadata> offsets, RuntimeException e) {
+    if (e instanceof RetriableException
+        || e instanceof InterruptException
+        || isRebalanceFailure(e)
+        || KafkaErrorClassifier.isFatalForSubscription(e)
+        || !lanes.shortenLists(offsets)) {
+      return false;
+    }
+    throttledLog.warnFor(
+        "lists",
+        "The broker refused a commit of {} that lists the finished messages behind a waiting one."
+            + " Commits now list fewer, so a restart or rebalance may repeat the others. Check that"
+            + " the broker's offset.metadata.max.bytes is at least 4096: {}",
+        topicAndGroup,
+        LogSafeText.truncateAndEscape(e.toString(), MAX_LOGGED_CHARS));
+    return true;
   }
 
   private void onCommitFailed(RuntimeException e) {

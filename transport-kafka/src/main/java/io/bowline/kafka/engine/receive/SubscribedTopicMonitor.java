@@ -204,7 +204,8 @@ public final class SubscribedTopicMonitor {
   /** Whether a commit names the present topic. */
   boolean isForCurrentTopic(OffsetAndMetadata committed) {
     return !confirmedTopicId.equals(Uuid.ZERO_UUID)
-        && commitMetadata(confirmedTopicId).equals(committed.metadata());
+        && commitMetadata(confirmedTopicId)
+            .equals(FinishedOffsets.withoutList(committed.metadata()));
   }
 
   /** Whether a commit was made for a topic of the same name that was deleted since. */
@@ -214,9 +215,8 @@ public final class SubscribedTopicMonitor {
 
   /** Whether a commit was made in this cluster for a topic with another id. */
   public static boolean isForDeletedTopic(OffsetAndMetadata committed, Uuid id, String cluster) {
-    String metadata = committed.metadata();
-    return metadata != null
-        && metadata.startsWith(COMMIT_METADATA_PREFIX)
+    String metadata = FinishedOffsets.withoutList(committed.metadata());
+    return metadata.startsWith(COMMIT_METADATA_PREFIX)
         && metadata.endsWith("@" + cluster)
         && !metadata.equals(commitMetadata(id, cluster))
         && !metadata.equals(commitMetadata(Uuid.ZERO_UUID, cluster))

@@ -4,6 +4,7 @@ package io.bowline.kafka.engine.receive;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 
 /**
  * Offsets of one partition that were handed out and not accepted, each with its last attempt. They
@@ -72,6 +73,16 @@ final class UnacknowledgedOffsets {
       }
     }
     return all;
+  }
+
+  /** Passes the offsets to an action in ascending order, until that returns false. */
+  void forEachWhile(LongPredicate action) {
+    for (int i = 0; i < usedSlotCount; i++) {
+      int at = toArrayIndex(i);
+      if (attempts[at] != REMOVED_ENTRY_MARKER && !action.test(offsets[at])) {
+        return;
+      }
+    }
   }
 
   private int toArrayIndex(int indexFromHead) {
