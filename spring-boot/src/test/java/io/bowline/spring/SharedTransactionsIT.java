@@ -32,6 +32,7 @@ import jakarta.persistence.LockModeType;
 import jakarta.persistence.Version;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -707,6 +708,31 @@ final class SharedTransactionsIT {
                 }
               };
           service.handle(orders());
+          assertThat(service.numbers("id from booking where attempt = 1")).hasSize(ORDERS);
+        });
+  }
+
+  @Test
+  void aLockedTablePostponesTheMessagesWhoseEntitiesAreFlushedAtTheCommit() {
+    run(
+        service -> {
+          DataSource database = service.context.getBean(DataSource.class);
+          try (Connection session = database.getConnection();
+              Statement migration = session.createStatement();
+              ConnectionLog log = new ConnectionLog()) {
+            session.setAutoCommit(false);
+            migration.execute("lock table booking");
+            service.steps.listener =
+                (booking, message) -> service.jdbc.execute("set local lock_timeout = '1ms'");
+            orders().forEach(one -> service.context.getBean(BowlineSender.class).send(one).join());
+            service.context.getBean(ListenerRegistry.class).start(GROUP);
+
+            Patience.until("they wait", () -> log.all().contains("waits for a lock"), log::all);
+            session.rollback();
+          } catch (SQLException failure) {
+            throw new AssertionError(failure);
+          }
+          service.handle(List.of());
           assertThat(service.numbers("id from booking where attempt = 1")).hasSize(ORDERS);
         });
   }

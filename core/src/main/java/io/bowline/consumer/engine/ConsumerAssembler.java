@@ -183,7 +183,9 @@ public final class ConsumerAssembler {
     meters.registerOnHoldGauge(brokerChangeHold::isOnHold);
     meters.registerCircuitOpenGauge(healthMonitor::isHeldBackByCircuit);
     meters.registerOutageGauge(
-        () -> outages == null || gate.isPaused() ? 0 : outages.countWaitingMessages());
+        () ->
+            healthMonitor.countMessagesBlockedByLock()
+                + (outages == null || gate.isPaused() ? 0 : outages.countWaitingMessages()));
     meters.registerFencedLanesGauge(healthMonitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parkedKeys == null ? 0 : parkedKeys.size());
     LoadShedder shedder = createLoadShedder(threads);
@@ -430,7 +432,13 @@ public final class ConsumerAssembler {
           return reasons;
         };
     return new ConsumerHealthMonitor(
-        describeConsumer(), stuckAfterNanos, limits, clock::nanos, gate, externalReasons);
+        describeConsumer(),
+        stuckAfterNanos,
+        settings.disposition().retry().longest(),
+        limits,
+        clock::nanos,
+        gate,
+        externalReasons);
   }
 
   private List<String> describeLostConnections() {

@@ -28,6 +28,7 @@ import io.bowline.telemetry.engine.MeterSet;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedTransport;
 import io.micrometer.core.instrument.Tags;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -64,6 +65,7 @@ class KeyQueueRunnerTest {
         new ConsumerHealthMonitor(
             "test",
             Long.MAX_VALUE,
+            Duration.ofSeconds(30),
             new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT),
             System::nanoTime,
             gate,

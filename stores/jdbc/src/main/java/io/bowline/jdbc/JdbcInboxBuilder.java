@@ -57,7 +57,7 @@ public final class JdbcInboxBuilder {
    * The longest time for a statement of a handler, and except on H2 also the longest time for which
    * a handler may leave its transaction idle. The default is 30 s. After that the connection is
    * closed and the transaction rolled back, which counts as a failed attempt. Statements always
-   * have at least 8 s.
+   * have at least 8 s. A wait for a lock ends sooner, and postpones the message.
    *
    * @throws IllegalArgumentException unless it is at least 1 ms and at most a day
    */

@@ -73,6 +73,7 @@ public final class ConsumerHealthMonitor {
   private Supplier<List<InFlightMessage>> runningRetryStoreMessages = List::of;
   private BooleanSupplier hasRetryStoreMessages = () -> false;
   private final BlockedLaneDetector blockedLaneDetector;
+  private final LockWaitTracker lockWaits;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   private volatile @Nullable Health healthAfterOtherThreadDied;
@@ -122,11 +123,13 @@ public final class ConsumerHealthMonitor {
   public ConsumerHealthMonitor(
       String consumerName,
       long stuckAfterNanos,
+      Duration longestBackoff,
       CallLimits limits,
       LongSupplier nanoClock,
       CallAdmissionGate gate,
       Supplier<List<String>> externalDegradedReasons) {
     this.blockedLaneDetector = new BlockedLaneDetector(limits::maxRunningCalls, messageScan);
+    this.lockWaits = new LockWaitTracker(longestBackoff);
     this.consumerName = consumerName;
     this.nanoClock = nanoClock;
     this.gate = gate;
@@ -170,6 +173,7 @@ public final class ConsumerHealthMonitor {
 
   public void onCallEnded(HandlerInvocation call, @Nullable Throwable failure) {
     call.toggleRunning();
+    trackLockWaits(call, failure);
     if (failure == null) {
       // A call that skipped the handler does not show that the failures are over, unless its
       // message had failed before.
@@ -188,6 +192,25 @@ public final class ConsumerHealthMonitor {
       postponement = failure instanceof Postponed later ? toPostponement(later) : null;
       consecutiveFailures.incrementAndGet();
     }
+  }
+
+  private void trackLockWaits(HandlerInvocation call, @Nullable Throwable failure) {
+    if (failure == null && lockWaits.hasWaits()) {
+      long now = nanoClock.getAsLong();
+      call.messages().forEach(one -> lockWaits.recordSuccess(one.message.id(), now));
+    } else if (failure instanceof Postponed && call.mayHaveWaitedForLock) {
+      long now = nanoClock.getAsLong();
+      call.messages().forEach(one -> lockWaits.recordPostponement(one.message.id(), now));
+    }
+  }
+
+  /** How many messages wait for a lock in the database that has been held for a minute or more. */
+  public int countMessagesBlockedByLock() {
+    return lockWaits.hasWaits()
+            && !gate.isPaused()
+            && (heldMessageCount > 0 || hasRetryStoreMessages.getAsBoolean())
+        ? lockWaits.countBlockedMessages(nanoClock.getAsLong())
+        : 0;
   }
 
   private LastFailure toLastFailure(HandlerInvocation call, Throwable failure) {
@@ -240,6 +263,11 @@ public final class ConsumerHealthMonitor {
 
   private List<String> additionalDegradedReasons() {
     List<String> reasons = new ArrayList<>(externalDegradedReasons.get());
+    if (countMessagesBlockedByLock() > 0) {
+      reasons.add(
+          "messages have been waiting for a row or a table that an open transaction has locked."
+              + " End that transaction, and they continue in their order");
+    }
     int inARow = consecutiveParkedKeyMessages.get();
     if (inARow >= ConsumerHealthEvaluator.CONSECUTIVE_FAILURE_THRESHOLD) {
       reasons.add(

@@ -40,6 +40,7 @@ class ConsumerHealthMonitorTest {
       new ConsumerHealthMonitor(
           "test",
           5 * MINUTE,
+          Duration.ofSeconds(30),
           new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT),
           () -> now,
           gate,
@@ -68,6 +69,7 @@ class ConsumerHealthMonitorTest {
         new ConsumerHealthMonitor(
                 "t",
                 100_000_000,
+                Duration.ofSeconds(30),
                 new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT),
                 () -> now,
                 gate,
@@ -76,7 +78,13 @@ class ConsumerHealthMonitorTest {
     assertEquals(
         Duration.ofMillis(5),
         new ConsumerHealthMonitor(
-                "t", 1, new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT), () -> now, gate, List::of)
+                "t",
+                1,
+                Duration.ofSeconds(30),
+                new CallLimits(4, 1, CallLimits.NO_RATE_LIMIT),
+                () -> now,
+                gate,
+                List::of)
             .checkInterval());
   }
 
@@ -90,6 +98,39 @@ class ConsumerHealthMonitorTest {
     held.removeSettled(work);
     settled++;
     assertEquals(Status.UP, after(MINUTE / 4));
+  }
+
+  private void endCall(InFlightMessage message, boolean waitedForLock, boolean succeeded) {
+    var call = Arrivals.call(message);
+    monitor.onCallStarted(call);
+    call.mayHaveWaitedForLock = waitedForLock;
+    monitor.onCallEnded(call, succeeded ? null : new Postponed("not now"));
+  }
+
+  @Test
+  void aLockThatStaysIsReportedAfterAMinuteUntilItsMessageSucceeds() {
+    InFlightMessage work = arrives();
+    endCall(work, true, false);
+    after(MINUTE / 2);
+    endCall(work, true, false);
+    assertEquals(0, monitor.countMessagesBlockedByLock());
+
+    after(MINUTE / 2);
+    endCall(work, true, false);
+    assertEquals(1, monitor.countMessagesBlockedByLock());
+    assertTrue(monitor.health().reason().contains("an open transaction has locked"));
+
+    endCall(work, false, true);
+    assertEquals(0, monitor.countMessagesBlockedByLock());
+  }
+
+  @Test
+  void otherPostponementsAreNoLockWaits() {
+    InFlightMessage work = arrives();
+    endCall(work, false, false);
+    after(MINUTE);
+    endCall(work, false, false);
+    assertEquals(0, monitor.countMessagesBlockedByLock());
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.TransactionAlreadyOpen;
+import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
@@ -107,8 +108,8 @@ final class DruidWallIT {
         Connection connection = pool.getConnection()) {
       connection.setAutoCommit(false);
       Dialect dialect = Dialects.of(connection.getMetaData());
-      Duration idle = Duration.ofSeconds(30);
-      Transaction lowered = Transaction.joinManagedAtReadCommitted(connection, dialect, idle);
+      TransactionTimeouts limits = TransactionTimeouts.ofHandler(Duration.ofSeconds(30));
+      Transaction lowered = Transaction.joinManagedAtReadCommitted(connection, dialect, limits);
       long before = lowered.queryLong(count);
       other.sql("insert into " + other.table + " values ('d', '')");
       assertEquals(before + 1, lowered.queryLong(count));
@@ -118,7 +119,7 @@ final class DruidWallIT {
       lowered.update("insert into " + other.table + " values ('uncommitted', '')");
       assertThrows(
           TransactionAlreadyOpen.class,
-          () -> Transaction.joinManagedAtReadCommitted(connection, dialect, idle));
+          () -> Transaction.joinManagedAtReadCommitted(connection, dialect, limits));
       connection.rollback();
       assertEquals(before + 1, lowered.queryLong(count));
       assertEquals(Connection.TRANSACTION_REPEATABLE_READ, connection.getTransactionIsolation());

@@ -4,6 +4,7 @@ package io.bowline.jdbc.connection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
@@ -23,7 +24,10 @@ final class StatementCountIT {
       connection.setAutoCommit(false);
       Transaction transaction =
           Transaction.joinManaged(
-              connection, Dialects.POSTGRESQL, List.of(), Duration.ofSeconds(7));
+              connection,
+              Dialects.POSTGRESQL,
+              List.of(),
+              TransactionTimeouts.ofHandler(Duration.ofSeconds(7)));
       transaction.requireDurableCommit();
       List<String> sent = new ArrayList<>();
       transaction.selectWithNextStatement("current_query()", row -> sent.add(row.getString(1)));

@@ -53,6 +53,12 @@ record AttemptFailure(
             databaseInfo.dialect(), Objects.requireNonNullElse(observedFailure, thrown));
   }
 
+  boolean isLockTimeout() {
+    return databaseInfo != null
+        && TransactionConflictTracker.isLockTimeout(
+            databaseInfo.dialect(), Objects.requireNonNullElse(observedFailure, thrown));
+  }
+
   /**
    * Whether the handler's transaction has lost a conflict with another transaction, or did not get
    * a lock.

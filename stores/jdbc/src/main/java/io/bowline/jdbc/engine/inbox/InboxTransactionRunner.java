@@ -154,9 +154,17 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         && sinceFirstAttempt.compareTo(InboxFailureAction.RETRY_WINDOW) < 0) {
       log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown());
       Threads.pause(Machine.REAL, ConflictBackOff.randomPauseAfter(attempt, Machine.REAL.random()));
+    } else if (conflict.isLockTimeout()) {
+      conflicts.recordUnlimitedPostponement(messages);
+      HandlerCallContext.recordPossibleLockWait();
+      throw new Postponed(
+          ("%s: the handler waits for a lock that another open transaction holds, which uses no"
+                  + " attempt. If that lasts, end that transaction: %s")
+              .formatted(inbox.descriptionInErrors(), conflict.thrown().getMessage()),
+          conflict.thrown());
     } else if (messages.size() == 1 && conflict.isSerializationFailure()) {
       // A long batch can lose for ever, and is split only after it has used its attempts.
-      conflicts.recordSerializationFailure(messages);
+      conflicts.recordUnlimitedPostponement(messages);
       SerializationFailure cause = new SerializationFailure(conflict.thrown());
       throw new Postponed(
           "%s: the handler waits without using an attempt, after %s: %s"

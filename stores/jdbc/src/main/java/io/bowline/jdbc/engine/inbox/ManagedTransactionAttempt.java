@@ -112,12 +112,9 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
     Transaction transaction =
         lowersToReadCommitted
             ? Transaction.joinManagedAtReadCommitted(
-                connection, databaseInfo.dialect(), inbox.timeouts().idleTimeout())
+                connection, databaseInfo.dialect(), inbox.timeouts())
             : Transaction.joinManaged(
-                connection,
-                databaseInfo.dialect(),
-                setupStatements,
-                inbox.timeouts().idleTimeout());
+                connection, databaseInfo.dialect(), setupStatements, inbox.timeouts());
     if (isolationLevel != null) {
       transaction.recordIsolationLevel(isolationLevel);
     }

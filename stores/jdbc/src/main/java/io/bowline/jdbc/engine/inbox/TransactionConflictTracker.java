@@ -14,6 +14,7 @@ import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
+import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.util.List;
@@ -27,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Recognizes and tracks the conflicts of handlers with other transactions. A lost race is not the
  * fault of the message, so it uses no attempt. That ends after a minute, since an outdated message
- * fails its version check in the same way, and for good. A serialization failure says nothing about
- * the message, so it has no such limit. Thread-safe.
+ * fails its version check in the same way, and for good. A serialization failure or a lock timeout
+ * says nothing about the message, so it has no such limit. Thread-safe.
  */
 final class TransactionConflictTracker {
   /**
@@ -69,7 +70,7 @@ final class TransactionConflictTracker {
           "io.micronaut.data.exceptions.OptimisticLockException",
           LockWaitTimeout.Exceeded.class.getName());
 
-  /** When the minute of each postponed message began; empty after only serialization failures. */
+  /** When the minute of each postponed message began; empty if it has not begun. */
   private final Map<ByteBuffer, OptionalLong> firstPostponedNanos =
       new BoundedMap<>(MAX_TRACKED_MESSAGES);
 
@@ -84,11 +85,21 @@ final class TransactionConflictTracker {
 
   /** Whether the database reports a serialization failure by this failure or one of its causes. */
   static boolean isSerializationFailure(Dialect dialect, Throwable failure) {
+    return sqlFailuresOf(failure).anyMatch(dialect.errors()::isSerializationFailure);
+  }
+
+  /** Whether this failure or one of its causes is a wait for a lock that has timed out. */
+  static boolean isLockTimeout(Dialect dialect, Throwable failure) {
+    return sqlFailuresOf(failure)
+        .anyMatch(
+            sql -> sql instanceof LockWaitTimeout.Exceeded || dialect.errors().isLockTimeout(sql));
+  }
+
+  private static Stream<SQLException> sqlFailuresOf(Throwable failure) {
     return CauseChain.of(failure).stream()
         .flatMap(TransactionConflictTracker::withXaBranchFailures)
         .flatMap(one -> SqlFailureClassifier.findSqlException(one).stream())
-        .flatMap(sql -> SqlFailureClassifier.chainedFailures(sql).stream())
-        .anyMatch(dialect.errors()::isSerializationFailure);
+        .flatMap(sql -> SqlFailureClassifier.chainedFailures(sql).stream());
   }
 
   /**
@@ -159,8 +170,8 @@ final class TransactionConflictTracker {
     return allowed;
   }
 
-  /** Records a postponement after a serialization failure, which does not begin the minute. */
-  synchronized void recordSerializationFailure(List<Received> messages) {
+  /** Records a postponement that does not begin the minute. */
+  synchronized void recordUnlimitedPostponement(List<Received> messages) {
     messages.forEach(
         one -> firstPostponedNanos.putIfAbsent(messageDigest(one), OptionalLong.empty()));
   }

@@ -149,7 +149,7 @@ final class ConflictOutcomesTest {
             () -> beginTransaction(attempt + 1, callBegunNanos));
         return;
       } else if (workload.failsSerialization) {
-        conflicts.recordSerializationFailure(message);
+        conflicts.recordUnlimitedPostponement(message);
         schedule(workload.retry.delayAfter(++postponements, random), () -> waiting.add(this));
       } else if (conflicts.tryPostpone(message, nowNanos)) {
         schedule(workload.retry.delayAfter(++postponements, random), () -> waiting.add(this));

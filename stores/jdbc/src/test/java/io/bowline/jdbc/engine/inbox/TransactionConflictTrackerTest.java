@@ -108,10 +108,10 @@ final class TransactionConflictTrackerTest {
   void aSerializationFailureNeitherBeginsNorRenewsTheMinute() {
     TransactionConflictTracker conflicts = new TransactionConflictTracker();
     long minute = TransactionConflictTracker.MAX_POSTPONEMENT.toNanos();
-    conflicts.recordSerializationFailure(message("a"));
+    conflicts.recordUnlimitedPostponement(message("a"));
     assertEquals(1, conflicts.maxTransactionAttempts(message("a"), 0));
     assertTrue(conflicts.tryPostpone(message("a"), 5 * minute));
-    conflicts.recordSerializationFailure(message("a"));
+    conflicts.recordUnlimitedPostponement(message("a"));
     assertFalse(conflicts.tryPostpone(message("a"), 6 * minute));
   }
 

@@ -91,6 +91,9 @@ public abstract class SqlErrors {
     return false;
   }
 
+  /** Whether a lock was not granted in time, or at once for a statement that does not wait. */
+  public abstract boolean isLockTimeout(SQLException failure);
+
   /** Whether the database rolled a transaction back: serialization failure, deadlock. */
   public final boolean isRolledBack(SQLException failure) {
     return sqlStateOf(failure).startsWith("40");

@@ -9,7 +9,6 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 
@@ -67,7 +66,7 @@ public abstract class TransactionControl {
   }
 
   /**
-   * Begins a transaction at READ COMMITTED with an {@linkplain #setIdleTimeout idle limit}, on a
+   * Begins a transaction at READ COMMITTED with an {@linkplain #setTimeouts idle limit}, on a
    * connection without auto-commit.
    *
    * @param defaultIsolation the isolation level of the first connection; others may have another
@@ -77,10 +76,11 @@ public abstract class TransactionControl {
       Connection connection, int defaultIsolation, TransactionTimeouts limits) throws SQLException;
 
   /**
-   * Has the database end the current transaction if its client is silent for this long. Otherwise a
-   * node that is paused or cut off would keep its locks until TCP gives up, which takes hours.
+   * Has the database end the current transaction if its client is silent for too long. Otherwise a
+   * node that is paused or cut off would keep its locks until TCP gives up, which takes hours. Also
+   * limits the lock waits of a handler, unless {@link #handlerSettingsStatement} does.
    */
-  public TransactionSettings setIdleTimeout(Connection connection, Duration idleTimeout)
+  public TransactionSettings setTimeouts(Connection connection, TransactionTimeouts limits)
       throws SQLException {
     return TransactionSettings.NONE;
   }
@@ -91,12 +91,12 @@ public abstract class TransactionControl {
   }
 
   /**
-   * As {@link #setIdleTimeout}, and gives a manager's transaction the level READ COMMITTED. That
-   * level stays on the connection until a statement starts the transaction, or a rollback is sent.
+   * As {@link #setTimeouts}, and gives a manager's transaction the level READ COMMITTED. That level
+   * stays on the connection until a statement starts the transaction, or a rollback is sent.
    *
    * @throws TransactionAlreadyOpen if that is too late; the session is then unchanged
    */
-  public TransactionSettings joinAtReadCommitted(Connection connection, Duration idleTimeout)
+  public TransactionSettings joinAtReadCommitted(Connection connection, TransactionTimeouts limits)
       throws SQLException {
     throw new UnsupportedOperationException("Only MariaDB and MySQL are joined in this way");
   }
@@ -142,12 +142,8 @@ public abstract class TransactionControl {
     return Optional.empty();
   }
 
-  /**
-   * The settings of a transaction in which a handler runs, which include a durable commit.
-   *
-   * @param networkTimeout after how long the client closes a silent connection
-   */
-  public Optional<SetupStatement> handlerSettingsStatement(Duration networkTimeout) {
+  /** The settings of a transaction in which a handler runs, which include a durable commit. */
+  public Optional<SetupStatement> handlerSettingsStatement(TransactionTimeouts limits) {
     return durableCommitStatement();
   }
 

@@ -34,6 +34,24 @@ public record TransactionTimeouts(
    */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
 
+  /**
+   * The part of a statement's time for which it may wait for one lock, in percent. It is less than
+   * half, since PostgreSQL waits twice for a row: for its place in the queue, and for the holder.
+   */
+  public static final int LOCK_WAIT_PERCENT = 40;
+
+  /** A message that waits for a lock is reported by its failed calls, so they must be frequent. */
+  private static final Duration MAX_LOCK_WAIT = Duration.ofMinutes(1);
+
+  /**
+   * How long a handler may wait for one lock. The database must end that wait before the client
+   * gives up, since only its error distinguishes a lock from a slow statement.
+   */
+  public Duration lockWait() {
+    Duration part = networkTimeout.multipliedBy(LOCK_WAIT_PERCENT).dividedBy(100);
+    return part.compareTo(MAX_LOCK_WAIT) < 0 ? part : MAX_LOCK_WAIT;
+  }
+
   /** The limits of a transaction in which only Bowline's code runs. */
   public static TransactionTimeouts ofStore(int statementSeconds) {
     return new TransactionTimeouts(statementSeconds, NETWORK_TIMEOUT, IDLE_TIMEOUT, false);

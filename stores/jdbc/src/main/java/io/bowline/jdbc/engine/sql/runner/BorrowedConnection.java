@@ -94,7 +94,7 @@ public final class BorrowedConnection {
                   .preventsLostUpdates(database.defaultIsolation());
       TransactionSettings settings =
           keepsLevel
-              ? dialect.transactionControl().setIdleTimeout(connection, limits.idleTimeout())
+              ? dialect.transactionControl().setTimeouts(connection, limits)
               : dialect
                   .transactionControl()
                   .beginReadCommitted(connection, database.defaultIsolation(), limits);

@@ -23,7 +23,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -87,14 +86,17 @@ public final class Transaction implements StatementRunner {
    * @param setupStatements settings that are sent with the first statement, ahead of all others
    */
   public static Transaction joinManaged(
-      Connection connection, Dialect dialect, List<String> setupStatements, Duration idleTimeout)
+      Connection connection,
+      Dialect dialect,
+      List<String> setupStatements,
+      TransactionTimeouts limits)
       throws SQLException {
     Transaction transaction =
         new Transaction(
             connection,
             dialect,
             TransactionTimeouts.STATEMENT_TIMEOUT_SECONDS,
-            dialect.transactionControl().setIdleTimeout(connection, idleTimeout));
+            dialect.transactionControl().setTimeouts(connection, limits));
     List<SetupStatement> all = new ArrayList<>();
     setupStatements.forEach(sql -> all.add(SetupStatement.command(sql)));
     all.addAll(transaction.statementsToSendWithNext);
@@ -104,13 +106,13 @@ public final class Transaction implements StatementRunner {
 
   /** As {@link #joinManaged}, with {@link TransactionControl#joinAtReadCommitted}. */
   public static Transaction joinManagedAtReadCommitted(
-      Connection connection, Dialect dialect, Duration idleTimeout) throws SQLException {
+      Connection connection, Dialect dialect, TransactionTimeouts limits) throws SQLException {
     try {
       return new Transaction(
           connection,
           dialect,
           TransactionTimeouts.STATEMENT_TIMEOUT_SECONDS,
-          dialect.transactionControl().joinAtReadCommitted(connection, idleTimeout));
+          dialect.transactionControl().joinAtReadCommitted(connection, limits));
     } catch (TransactionAlreadyOpen unchanged) {
       throw unchanged;
     } catch (SQLException | RuntimeException failure) {
@@ -441,8 +443,7 @@ public final class Transaction implements StatementRunner {
    * acknowledged after it, and its session does not outlive a client that has given up.
    */
   public void applyHandlerSettings(TransactionTimeouts timeouts) throws SQLException {
-    Optional<SetupStatement> set =
-        dialect.transactionControl().handlerSettingsStatement(timeouts.networkTimeout());
+    Optional<SetupStatement> set = dialect.transactionControl().handlerSettingsStatement(timeouts);
     if (set.isPresent()) {
       applyOrDeferSetting(set.get());
     }
