@@ -52,6 +52,11 @@ final class AlertDrillIT {
   private static final Logger log = LoggerFactory.getLogger(AlertDrillIT.class);
   private static final String BROKER = System.getProperty("bowline.drill.broker", "kafka");
   private static final boolean ON_KAFKA = BROKER.equals("kafka");
+
+  /** Only RocketMQ's configuration has a circuit breaker. */
+  private static final String OUTAGE_ALERT =
+      BROKER.equals("rocketmq") ? "BowlineCircuitOpen" : "BowlineMessagesWait";
+
   private static final String FIRING = "ALERTS{alertstate='firing'}";
   private static final String PAGES = "ALERTS{alertstate='firing', severity='page'}";
   private static final String LIST_OUTBOX = "bowline outbox list \"$STORE\" shop";
@@ -235,18 +240,18 @@ final class AlertDrillIT {
       assertPaged("BowlineConnectionLost", "BowlineOutboxOld");
     }
 
-    /** The circuit breakers wait for it, so that no order becomes a dead letter. */
+    /** The service has no retry settings, and each order is billed without a replay. */
     void loseDependency() throws IOException {
       beginIncident();
       taxes.stop();
       orderForManyCustomers();
-      awaitAlerts("BowlineCircuitOpen");
-      Runbook runbook = operator.findCause("BowlineCircuitOpen");
+      awaitAlerts(OUTAGE_ALERT);
+      Runbook runbook = operator.findCause(OUTAGE_ALERT);
       assertShows(runbook.searchLogs("failed and is tried again in"), "Connection refused");
       runbook.require("the consumers continue by themselves");
       taxes.start();
-      awaitRepair("BowlineCircuitOpen");
-      assertPaged("BowlineCircuitOpen");
+      awaitRepair(OUTAGE_ALERT);
+      assertPaged(OUTAGE_ALERT);
     }
 
     void loseDependencyOnOneReplica() throws IOException {
@@ -258,47 +263,37 @@ final class AlertDrillIT {
         ownTaxes.stop();
         orderForManyCustomers();
         prometheus.await(
-            "ALERTS{alertstate='firing', alertname='BowlineCircuitOpen', " + instance + "}");
-        Runbook runbook = operator.findCause("BowlineCircuitOpen");
+            "ALERTS{alertstate='firing', alertname='" + OUTAGE_ALERT + "', " + instance + "}");
+        Runbook runbook = operator.findCause(OUTAGE_ALERT);
         Runbook triage = operator.open("Find the cause");
         assertEquals(
             List.of(cutOff),
             replicas.stream()
                 .filter(one -> triage.runOn(one, READ_HEALTH).contains("DEGRADED"))
                 .toList());
-        runbook.require("Stop that replica");
+        runbook.require("stop that replica");
         cutOff.terminate();
         replicas.remove(cutOff);
       }
-      awaitRepair("BowlineCircuitOpen");
-      assertPaged("BowlineCircuitOpen");
+      awaitRepair(OUTAGE_ALERT);
+      assertPaged(OUTAGE_ALERT);
     }
 
-    /**
-     * The breaker does not name this exception. The outage outlasts the retries of many orders,
-     * while another is still being retried.
-     */
+    /** The operator pauses the listener, since the repair may take longer than messages wait. */
     void failDependency() {
       beginIncident();
       taxes.answerWith(503);
       orderForManyCustomers();
-      awaitAlerts("BowlineHandlersFail");
-      awaitAlerts("BowlineDeadLetters");
-      awaitAlerts("BowlineManyDeadLetters");
-      operator.open("BowlineManyDeadLetters").require("#bowlinehandlersfail");
-      order("cleo", "espresso");
-      Runbook runbook = operator.findCause("BowlineHandlersFail");
+      awaitAlerts("BowlineMessagesWait");
+      Runbook runbook = operator.findCause("BowlineMessagesWait");
       assertShows(runbook.searchLogs("failed and is tried again in"), "response code: 503");
-      assertShows(runbook.runOnEachReplica(SET_PAUSED.formatted(true)), "\"paused\":true");
-      order("dan", "espresso");
-      prometheus.await("bowline_consumer_lag_messages >= 2");
+      runbook.require("pause the listener");
+      Runbook pause = operator.open("BowlineHandlersFail");
+      assertShows(pause.runOnEachReplica(SET_PAUSED.formatted(true)), "\"paused\":true");
       taxes.answerWith(200);
-      runbook.runOnEachReplica(SET_PAUSED.formatted(false));
-      runbook.require("#bowlinedeadletters");
-      Runbook letters = operator.open("BowlineDeadLetters");
-      replayLetters(letters, findCauseOfLetters(letters, "IOException"));
-      awaitRepair("BowlineHandlersFail", "BowlineDeadLetters");
-      assertPaged("BowlineManyDeadLetters");
+      pause.runOnEachReplica(SET_PAUSED.formatted(false));
+      awaitRepair("BowlineMessagesWait");
+      assertPaged("BowlineMessagesWait");
     }
 
     /** The call stays without an answer after the repair, so only a restart ends it. */
