@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.bson.BsonTimestamp;
 import org.bson.Document;
@@ -62,30 +61,12 @@ public final class OutboxDocuments {
         });
   }
 
-  /** Deletes confirmed rows by their ids alone; returns the leases that are no longer valid. */
-  public Set<LaneLease> deleteByIds(Map<LaneLease, List<Long>> confirmedRowIds) {
-    return deleteAndReturnLostLeases(
-        confirmedRowIds, ids -> in("id", OutboxRowDocument.toTimestamps(ids)));
-  }
-
-  /** As {@link #deleteByIds}, but only rows that still hold confirmed messages. */
-  public Set<LaneLease> deleteIfUnchanged(
-      Map<LaneLease, Map<Long, String>> confirmedMessageIdsByRowId) {
-    return deleteAndReturnLostLeases(
-        confirmedMessageIdsByRowId,
-        ids ->
-            and(
-                in("id", OutboxRowDocument.toTimestamps(ids.keySet())),
-                in("messageId", ids.values())));
-  }
-
   /**
-   * Deletes confirmed rows after checking the leases. Uses no transaction, which a frozen relay
-   * would keep open for a minute. A takeover after the check is harmless, since the deleted
-   * messages are confirmed.
+   * Deletes the rows that still hold confirmed messages, and returns the leases that are no longer
+   * valid. Uses no transaction, which a frozen relay would keep open for a minute. A takeover after
+   * the check of the leases is harmless, since the deleted messages are confirmed.
    */
-  private <T> Set<LaneLease> deleteAndReturnLostLeases(
-      Map<LaneLease, T> confirmed, Function<T, Bson> filter) {
+  public Set<LaneLease> deleteIfUnchanged(Map<LaneLease, Map<Long, String>> confirmed) {
     return mongo.runWrite(
         "Deleting sent messages of outbox " + outboxName,
         session -> {
@@ -93,6 +74,7 @@ public final class OutboxDocuments {
           List<DeleteManyModel<Document>> deletions = new ArrayList<>();
           for (LaneLease lease : lanes.findValidLeases(confirmed.keySet())) {
             lost.remove(lease);
+            Map<Long, String> ids = Objects.requireNonNull(confirmed.get(lease));
             // The rows may have been moved aside, if an operator parked their key.
             Bson lane = in("lane", lease.lane(), OutboxRowDocument.parkingLaneOf(lease.lane()));
             deletions.add(
@@ -100,7 +82,8 @@ public final class OutboxDocuments {
                     and(
                         eq("outbox", outboxName),
                         lane,
-                        filter.apply(Objects.requireNonNull(confirmed.get(lease)))),
+                        in("id", OutboxRowDocument.toTimestamps(ids.keySet())),
+                        in("messageId", ids.values())),
                     new DeleteOptions().hintString(MongoStoreCollection.LANE_INDEX)));
           }
           if (!deletions.isEmpty()) {
