@@ -369,7 +369,7 @@ final class AlertDrillIT {
 
     private void order(String customer, String product) {
       Replica web = replicas.get(0);
-      Patience.until("its pool has connections", () -> web.passes("db"));
+      Patience.until("its pool has connections", web::reachesDatabase);
       assertEquals(
           200, web.request("POST", "/customers/" + customer + "/orders?product=" + product));
       long earlier = ledger.stream().filter(entry -> entry.startsWith(customer + " ")).count();

@@ -344,7 +344,7 @@ final class DatabaseDrillIT {
     }
 
     requests.forEach(request -> assertEquals(500, request.join(), "a request ends with an error"));
-    Patience.until("the pool has new connections", () -> shop.service().passes("db"));
+    Patience.until("the pool has new connections", () -> shop.service().reachesDatabase());
     shop.order("anna", "guest1");
     shop.awaitRecovery();
     assertTrue(shop.service().passes("liveness"));

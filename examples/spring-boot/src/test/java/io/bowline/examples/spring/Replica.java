@@ -122,6 +122,13 @@ final class Replica implements AutoCloseable {
     return status(new Request(managementPort(), "/actuator/health/" + probe)) == 200;
   }
 
+  boolean reachesDatabase() {
+    return status(
+            new Request(managementPort(), "/actuator/health/db")
+                .login("operator", OPERATOR_PASSWORD))
+        == 200;
+  }
+
   /** Waits until it is ready, and its consumer and its relay are healthy. */
   void awaitHealthy() {
     while (!passes("readiness")) { // on a busy machine, the whole start takes longer than one wait

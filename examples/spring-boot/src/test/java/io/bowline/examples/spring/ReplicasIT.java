@@ -152,7 +152,7 @@ final class ReplicasIT {
       running.forEach(one -> one.awaitLogged("Check the database"));
       database.start();
       for (Replica replica : running) {
-        Patience.until("its pool has connections", () -> replica.passes("db"));
+        Patience.until("its pool has connections", () -> replica.reachesDatabase());
       }
       assertAllSucceed(new Traffic(running));
       assertAllBilled();

@@ -203,7 +203,7 @@ final class WatchedShop {
     database = replica.server();
     link.leadTo("127.0.0.1", portOf(database));
     link.acceptConnections();
-    Patience.until("the pool has new connections", () -> service().passes("db"));
+    Patience.until("the pool has new connections", () -> service().reachesDatabase());
   }
 
   /** Places an order for each customer, waits until the broker has them, and returns their ids. */
