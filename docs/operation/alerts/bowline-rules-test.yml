@@ -467,6 +467,63 @@ tests:
       - expr: ALERTS{alertstate="firing", severity="page"}
         eval_time: 20m
         exp_samples: []
+  - name: five dead letters page nobody at a scrape of one minute
+    interval: 30s
+    input_series:
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
+        values: '_ 50 _ 50 _ 50 _ 50 _ 50 _ 50 _ 50 _ 50 _ 50 _ 50'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '_ 20 _ 20 _ 20 _ 20 _ 20 _ 25 _ 25 _ 25 _ 25 _ 25'
+    promql_expr_test:
+      - expr: ALERTS{alertname="BowlineManyDeadLetters"}
+        eval_time: 6m
+        exp_samples: []
+  - name: forty dead letters before the first scrape of a new pod page
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_acknowledged_total{instance="b",group="billing",topic="orders"}'
+        values: '_x5 0x20'
+      - series: 'bowline_consumer_deadlettered_total{instance="b",group="billing",topic="orders"}'
+        values: '_x5 40x20'
+    promql_expr_test:
+      - expr: count(max_over_time(ALERTS{alertname="BowlineManyDeadLetters"}[20m]))
+        eval_time: 20m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: forty dead letters before the first scrape after a restart page
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
+        values: '900x20 _x3 0x20'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '3x20 _x3 40x20'
+    promql_expr_test:
+      - expr: count(max_over_time(ALERTS{alertname="BowlineManyDeadLetters"}[40m]))
+        eval_time: 40m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: a new pod whose messages mostly succeed pages nobody
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
+        values: '_x5 4000x40'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '_x5 40x40'
+    promql_expr_test:
+      - expr: count(max_over_time(ALERTS{alertname="BowlineManyDeadLetters"}[40m]))
+        eval_time: 40m
+        exp_samples: []
+  - name: old dead letters page nobody when their process is first scraped
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_acknowledged_total{instance="a",group="billing",topic="orders"}'
+        values: '_x20 50x20'
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '_x20 40x20'
+      - series: 'process_start_time_seconds{instance="a"}'
+        values: '_x20 0x20'
+    promql_expr_test:
+      - expr: count(max_over_time(ALERTS{alertname="BowlineManyDeadLetters"}[40m]))
+        eval_time: 40m
+        exp_samples: []
   - name: an outage pages also in a service with one message a minute
     interval: 1m
     input_series:

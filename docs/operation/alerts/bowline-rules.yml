@@ -241,14 +241,26 @@ groups:
           runbook: docs/operation/runbooks.md#bowlinecircuitopen
       # Ten dead letters that are also a tenth of the finished messages, whatever their cause.
       # The second operand is for a service with few messages, and ends five minutes after its last dead letter.
+      # Letters are counted by subtraction, because increase() extrapolates and misses what precedes the first scrape.
+      # A counter that is new or was reset counts in full, unless its process is known to be old.
       - alert: BowlineManyDeadLetters
         expr: |-
           (
-            sum by (group, topic) (increase(bowline_consumer_deadlettered_total[2m])) >= 10
-            unless sum by (group, topic) (increase(bowline_consumer_acknowledged_total[2m]))
-              > 9 * sum by (group, topic) (increase(bowline_consumer_deadlettered_total[2m]))
+            sum by (group, topic) (
+              bowline_consumer_deadlettered_total - last_over_time(bowline_consumer_deadlettered_total[1h] offset 2m) >= 0
+              or (bowline_consumer_deadlettered_total unless on (job, instance) time() - process_start_time_seconds > 900)
+            ) >= 10
+            unless sum by (group, topic) (
+              bowline_consumer_acknowledged_total - last_over_time(bowline_consumer_acknowledged_total[1h] offset 2m) >= 0
+              or (bowline_consumer_acknowledged_total unless on (job, instance) time() - process_start_time_seconds > 900)
+            ) > 9 * sum by (group, topic) (
+              bowline_consumer_deadlettered_total - last_over_time(bowline_consumer_deadlettered_total[1h] offset 2m) >= 0
+              or (bowline_consumer_deadlettered_total unless on (job, instance) time() - process_start_time_seconds > 900)
+            )
           ) or (
-            sum by (group, topic) (increase(bowline_consumer_deadlettered_total[15m])) >= 10
+            sum by (group, topic) (
+              last_over_time(bowline_consumer_deadlettered_total[15m]) - min_over_time(bowline_consumer_deadlettered_total[15m])
+            ) >= 10
             and sum by (group, topic) (increase(bowline_consumer_deadlettered_total[5m])) > 0
             unless sum by (group, topic) (increase(bowline_consumer_acknowledged_total[15m]))
               > 9 * sum by (group, topic) (increase(bowline_consumer_deadlettered_total[15m]))
