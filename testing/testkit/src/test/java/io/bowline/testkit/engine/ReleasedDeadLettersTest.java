@@ -11,12 +11,14 @@ import io.bowline.replay.ReplayReport.Entry;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.Transports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,18 +46,27 @@ final class ReleasedDeadLettersTest {
   /** Appends the records of a sample to the first lane of the dead letters; returns them by id. */
   static Map<String, Outgoing> restore(ReplayFixture fixture, String file) throws IOException {
     Map<String, Outgoing> letters = new LinkedHashMap<>();
-    String name = "released/" + file;
-    try (InputStream in = ReplayFixture.class.getClassLoader().getResourceAsStream(name);
-        Transport transport =
-            Transports.open(TransportConfig.of(BrokerAddress.parse(fixture.broker.address())))) {
-      String text = new String(Objects.requireNonNull(in, name).readAllBytes(), UTF_8);
-      for (String letter : text.strip().split("\n\n", -1)) {
-        Outgoing read = read(letter);
-        letters.put(read.messageId(), read);
-        transport.send(read).join();
-      }
-    }
+    List<Outgoing> records = readAll(file);
+    records.forEach(record -> letters.put(record.messageId(), record));
+    append(fixture, records);
     return letters;
+  }
+
+  private static List<Outgoing> readAll(String file) throws IOException {
+    String name = "released/" + file;
+    try (InputStream in = ReplayFixture.class.getClassLoader().getResourceAsStream(name)) {
+      String text = new String(Objects.requireNonNull(in, name).readAllBytes(), UTF_8);
+      return Arrays.stream(text.strip().split("\n\n", -1))
+          .map(ReleasedDeadLettersTest::read)
+          .toList();
+    }
+  }
+
+  private static void append(ReplayFixture fixture, List<Outgoing> records) {
+    try (Transport transport =
+        Transports.open(TransportConfig.of(BrokerAddress.parse(fixture.broker.address())))) {
+      records.forEach(record -> transport.send(record).join());
+    }
   }
 
   @AfterEach
@@ -127,6 +138,44 @@ final class ReleasedDeadLettersTest {
     assertEquals(
         List.of(new Entry("twice", Optional.of("orders"), Fate.REPLAYED)), report.entries());
     assertEquals(List.of("twice"), fixture.ids("orders"));
+  }
+
+  @Test
+  void aLetterOfALetterReturnsToItsListenerWithTheEarlierHeaders() throws IOException {
+    Outgoing letter = readAll(ReleasedDeadLettersWriter.EARLIER_FAILURES).get(0);
+    fixture
+        .bowline
+        .admin()
+        .ensure(TopicSpec.of("dead").lanes(4).groups("marking").deadLetters("marking.dead"));
+    append(
+        fixture,
+        List.of(
+            new Outgoing("nested", "marking.dead", 0, "user-7", letter.headers(), letter.body())));
+
+    ReplayReport report =
+        fixture.bowline.replay("marking.dead", "marking").all().run(ReplayFixture.LONG);
+
+    assertEquals(
+        List.of(new Entry("nested", Optional.of("dead"), Fate.REPLAYED)), report.entries());
+    Map<String, String> returned =
+        fixture.broker.stored("dead").stream()
+            .filter(record -> record.messageId().equals("nested"))
+            .findFirst()
+            .orElseThrow()
+            .headers();
+    assertEquals("orders", returned.get("bowline-dead-topic"));
+    assertEquals("billing", returned.get("bowline-dead-group"));
+  }
+
+  @Test
+  void aLetterThatWasWrittenBackIsReplayedAndOneThatReturnedToAListenerIsNot() throws IOException {
+    fixture.replay().all().discard(ReplayFixture.LONG);
+    List<Outgoing> sample = readAll(ReleasedDeadLettersWriter.EARLIER_FAILURES);
+
+    append(fixture, List.of(sample.get(2)));
+    assertEquals(0, fixture.replay().all().run(ReplayFixture.LONG).replayed());
+    append(fixture, List.of(sample.get(1)));
+    assertEquals(1, fixture.replay().all().run(ReplayFixture.LONG).replayed());
   }
 
   /** It carries the stamp of the original, from the dead letter or from an earlier replay. */

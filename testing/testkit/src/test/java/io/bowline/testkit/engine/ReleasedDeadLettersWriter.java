@@ -4,14 +4,17 @@ package io.bowline.testkit.engine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +32,7 @@ import org.junit.jupiter.api.Test;
 final class ReleasedDeadLettersWriter {
   static final String FILE = "dead-letters-1.txt";
   static final String MARKS = "replay-marks-1.txt";
+  static final String EARLIER_FAILURES = "dead-letters-2.txt";
 
   @Test
   @SuppressWarnings("try") // a consumer runs while the block does
@@ -72,6 +76,43 @@ final class ReleasedDeadLettersWriter {
               .toList();
       Path folder = Files.createDirectories(Path.of("target", "released"));
       Files.writeString(folder.resolve(MARKS), text(marks));
+    }
+  }
+
+  /** What a failing listener of the dead letters leaves, and what replays then append for it. */
+  @Test
+  @SuppressWarnings("try") // a consumer runs while the block does
+  void writeEarlierFailures() throws IOException {
+    try (ReplayFixture fixture = new ReplayFixture()) {
+      fixture
+          .bowline
+          .admin()
+          .ensure(TopicSpec.of("dead").lanes(4).groups("marking").deadLetters("marking.dead"));
+      fixture.send(Message.to("orders").id("nested").key("user-7").text("100"));
+      Handler failing =
+          message -> {
+            throw new Unprocessable("no bean: 7");
+          };
+      try (ReliableConsumer billing = fixture.consumer(failing);
+          ReliableConsumer marking =
+              fixture
+                  .bowline
+                  .consumer("dead", "marking")
+                  .deadLetters("marking.dead")
+                  .start(failing)) {
+        Patience.until("it is dead twice", () -> !fixture.ids("marking.dead").isEmpty());
+      }
+      List<Outgoing> records = new ArrayList<>(fixture.broker.stored("marking.dead"));
+      int before = fixture.broker.stored("dead").size();
+      fixture.send(ReplayFixture.dead("gone", "user-7"));
+      fixture.replay().ids(Set.of("gone")).discard(ReplayFixture.LONG);
+      fixture.bowline.replay("marking.dead", "marking").all().run(ReplayFixture.LONG);
+      fixture.broker.stored("dead").stream()
+          .skip(before)
+          .filter(record -> record.messageId().equals("nested"))
+          .forEach(records::add);
+      Path folder = Files.createDirectories(Path.of("target", "released"));
+      Files.writeString(folder.resolve(EARLIER_FAILURES), text(records));
     }
   }
 
