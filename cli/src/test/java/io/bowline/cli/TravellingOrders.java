@@ -24,6 +24,7 @@ import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.scenario.TopicGrowthScenario;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -54,7 +55,8 @@ public final class TravellingOrders implements AutoCloseable {
     database = new UrlDatabase(store, Optional.empty(), Optional.empty(), Patience.connect());
     JdbcSchema.of(database).create();
     bowline = Patience.connect(broker);
-    bowline.admin().ensure(spec);
+    // With a retention of its own, Kafka keeps the letters that were replayed or discarded.
+    bowline.admin().ensure(spec, TopicStorage.defaults().deadLetterRetention(Duration.ofDays(7)));
   }
 
   public static String h2() {

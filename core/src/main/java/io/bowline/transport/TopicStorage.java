@@ -51,8 +51,8 @@ public final class TopicStorage {
   }
 
   /**
-   * Returns a copy with this retention for the dead-letter topic. The default is the broker's, or
-   * the topic's retention if that is longer.
+   * Returns a copy with this retention for the dead-letter topic. The default is no limit. Without
+   * one, a replay or discard deletes the letters that are done with.
    *
    * @throws IllegalArgumentException if it is below 1 min
    */

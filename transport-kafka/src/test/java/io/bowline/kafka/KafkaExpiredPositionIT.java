@@ -14,6 +14,7 @@ import io.bowline.replay.ReplayBuilder;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +38,10 @@ final class KafkaExpiredPositionIT {
   @BeforeEach
   void createTopics() {
     bowline.admin().ensure(TopicSpec.of(topic).lanes(1));
-    bowline.admin().ensure(TopicSpec.of(dead).lanes(1));
+    // A retention of its own keeps the topic from being trimmed.
+    bowline
+        .admin()
+        .ensure(TopicSpec.of(dead).lanes(1), TopicStorage.defaults().retention(Duration.ofDays(7)));
   }
 
   @AfterEach

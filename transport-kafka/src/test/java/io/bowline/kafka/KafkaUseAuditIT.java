@@ -26,11 +26,8 @@ import java.util.Optional;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a service makes of topics, held against a real broker. */
 final class KafkaUseAuditIT {
@@ -103,31 +100,43 @@ final class KafkaUseAuditIT {
     assertEquals(Status.FAIL, status(use.parking(compacted), "parking"));
   }
 
-  /** The broker's default is 7 days. */
-  @ParameterizedTest
-  @CsvSource({"P30D, , P30D", "PT2H, , P7D", "P30D, P2D, P2D"})
-  void aNewDeadLetterTopicGetsTheLongerRetentionUnlessItHasItsOwn(
-      Duration retention, @Nullable Duration own, Duration expected) {
-    TopicStorage storage = TopicStorage.defaults().retention(retention);
-    bowline
-        .admin()
-        .ensure(
-            TopicSpec.of(topic).lanes(1).deadLetters(topic + ".dead"),
-            own == null ? storage : storage.deadLetterRetention(own));
-    assertEquals(Optional.of(expected), audit(Audited.topic(topic + ".dead")).retention().value());
+  @Test
+  void newTopicsForDeadLettersAndShedMessagesHaveNoLimit() {
+    String later = topic + ".later";
+    bowline.admin().ensure(TopicSpec.of(topic).lanes(1).deadLetters(topic + ".dead"));
+    bowline.admin().ensure(TopicSpec.of(later).lanes(1).groups(TopicSpec.replayGroup(group)));
+    for (String each : List.of(topic + ".dead", later)) {
+      assertEquals(
+          Optional.of(TopicAudit.FOR_EVER), audit(Audited.topic(each)).retention().value());
+    }
+    Audited use = Audited.topic(topic).deadLetters(topic + ".dead").parking(later);
+    assertEquals(Status.PASS, status(use, "dead-letter-retention"));
+    assertEquals(Status.PASS, status(use, "parking-retention"));
   }
 
   @Test
-  void anExistingDeadLetterTopicWithAShorterRetentionIsLeftAndReported() {
+  void aNewDeadLetterTopicGetsTheRetentionThatTheUserSets() {
+    String dead = topic + ".dead";
+    Duration month = Duration.ofDays(30);
+    bowline
+        .admin()
+        .ensure(
+            TopicSpec.of(topic).lanes(1).deadLetters(dead),
+            TopicStorage.defaults().deadLetterRetention(month));
+    assertEquals(Optional.of(month), audit(Audited.topic(dead)).retention().value());
+    assertEquals(
+        Status.PASS, status(Audited.topic(topic).deadLetters(dead), "dead-letter-retention"));
+  }
+
+  @Test
+  void anExistingDeadLetterTopicThatInheritsALimitIsLeftAndReported() {
     String dead = made(Map.of());
-    TopicSpec spec = TopicSpec.of(topic).lanes(1).deadLetters(dead);
-    TopicStorage month = TopicStorage.defaults().retention(Duration.ofDays(30));
-    assertTrue(bowline.admin().ensure(spec, month).isAsAsked());
+    assertTrue(bowline.admin().ensure(TopicSpec.of(topic).lanes(1).deadLetters(dead)).isAsAsked());
     TopicAudit audit = audit(Audited.topic(topic).deadLetters(dead));
     assertEquals(Status.PASS, audit.finding("dead-letters").status());
     assertEquals(Status.FAIL, audit.finding("dead-letter-retention").status());
-    assertEquals(
-        "kept for 7 d, in its source for 30 d", audit.finding("dead-letter-retention").read());
+    String said = audit.finding("dead-letter-retention").toString();
+    assertTrue(said.contains(dead + " --add-config retention.ms=-1,retention.bytes=-1"), said);
   }
 
   @Test

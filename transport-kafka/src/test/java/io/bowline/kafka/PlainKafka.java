@@ -61,6 +61,14 @@ public final class PlainKafka implements PlainClient {
         new ByteArrayDeserializer());
   }
 
+  /** A member of a group that never commits by itself. */
+  KafkaConsumer<byte[], byte[]> member(String group) {
+    return new KafkaConsumer<>(
+        Map.of("bootstrap.servers", hosts, "group.id", group, "enable.auto.commit", false),
+        new ByteArrayDeserializer(),
+        new ByteArrayDeserializer());
+  }
+
   public @Nullable OffsetAndMetadata committed(String group, String topic, int lane) {
     Map<TopicPartition, OffsetAndMetadata> offsets =
         get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());

@@ -15,6 +15,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.ExpiredPositionRecovery;
+import io.bowline.transport.engine.LogTrimming;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -119,6 +120,7 @@ public final class DeadLetterOperation {
             OtherGroups.warnThatReplayReachesOthers(
                 broker.transport().admin(), tally.replayTargetTopics(), request.group()));
     Optional.ofNullable(unrecordedPositionWarning).ifPresent(warnings::add);
+    tally.describeOldLetters(broker.machine().clock().instant()).ifPresent(warnings::add);
     return tally.replayReport(limits.dryRun(), ending, warnings);
   }
 
@@ -149,7 +151,19 @@ public final class DeadLetterOperation {
             : ending.endReason().name();
     String firstIds = ids.isEmpty() ? "" : ", the first: " + ids;
     writeChangeLog(operator, "ended %s with %s%s".formatted(end, tally, firstIds));
+    if (ending.endReason() == ReplayReport.End.DONE
+        || ending.endReason() == ReplayReport.End.LIMIT) {
+      trimTopic();
+    }
     return ending;
+  }
+
+  private void trimTopic() {
+    broker
+        .transport()
+        .capability(LogTrimming.class)
+        .map(trimming -> new DeadLetterTrimmer(broker.transport(), trimming, request, timeBudget))
+        .ifPresent(DeadLetterTrimmer::trim);
   }
 
   private void writeChangeLog(String operator, String state) {

@@ -82,6 +82,12 @@ public record ReplayRequest(
         otherRunId, topic, group, spellings, none, maxReplays, ReplayAction.DISCARD);
   }
 
+  /** Copies this request for the letters of a group of this exact name. */
+  ReplayRequest forGroup(String other) {
+    Spellings exact = new Spellings(spellings.ofTopic, List.of(other));
+    return new ReplayRequest(runId, topic, other, exact, criteria, maxReplays, action);
+  }
+
   /** The consumer group under which replays read the dead-letter topic. */
   String readingGroup() {
     return TopicSpec.replayGroup(group);

@@ -4,11 +4,14 @@ package io.bowline.replay.engine;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
+import io.bowline.message.engine.DeadLetterHeaderReader;
 import io.bowline.replay.DiscardReport;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Entry;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Loss;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -29,6 +32,9 @@ final class ReplayResultCollector {
   private static final Logger log = LoggerFactory.getLogger(ReplayResultCollector.class);
   private static final int MAX_REMEMBERED_TOPICS = 20;
 
+  /** The default redelivery window of a consumer with dead letters, which every inbox covers. */
+  private static final Duration REMEMBERED_BY_DEFAULT = Duration.ofDays(14);
+
   private final ReplayRequest request;
   private final Consumer<Entry> resultListener;
   private final Map<Fate, Long> countsByFate = new EnumMap<>(Fate.class);
@@ -39,6 +45,7 @@ final class ReplayResultCollector {
   private long outOfOrderCount;
   private @Nullable String firstRefusal;
   private @Nullable String firstTopicOfAmbiguousLetter;
+  private Instant oldestReplayed = Instant.MAX;
 
   ReplayResultCollector(ReplayRequest request, Consumer<Entry> resultListener) {
     this.request = request;
@@ -59,6 +66,11 @@ final class ReplayResultCollector {
         && replayTargetTopics.size() < MAX_REMEMBERED_TOPICS) {
       topic.ifPresent(replayTargetTopics::add);
     }
+    if (fate == Fate.REPLAYED) {
+      DeadLetterHeaderReader.deadLetteredAt(letter)
+          .filter(oldestReplayed::isAfter)
+          .ifPresent(time -> oldestReplayed = time);
+    }
     Entry entry = new Entry(letter.id(), topic, fate);
     if (entries.size() < ReplayReport.MAX_ENTRIES) {
       entries.add(entry);
@@ -71,6 +83,7 @@ final class ReplayResultCollector {
     countsByFate.clear();
     entries.clear();
     replayTargetTopics.clear();
+    oldestReplayed = Instant.MAX;
   }
 
   /** Notes why a topic refused a letter, if it is the first such one. */
@@ -90,6 +103,16 @@ final class ReplayResultCollector {
   /** The first topics to which letters were replayed for all groups. */
   Set<String> replayTargetTopics() {
     return replayTargetTopics;
+  }
+
+  /** The warning for replayed letters whose duplicates an inbox may no longer recognise. */
+  Optional<String> describeOldLetters(Instant now) {
+    Instant remembered = now.minus(REMEMBERED_BY_DEFAULT);
+    return oldestReplayed.isBefore(remembered)
+        ? Optional.of(
+            "The oldest of these letters is from %s, and an inbox remembers only 15 days by default. A message that took effect that long ago, in another group or by an earlier replay, takes effect again. Check those, or select newer letters by --since or since(…)"
+                .formatted(oldestReplayed))
+        : Optional.empty();
   }
 
   List<Loss> losses() {

@@ -281,8 +281,17 @@ public final class TopicAuditor {
       return;
     }
     findings.add(compareSafetyWithAuditedTopic(check, other));
-    findings.add(
-        compareRetentionWithAuditedTopic(Check.warning(retentionCheckName, check.where()), other));
+    runCheck(
+        Check.warning(retentionCheckName, check.where()),
+        retention ->
+            findInheritedLimit(retention, topic)
+                .orElseGet(() -> compareRetentionWithAuditedTopic(retention, other)));
+  }
+
+  private Optional<Finding> findInheritedLimit(Check check, String topic) {
+    return admin instanceof InheritedRetentionCheck inherited
+        ? inherited.findInheritedLimit(check, topic)
+        : Optional.empty();
   }
 
   private Finding compareRetentionWithAuditedTopic(Check check, TopicAudit relatedTopic) {

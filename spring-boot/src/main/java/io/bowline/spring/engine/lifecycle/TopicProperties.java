@@ -38,7 +38,7 @@ public record TopicProperties(
    * @param lanes Number of lanes, if it is set.
    * @param retention How long a new topic keeps messages; only on Kafka. Default: the broker's.
    * @param deadLetterRetention How long a new dead-letter topic keeps messages; only on Kafka.
-   *     Default: the broker's, or retention if that is longer.
+   *     Default: no limit.
    * @param replicas Number of replicas of a new topic and its dead letters; on Kafka and RabbitMQ.
    *     Default: 3, or as many as the cluster allows.
    */

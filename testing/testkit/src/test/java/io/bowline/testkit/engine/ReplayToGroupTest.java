@@ -202,6 +202,16 @@ class ReplayToGroupTest {
     assertEquals(List.of("a"), ids("dead", "billing.replay"));
   }
 
+  @Test
+  void aDryRunWarnsOfLettersThatAnInboxMayHaveForgotten() {
+    fixture.send(
+        dead("old", "k").header(DeadLetterHeaders.AT, "2020-01-01T00:00:00Z"), dead("new", "k"));
+
+    assertEquals(List.of(), fixture.replay().ids(Set.of("new")).dryRun().run(LONG).warnings());
+    ReplayReport all = fixture.replay().all().dryRun().run(LONG);
+    assertTrue(all.warnings().get(0).contains("from 2020-01-01T00:00:00Z"), all::toString);
+  }
+
   private static Message shed(String id) {
     return dead(id, id).header(DeadLetterHeaders.EXCEPTION, MessageShed.class.getName());
   }

@@ -3,7 +3,9 @@ package io.bowline.kafka.engine.admin;
 
 import io.bowline.audit.Audited;
 import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
+import io.bowline.kafka.engine.audit.DeadLetterRetention;
 import io.bowline.kafka.engine.audit.KafkaAudit;
 import io.bowline.kafka.engine.connect.BatchedAdminLookups;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
@@ -23,8 +25,9 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.BatchingAdmin;
-import io.bowline.transport.engine.ExpiredPositionRecovery;
 import io.bowline.transport.engine.GroupIndependentRetention;
+import io.bowline.transport.engine.InheritedRetentionCheck;
+import io.bowline.transport.engine.LogTrimming;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -47,7 +51,11 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
 public final class KafkaAdmin
-    implements BrokerAdmin, BatchingAdmin, ExpiredPositionRecovery, GroupIndependentRetention {
+    implements BrokerAdmin,
+        BatchingAdmin,
+        LogTrimming,
+        GroupIndependentRetention,
+        InheritedRetentionCheck {
   private final SharedAdminClient admin;
   private final BatchedAdminLookups foregroundLookups;
 
@@ -117,8 +125,8 @@ public final class KafkaAdmin
 
   /**
    * Creates a topic and its dead-letter topic if they are missing. A new dead-letter topic gets a
-   * size limit that fits the original topic's largest message plus further headers, and its
-   * retention if that is longer than the broker's default.
+   * size limit that fits the original topic's largest message plus further headers, and no limit of
+   * retention but the requested one.
    */
   Provisioning ensureTopic(
       KafkaTopicProvisioner provisioner, TopicSpec topic, TopicStorage requested) {
@@ -292,6 +300,32 @@ public final class KafkaAdmin
     }
   }
 
+  @Override
+  public boolean mayTrim(String topic) {
+    return trimming().mayDeleteRecords(topic)
+        && newAudit()
+            .readTopicSettings(topic)
+            .value()
+            .filter(DeadLetterRetention::isLeftToBowline)
+            .isPresent();
+  }
+
+  @Override
+  public Set<String> allReaders(String topic) {
+    Set<String> readers = new TreeSet<>(trimming().listGroupsWithMembersOn(topic));
+    readers.addAll(groups(topic));
+    return readers;
+  }
+
+  @Override
+  public void deleteBefore(String topic, Map<Integer, Long> positions) {
+    trimming().deleteBefore(topic, positions);
+  }
+
+  private KafkaTrimRequests trimming() {
+    return new KafkaTrimRequests(admin.get(), requestTimeout);
+  }
+
   private KafkaBacklogCursor openCursor(KafkaBacklogCursor.UnreadRanges unread) {
     return new KafkaBacklogCursor(consumerFactory.get(), unread, requestTimeout);
   }
@@ -346,6 +380,11 @@ public final class KafkaAdmin
   @Override
   public TopicAudit audit(String topic) {
     return newAudit().auditTopic(topic);
+  }
+
+  @Override
+  public Optional<Finding> findInheritedLimit(Finding.Check check, String topic) {
+    return newAudit().findInheritedLimit(check, topic);
   }
 
   @Override

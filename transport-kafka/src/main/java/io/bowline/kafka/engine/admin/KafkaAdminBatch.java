@@ -3,6 +3,7 @@ package io.bowline.kafka.engine.admin;
 
 import io.bowline.audit.Audited;
 import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.kafka.engine.audit.KafkaAudit;
 import io.bowline.kafka.engine.connect.BatchedAdminLookups;
@@ -16,6 +17,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
 import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.GroupIndependentRetention;
+import io.bowline.transport.engine.InheritedRetentionCheck;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +34,8 @@ import org.apache.kafka.clients.admin.TopicDescription;
  * leaves what has no answer to {@link KafkaAdmin}. It offers only what an audit and a provisioning
  * call, so that nothing else can use an old answer. Confined to one thread.
  */
-final class KafkaAdminBatch implements BrokerAdmin, GroupIndependentRetention {
+final class KafkaAdminBatch
+    implements BrokerAdmin, GroupIndependentRetention, InheritedRetentionCheck {
   private final KafkaAdmin single;
   private final Supplier<Admin> admin;
   private final BatchedAdminLookups lookups;
@@ -97,6 +100,11 @@ final class KafkaAdminBatch implements BrokerAdmin, GroupIndependentRetention {
   @Override
   public TopicAudit audit(String topic) {
     return audit.auditTopic(topic);
+  }
+
+  @Override
+  public Optional<Finding> findInheritedLimit(Finding.Check check, String topic) {
+    return audit.findInheritedLimit(check, topic);
   }
 
   @Override

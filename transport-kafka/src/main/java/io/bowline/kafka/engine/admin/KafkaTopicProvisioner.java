@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.admin;
 
+import static io.bowline.kafka.engine.audit.DeadLetterRetention.NO_LIMIT;
+import static io.bowline.kafka.engine.audit.DeadLetterRetention.SIZE_SETTING;
+import static io.bowline.kafka.engine.audit.DeadLetterRetention.TIME_SETTING;
 import static io.bowline.kafka.engine.audit.KafkaTopicChecks.MIN_IN_SYNC_SETTING;
 import static io.bowline.kafka.engine.audit.KafkaTopicChecks.UNCLEAN_ELECTION_SETTING;
 
@@ -13,6 +16,7 @@ import io.bowline.kafka.engine.connect.KafkaClientSettings;
 import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
 import io.bowline.kafka.engine.connect.PrefetchedTopics;
 import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.Provisioning.Mode;
 import io.bowline.transport.Provisioning.Part;
@@ -55,7 +59,6 @@ import org.slf4j.LoggerFactory;
 public final class KafkaTopicProvisioner {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaTopicProvisioner.class);
   private static final String MAX_MESSAGE_BYTES_SETTING = "max.message.bytes";
-  private static final String RETENTION_SETTING = "retention.ms";
 
   private final Supplier<Admin> admin;
   private final BatchedAdminLookups lookups;
@@ -108,7 +111,7 @@ public final class KafkaTopicProvisioner {
 
   /**
    * Returns a copy of this provisioner that sizes the given topic's dead-letter topic to fit that
-   * topic's largest message and its retention.
+   * topic's largest message, and lifts its limits of retention.
    */
   KafkaTopicProvisioner withDeadLettersOf(TopicSpec spec, TopicStorage storage) {
     OriginalTopic original = new OriginalTopic(spec.topic(), storage.retention());
@@ -164,7 +167,7 @@ public final class KafkaTopicProvisioner {
 
     NewTopic toNewTopic() {
       Map<String, String> all = new TreeMap<>(settings);
-      storage.retention().ifPresent(time -> all.put(RETENTION_SETTING, "" + time.toMillis()));
+      storage.retention().ifPresent(time -> all.put(TIME_SETTING, "" + time.toMillis()));
       return new NewTopic(spec.topic(), spec.lanes(), (short) replicas).configs(all);
     }
 
@@ -237,7 +240,7 @@ public final class KafkaTopicProvisioner {
     return settingsLookup
         .apply(topic)
         .value()
-        .flatMap(all -> all.text(RETENTION_SETTING))
+        .flatMap(all -> all.text(TIME_SETTING))
         .map(found -> Part.compared(what, wanted, found + " ms"))
         .orElseGet(() -> unreportedSettingResult(what, wanted));
   }
@@ -370,27 +373,57 @@ public final class KafkaTopicProvisioner {
   }
 
   /**
-   * Creates a topic. A dead-letter topic without a retention of its own gets that of its original
-   * topic, if that is longer than the broker's default and the cluster accepts it.
+   * Creates a topic. One whose messages wait for a replay gets no limit but the requested one, as
+   * far as the cluster accepts that.
    */
   private TopicDefinition createWithLongestRetention(TopicDefinition topic, String operation) {
-    Optional<TopicDefinition> longer =
-        Optional.ofNullable(originalByDeadLetterTopic.get(topic.spec.topic()))
-            .filter(original -> topic.storage.retention().isEmpty())
-            .flatMap(OriginalTopic::retention)
-            .filter(time -> exceedsDefaultRetention(time, topic, operation))
-            .map(time -> topic.withSetting(RETENTION_SETTING, time.toMillis()));
-    if (longer.isPresent()) {
-      try {
-        return createTopic(longer.get(), operation);
-      } catch (TransportException e) {
-        if (!isRefusalOfSettings(e)) {
-          throw e;
-        }
-        warnOfDefaultRetention(topic, "the cluster refused that of its original topic", e);
-      }
+    boolean isOnlyForReplays =
+        !topic.spec.groups().isEmpty()
+            && topic.spec.groups().stream().allMatch(ReplayGroups::isReplayGroup);
+    if (!isOnlyForReplays && !originalByDeadLetterTopic.containsKey(topic.spec.topic())) {
+      return createTopic(topic, operation);
     }
-    return createTopic(topic, operation);
+    TopicDefinition timeless =
+        topic.storage.retention().isEmpty() ? topic.withSetting(TIME_SETTING, NO_LIMIT) : topic;
+    Optional<TopicDefinition> unlimited =
+        createUnlessRefused(timeless.withSetting(SIZE_SETTING, NO_LIMIT), operation);
+    if (unlimited.isPresent()) {
+      return unlimited.get();
+    }
+    TopicDefinition limited =
+        createUnlessRefused(timeless, operation)
+            .or(() -> createWithRetentionOfOriginal(topic, operation))
+            .orElseGet(() -> createTopic(topic, operation));
+    LOG.warn(
+        "Messages in topic {} can expire before they are replayed, since the cluster refused to"
+            + " lift its limits. Set its {} and {} as high as the cluster allows",
+        topic.spec.topic(),
+        TIME_SETTING,
+        SIZE_SETTING);
+    return limited;
+  }
+
+  private Optional<TopicDefinition> createWithRetentionOfOriginal(
+      TopicDefinition topic, String operation) {
+    return Optional.ofNullable(originalByDeadLetterTopic.get(topic.spec.topic()))
+        .filter(original -> topic.storage.retention().isEmpty())
+        .flatMap(OriginalTopic::retention)
+        .filter(time -> exceedsDefaultRetention(time, topic, operation))
+        .flatMap(
+            time ->
+                createUnlessRefused(topic.withSetting(TIME_SETTING, time.toMillis()), operation));
+  }
+
+  private Optional<TopicDefinition> createUnlessRefused(TopicDefinition topic, String operation) {
+    try {
+      return Optional.of(createTopic(topic, operation));
+    } catch (TransportException e) {
+      if (!isRefusalOfSettings(e)) {
+        throw e;
+      }
+      LOG.debug("The cluster refused topic {} with {}", topic.spec.topic(), topic, e);
+      return Optional.empty();
+    }
   }
 
   private TopicDefinition createTopic(TopicDefinition topic, String operation) {
@@ -414,23 +447,12 @@ public final class KafkaTopicProvisioner {
       return new TopicOrBrokerConfig(
               KafkaAdminCalls.await(
                   validated.config(topic.spec.topic()), requestTimeout, operation))
-          .number(RETENTION_SETTING)
+          .number(TIME_SETTING)
           .filter(millis -> millis >= 0 && millis < time.toMillis())
           .isPresent();
     } catch (TransportException unreadable) {
-      warnOfDefaultRetention(topic, "that default cannot be read", unreadable);
       return false;
     }
-  }
-
-  private static void warnOfDefaultRetention(
-      TopicDefinition topic, String reason, TransportException failure) {
-    LOG.warn(
-        "Dead-letter topic {} gets the broker's default retention, since {}: {}. Check that its"
-            + " retention.ms is long enough",
-        topic.spec.topic(),
-        reason,
-        describeRefusal(failure));
   }
 
   /**

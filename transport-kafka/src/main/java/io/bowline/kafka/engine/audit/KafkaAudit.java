@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -107,6 +108,13 @@ public final class KafkaAudit {
             .orElse(Durability.UNVERIFIED);
     return new TopicAudit(
         topic, durability, settings.then(KafkaTopicChecks::retentionOf), findings);
+  }
+
+  /** Fails the check if a topic of dead letters or shed messages only inherits a limit. */
+  public Optional<Finding> findInheritedLimit(Finding.Check check, String topic) {
+    return readTopicSettings(topic)
+        .value()
+        .flatMap(settings -> DeadLetterRetention.findInheritedLimit(check, topic, settings));
   }
 
   /**

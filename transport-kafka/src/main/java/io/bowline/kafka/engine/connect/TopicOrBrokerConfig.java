@@ -27,6 +27,7 @@ public final class TopicOrBrokerConfig {
 
   private final Map<String, String> values = new HashMap<>();
   private final Set<String> nodeDefaults = new HashSet<>();
+  private final Set<String> topicOverrides = new HashSet<>();
 
   public TopicOrBrokerConfig(@Nullable Config config) {
     if (config != null) {
@@ -36,6 +37,9 @@ public final class TopicOrBrokerConfig {
         }
         if (SOURCES_OF_ONE_NODE.contains(entry.source())) {
           nodeDefaults.add(entry.name());
+        }
+        if (entry.source() == ConfigSource.DYNAMIC_TOPIC_CONFIG) {
+          topicOverrides.add(entry.name());
         }
       }
     }
@@ -64,6 +68,11 @@ public final class TopicOrBrokerConfig {
    */
   public boolean isNodeDefault(String name) {
     return nodeDefaults.contains(name);
+  }
+
+  /** Whether the value was set for the topic itself, and is not inherited. */
+  public boolean isSetForTopic(String name) {
+    return topicOverrides.contains(name);
   }
 
   /** The finding for a setting whose value must be a number. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.admin;
 
+import static io.bowline.audit.TopicAudit.FOR_EVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -45,6 +46,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.Connected;
+import io.bowline.transport.engine.LogTrimming;
 import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -609,7 +611,7 @@ final class KafkaSecurityIT {
   }
 
   @Test
-  void deadLettersKeepTheDefaultRetentionIfItIsHiddenOrTheClusterRefusesAnother() {
+  void deadLettersKeepTheDefaultRetentionOnlyIfTheClusterRefusesAnother() {
     TopicStorage month = TopicStorage.defaults().retention(Duration.ofDays(30));
     String hidden = TOPICS + PlainKafka.name();
     String refused = "managed-" + PlainKafka.name();
@@ -626,13 +628,26 @@ final class KafkaSecurityIT {
       blind.admin().ensure(spec.deadLetters(hidden), month);
       operator.admin().ensure(spec.deadLetters(refused), month);
       seeing.admin().ensure(spec.deadLetters(allowed), month);
-      Map.of(hidden, 7, refused, 7, allowed, 30)
+      Map.of(hidden, FOR_EVER, refused, Duration.ofDays(7), allowed, FOR_EVER)
           .forEach(
-              (dead, days) ->
+              (dead, kept) ->
                   assertEquals(
-                      Optional.of(Duration.ofDays(days)),
-                      operator.admin().audit(dead).retention().value(),
-                      dead));
+                      Optional.of(kept), operator.admin().audit(dead).retention().value(), dead));
+    }
+  }
+
+  @Test
+  void aLoginThatCannotSeeEveryGroupOrDeleteRecordsTrimsNothing() {
+    String dead = TOPICS + PlainKafka.name();
+    try (Transport cleaner = with("cleaner", AclOperation.ALL);
+        Transport reader = with("peruser", AclOperation.READ, AclOperation.DESCRIBE_CONFIGS)) {
+      cleaner.admin().ensure(TopicSpec.of(topic).lanes(1).deadLetters(dead));
+      assertFalse(reader.capability(LogTrimming.class).orElseThrow().mayTrim(dead));
+      LogTrimming trimming = cleaner.capability(LogTrimming.class).orElseThrow();
+      assertTrue(trimming.mayTrim(dead));
+      String said =
+          assertThrows(TransportException.class, () -> trimming.allReaders(dead)).toString();
+      assertTrue(said.contains("DESCRIBE on the cluster"), said);
     }
   }
 

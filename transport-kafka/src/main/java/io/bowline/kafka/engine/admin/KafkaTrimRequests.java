@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.admin;
+
+import io.bowline.kafka.engine.connect.KafkaAdminCalls;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.jspecify.annotations.Nullable;
+
+/** The requests that only the trimming of a topic needs. Thread-safe. */
+record KafkaTrimRequests(Admin admin, Duration requestTimeout) {
+  boolean mayDeleteRecords(String topic) {
+    DescribeTopicsOptions options = new DescribeTopicsOptions().includeAuthorizedOperations(true);
+    return await(admin.describeTopics(List.of(topic), options).allTopicNames(), topic)
+        .values()
+        .stream()
+        .anyMatch(described -> allows(described.authorizedOperations(), AclOperation.DELETE));
+  }
+
+  /**
+   * Lists the groups whose members read the topic, which need not have committed yet.
+   *
+   * @throws TransportException REFUSED unless the login may see every group. Kafka silently leaves
+   *     groups out of its list otherwise
+   */
+  @SuppressWarnings({"deprecation", "removal"}) // clients before 4.1 have no listGroups
+  List<String> listGroupsWithMembersOn(String topic) {
+    DescribeClusterOptions options = new DescribeClusterOptions().includeAuthorizedOperations(true);
+    if (!allows(
+        await(admin.describeCluster(options).authorizedOperations(), topic),
+        AclOperation.DESCRIBE)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Kafka may hide groups that still need the records of topic %s. Grant the login DESCRIBE on the cluster and on all groups"
+              .formatted(topic));
+    }
+    List<String> groups =
+        await(admin.listConsumerGroups().all(), topic).stream()
+            .map(group -> group.groupId())
+            .toList();
+    return await(admin.describeConsumerGroups(groups).all(), topic).values().stream()
+        .filter(
+            group ->
+                group.members().stream()
+                    .flatMap(member -> member.assignment().topicPartitions().stream())
+                    .anyMatch(partition -> partition.topic().equals(topic)))
+        .map(group -> group.groupId())
+        .toList();
+  }
+
+  void deleteBefore(String topic, Map<Integer, Long> positions) {
+    Map<TopicPartition, RecordsToDelete> records = new HashMap<>();
+    positions.forEach(
+        (lane, position) ->
+            records.put(new TopicPartition(topic, lane), RecordsToDelete.beforeOffset(position)));
+    await(admin.deleteRecords(records).all(), topic);
+  }
+
+  private static boolean allows(@Nullable Set<AclOperation> granted, AclOperation operation) {
+    return granted != null && granted.contains(operation);
+  }
+
+  private <T> T await(KafkaFuture<T> answer, String topic) {
+    return KafkaAdminCalls.await(answer, requestTimeout, "Trimming topic " + topic + " on Kafka");
+  }
+}
