@@ -98,6 +98,8 @@ public record BacklogPolicy(
   }
 
   /**
+   * Whether the backlog is high.
+   *
    * @hidden
    */
   @Internal

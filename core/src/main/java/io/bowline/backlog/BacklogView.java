@@ -82,6 +82,7 @@ public record BacklogView(
    * @hidden
    */
   @Internal
+  @SuppressWarnings("exports")
   public static BacklogView joined(Backlog reported, Map<Integer, HeldLane> held, Instant now) {
     boolean leavesOut = reported.quality() == Quality.AT_LEAST;
     int all = held.values().stream().mapToInt(HeldLane::messages).sum();

@@ -152,6 +152,7 @@ public final class ConsumerBuilder {
    * @hidden
    */
   @Internal
+  @SuppressWarnings("exports")
   public ConsumerBuilder(Connected broker, String topic, String group) {
     this.broker = broker;
     this.topic = Names.required("topic", topic);

@@ -7,7 +7,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata that Bowline adds to a message, in the header {@value StampCodec#HEADER}.
+ * The metadata that Bowline adds to a message, in the header {@code bowline-stamp}.
  *
  * @param id the globally unique message id
  * @param source the stable name of the producer

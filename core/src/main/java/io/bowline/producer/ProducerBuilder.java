@@ -75,6 +75,7 @@ public final class ProducerBuilder {
    * @hidden
    */
   @Internal
+  @SuppressWarnings("exports")
   public ProducerBuilder(Connected broker, String source) {
     this.broker = broker;
     this.source = Names.required("source", source);
@@ -101,6 +102,7 @@ public final class ProducerBuilder {
    * @hidden for the outbox relay
    */
   @Internal
+  @SuppressWarnings("exports")
   public Connected broker() {
     return broker;
   }

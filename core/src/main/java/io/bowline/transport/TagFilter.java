@@ -104,7 +104,7 @@ public final class TagFilter {
    * Whether the broker may leave out other tags and watermarks. It must still deliver a dead letter
    * that is {@linkplain io.bowline.message.DeadLetterHeaders#REPLAY_FOR replayed to the group} or
    * replayed without a tag (see {@link BrokerAdmin#filtersStoredMessages} for the others), and the
-   * subscription must {@linkplain Subscription#filtersAtBroker report it}.
+   * subscription must {@linkplain LossFacts#isFiltered report it}.
    */
   public boolean atBroker() {
     return brokerMayFilter;

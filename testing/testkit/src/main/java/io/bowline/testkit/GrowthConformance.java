@@ -23,9 +23,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests a transport whose topics {@linkplain io.bowline.transport.Transport#growable can grow}: the
- * order of keys holds while producers move, start and stop, and a growth can be repeated. Configure
- * a short {@link Growable#checkInterval} in the fixture, since tests wait for it.
+ * Tests a transport whose topics {@linkplain io.bowline.transport.Growable can grow}: the order of
+ * keys holds while producers move, start and stop, and a growth can be repeated. Configure a short
+ * {@link Growable#checkInterval} in the fixture, since tests wait for it.
  *
  * <pre>{@code
  * final class MyGrowthIT extends GrowthConformance {

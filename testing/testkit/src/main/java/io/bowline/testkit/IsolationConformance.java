@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests that the trouble of one message, key, lane or topic delays or fails no other, that a slow
  * link fails nothing, and that a consumer's health shows what stands still. It is for transports
- * that can {@linkplain Subscription#pausableLanes pause a lane alone}; others fail it.
+ * that can {@linkplain io.bowline.transport.LanePausing#laneCount pause a lane alone}; others fail
+ * it.
  *
  * <pre>{@code
  * final class KafkaIsolationIT extends IsolationConformance {

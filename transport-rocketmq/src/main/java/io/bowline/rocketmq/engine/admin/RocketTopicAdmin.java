@@ -58,7 +58,7 @@ public interface RocketTopicAdmin extends BrokerAdmin, AutoCloseable {
 
   /**
    * Stores where a new group starts to read a topic, for {@link
-   * io.bowline.transport.Transport#startGroup}.
+   * io.bowline.transport.GroupStarting#start}.
    */
   boolean storeGroupStart(String topic, String group, Optional<Instant> startTime);
 
