@@ -4,6 +4,7 @@ package io.bowline.cli.letters;
 import io.bowline.Bowline;
 import io.bowline.cli.access.BrokerConnectionOptions;
 import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CommandStopSignal;
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Terminal;
@@ -116,10 +117,19 @@ final class DeadLetterCommandOptions {
       UnaryOperator<ReplayBuilder> selection,
       ProgressLine line,
       Function<ReplayBuilder, DeadLetterSummary> query) {
-    try (line;
+    // A look that writes letters back would leave those in flight twice, if the process just ended.
+    try (CommandStopSignal stop =
+            CommandStopSignal.interruptOnCtrlC(Thread.currentThread(), timeLimit);
+        line;
         Bowline bowline = connect()) {
       ReplayBuilder letters = newReplayBuilder(bowline, line);
-      return query.apply(WrongUsage.wrapIllegalArgument(() -> selection.apply(letters)));
+      DeadLetterSummary read =
+          query.apply(WrongUsage.wrapIllegalArgument(() -> selection.apply(letters)));
+      if (stop.isRequested()) {
+        // Clears the interrupt, which would disturb the close.
+        var unused = Thread.interrupted();
+      }
+      return read;
     }
   }
 
