@@ -101,7 +101,7 @@ record MovePlan(
       long messages = to.countMessagesOfNewGroup(topic.topic(), group);
       if (messages > 0) {
         throw new IllegalStateException(
-            "Topic %s on %s has %s already, and group %s has no position there, so it would process them, perhaps for the second time. Set its position with the broker's tools, or delete the topic there"
+            "Topic %s on %s has %s already, and group %s has no position there, so it would process them, perhaps for the second time. Set its position with the broker's tools: to the oldest message if senders have written them there, or behind them if they are copies"
                 .formatted(topic.topic(), to, Plural.of(messages, "message"), group));
       }
     }

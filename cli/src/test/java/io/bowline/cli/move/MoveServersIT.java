@@ -141,6 +141,7 @@ final class MoveServersIT {
 
       assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused::toString);
       assertTrue(refused.err().contains("has no position there"), refused::toString);
+      assertTrue(refused.err().contains("to the oldest message if senders"), refused::toString);
       assertEquals(List.of(), mirror.admin().groups(mirrored));
     }
   }
