@@ -71,7 +71,8 @@ public final class FailurePolicy {
     OptionalInt backoffStep =
         outages == null || failureClasses.isFatal(failure)
             ? OptionalInt.empty()
-            : outages.recordFailure(message, failure);
+            : outages.recordFailure(
+                message, failure, maxBackoffAfter(message.attempts.usedAttempts()));
     if (!countsAsAttempt) {
       return new FailureDisposition.AwaitCircuit();
     }
@@ -105,6 +106,12 @@ public final class FailurePolicy {
     return hasDeadLetterTopic
         ? new FailureDisposition.DeadLetter()
         : new FailureDisposition.RetryIndefinitely(permanentFailureRetryDelay());
+  }
+
+  private Duration maxBackoffAfter(int failedCalls) {
+    return hasDeadLetterTopic || retry.allowsAfter(failedCalls)
+        ? retry.jitter(0).delayAfter(Math.max(1, failedCalls), () -> 0)
+        : permanentFailureRetryDelay();
   }
 
   private boolean canRetry(int failedCalls, Throwable failure) {

@@ -96,6 +96,10 @@ public final class OutageDetector {
     final Tally other = new Tally();
     long lastFailureNumber;
     long lastFailureNanos;
+
+    /** Twice the back-off after its last failure, and at least twice the default's longest. */
+    long nextCallWithinNanos;
+
     boolean othersSucceed;
     boolean waits;
 
@@ -171,16 +175,18 @@ public final class OutageDetector {
   /**
    * Records a failed call.
    *
+   * @param maxBackoff the longest that the message can now wait for its next call
    * @return empty if the message is given up. Otherwise the number of failures from which its
    *     back-off follows: only the counted ones if this one counts, so that a bad message leaves
    *     soon
    */
-  OptionalInt recordFailure(InFlightMessage inFlight, Throwable failure) {
+  OptionalInt recordFailure(InFlightMessage inFlight, Throwable failure, Duration maxBackoff) {
     // An exception's causes are user code, which must not run under the lock.
-    return recordFailure(inFlight, FailureKind.of(failure));
+    return recordFailure(inFlight, FailureKind.of(failure), maxBackoff);
   }
 
-  private synchronized OptionalInt recordFailure(InFlightMessage inFlight, FailureKind kind) {
+  private synchronized OptionalInt recordFailure(
+      InFlightMessage inFlight, FailureKind kind, Duration maxBackoff) {
     MessageIdentity identity = MessageIdentity.of(inFlight.message);
     OptionalInt allFailures = OptionalInt.of(inFlight.attempts.usedAttempts());
     long now = nanoClock.getAsLong();
@@ -205,7 +211,13 @@ public final class OutageDetector {
     failingMessages.put(identity, message);
     message.othersSucceed = doOthersSucceed(message, type);
     message.lastFailureNumber = number;
+    if (kind == FailureKind.UNAVAILABLE) {
+      // This time does not count for other failures, since a proxy's 503 may begin the outage too.
+      message.other.firstNanos += now - message.lastFailureNanos;
+    }
     message.lastFailureNanos = now;
+    message.nextCallWithinNanos =
+        2 * Math.max(SteadyClock.nanos(maxBackoff), Retry.DEFAULT_LONGEST.toNanos());
     Tally tally = kind == FailureKind.UNAVAILABLE ? message.unavailable : message.other;
     if (tally.counted == 0) {
       tally.firstNanos = now;
@@ -215,8 +227,10 @@ public final class OutageDetector {
             || message.othersSucceed
             || (kind == FailureKind.BUG && !type.severalHaveFailed);
     tally.counted += counts ? 1 : 0;
-    message.waits = !isGivenUp(message, tally, now);
-    if (!message.waits) {
+    boolean isGivenUp = isGivenUp(message, tally, now);
+    // Without a dead-letter topic, a message that is given up for its age goes on waiting.
+    message.waits = !isGivenUp || retry.allowsAfter(tally.counted);
+    if (isGivenUp) {
       return OptionalInt.empty();
     }
     return counts && tally.counted > 1 ? OptionalInt.of(tally.counted) : allFailures;
@@ -270,7 +284,7 @@ public final class OutageDetector {
 
   private boolean hasWaitedLong(FailingMessage message, long nowNanos) {
     if (!message.waits
-        || nowNanos - message.lastFailureNanos - twoBackoffsNanos > REPORT_AFTER_NANOS) {
+        || nowNanos - message.lastFailureNanos - message.nextCallWithinNanos > REPORT_AFTER_NANOS) {
       return false;
     }
     // Another member may have finished it since its last failure here, but hardly while no call

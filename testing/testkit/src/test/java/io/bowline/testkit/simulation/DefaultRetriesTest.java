@@ -18,6 +18,7 @@ import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -197,6 +198,55 @@ final class DefaultRetriesTest {
   }
 
   @Test
+  void aProxysErrorsAtBothEndsOfALongOutageMakeNoDeadLetters() {
+    Partner proxy = failing(Failure.STATUS_503, Affected.ALL, ofMinutes(32));
+    Result result =
+        new TrafficScenario(1, 20, ofSeconds(10))
+            .play(
+                Setup.DEFAULTS,
+                (order, now) -> {
+                  if (isBetween(now, ofMinutes(2), ofMinutes(31))) {
+                    throw new ConnectException();
+                  }
+                  proxy.call(order, now);
+                });
+
+    assertEquals(0, result.deadLetters());
+  }
+
+  @Test
+  void withoutADeadLetterTopicTheAlertLastsAsLongAsTheOutage() {
+    Result result =
+        new TrafficScenario(1, 20, ofSeconds(10))
+            .play(Setup.NO_DEAD_LETTERS, failing(Failure.STATUS_503, Affected.ALL, ofMinutes(40)));
+
+    assertTrue(result.lastPagedAt().compareTo(ofMinutes(40)) >= 0, result::toString);
+  }
+
+  @Test
+  void shortFailuresBeforeARebalanceRaiseNoAlertUnderALongBackoff() {
+    Partner starting =
+        (order, now) -> {
+          if (now.toSeconds() < 4) {
+            throw new ConnectException();
+          }
+        };
+    TrafficScenario scenario = new TrafficScenario(1, 2, ofMinutes(15));
+    scenario.addMemberAt(ofSeconds(2), Setup.LONG_BACKOFF, starting);
+
+    assertNull(scenario.play(Setup.LONG_BACKOFF, starting).pagedAt());
+  }
+
+  @Test
+  void underALongBackoffTheAlertLastsAsLongAsTheOutage() {
+    Result result =
+        new TrafficScenario(1, 3, ofMinutes(1))
+            .play(Setup.LONG_BACKOFF, failing(Failure.REFUSED, Affected.ALL, ofMinutes(40)));
+
+    assertTrue(result.lastPagedAt().compareTo(ofMinutes(40)) >= 0, result::toString);
+  }
+
+  @Test
   void oneSuccessInAnOutageDoesNotSpeakAgainstAllWaitingOrders() {
     Partner down = failing(Failure.STATUS_503, Affected.ALL, ofMinutes(10));
     Result result =
@@ -230,9 +280,10 @@ final class DefaultRetriesTest {
   void noOutageWithARebalanceMakesADeadLetterOrReordersAKey() {
     List<Failure> outages =
         List.of(Failure.REFUSED, Failure.STATUS_503, Failure.SQL_TIMEOUT, Failure.OTHER);
+    List<Setup> setups = List.copyOf(EnumSet.range(Setup.DEFAULTS, Setup.BREAKER_AND_RETRY_STORE));
     for (long seed : Seed.series(Boolean.getBoolean("bowline.long") ? 200 : 8)) {
       Random random = new Random(seed);
-      Setup setup = Setup.values()[random.nextInt(Setup.SET_ATTEMPTS.ordinal())];
+      Setup setup = setups.get(random.nextInt(setups.size()));
       Failure failure = outages.get(random.nextInt(outages.size()));
       Affected affected = random.nextBoolean() ? Affected.ALL : Affected.ONE_TYPE;
       int seconds = 1 + random.nextInt(600);

@@ -54,7 +54,9 @@ final class TrafficScenario {
     RETRY_STORE,
     BREAKER,
     BREAKER_AND_RETRY_STORE,
-    SET_ATTEMPTS
+    SET_ATTEMPTS,
+    LONG_BACKOFF,
+    NO_DEAD_LETTERS
   }
 
   interface Partner {
@@ -66,10 +68,15 @@ final class TrafficScenario {
    *
    * @param lastLetterAt since the start; zero if there is no dead letter
    * @param pagedAt when a paging alert fired first; null if none did
+   * @param lastPagedAt when it was last seen to fire; zero if it never did
    * @param healthAtPage the reasons of health at that time
    */
   record Result(
-      int deadLetters, Duration lastLetterAt, @Nullable Duration pagedAt, String healthAtPage) {}
+      int deadLetters,
+      Duration lastLetterAt,
+      @Nullable Duration pagedAt,
+      Duration lastPagedAt,
+      String healthAtPage) {}
 
   private final VirtualTimeScheduler time;
   private final SimulationLedger ledger;
@@ -86,6 +93,7 @@ final class TrafficScenario {
   private Duration lastLetterAt = Duration.ZERO;
   private Duration gaugesClearAt = Duration.ZERO;
   private @Nullable Duration pagedAt;
+  private Duration lastPagedAt = Duration.ZERO;
   private String healthAtPage = "";
 
   TrafficScenario(long seed, int orders, Duration interval) {
@@ -144,15 +152,18 @@ final class TrafficScenario {
     }
     assertEquals(orders, handled.size() + deadLetters.size(), "orders that have ended");
     assertEquals(List.of(), overtaken, "orders that took effect after later ones of their keys");
-    return new Result(deadLetters.size(), lastLetterAt, pagedAt, healthAtPage);
+    return new Result(deadLetters.size(), lastLetterAt, pagedAt, lastPagedAt, healthAtPage);
   }
 
   private void scrape() {
     if (!isSet("bowline.consumer.outage") && !isSet("bowline.consumer.circuit.open")) {
       gaugesClearAt = now();
-    } else if (pagedAt == null && now().minus(gaugesClearAt).compareTo(ALERT_AFTER) > 0) {
-      pagedAt = now();
-      healthAtPage = members.get(0).health().reason();
+    } else if (now().minus(gaugesClearAt).compareTo(ALERT_AFTER) > 0) {
+      lastPagedAt = now();
+      if (pagedAt == null) {
+        pagedAt = now();
+        healthAtPage = members.get(0).health().reason();
+      }
     }
     time.schedule(service, SCRAPE_INTERVAL, this::scrape);
   }
@@ -171,9 +182,13 @@ final class TrafficScenario {
                 opened -> {})
             .machine(service)
             .telemetry(Telemetry.NONE.meters(meters));
-    ConsumerBuilder builder =
-        new ConsumerBuilder(connected, SimulatedBroker.TOPIC, "group")
-            .deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC);
+    ConsumerBuilder builder = new ConsumerBuilder(connected, SimulatedBroker.TOPIC, "group");
+    if (setup != Setup.NO_DEAD_LETTERS) {
+      builder.deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC);
+    }
+    if (setup == Setup.LONG_BACKOFF) {
+      builder.backoff(ofSeconds(1), ofMinutes(10));
+    }
     if (setup == Setup.RETRY_STORE || setup == Setup.BREAKER_AND_RETRY_STORE) {
       builder.retryStore(store, ofMillis(100));
     }
