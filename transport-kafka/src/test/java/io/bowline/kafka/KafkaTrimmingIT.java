@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -93,10 +94,12 @@ final class KafkaTrimmingIT {
     store(billing, "a", "b");
     bowline.replay(dead, billing).all().dryRun().run(Patience.limit());
     assertEquals(List.of("a", "b"), stored());
-    bowline.replay(dead, billing).ids(Set.of("b")).run(Patience.limit());
-    assertEquals(List.of("a"), stored());
+    bowline.replay(dead, billing).ids(Set.of("a")).run(Patience.limit());
+    assertEquals(Set.of("b"), Set.copyOf(stored()));
     expireReplayPosition(billing);
     assertWaiting(billing, 1);
+    discardAll(billing);
+    assertEquals(List.of(), stored());
   }
 
   @Test
@@ -164,6 +167,20 @@ final class KafkaTrimmingIT {
       discardAll(billing);
     }
     assertEquals(List.of("a"), stored());
+  }
+
+  /** Listeners skip the copy that a replay writes back, so they need the original. */
+  @Test
+  void aListenerThatStartsLaterGetsALetterThatStillWaits() {
+    store(billing, "a", "b");
+    bowline.replay(dead, billing).ids(Set.of("a")).discard(Patience.limit());
+    assertWaiting(billing, 1);
+    store(billing, "last");
+
+    List<String> seen = new CopyOnWriteArrayList<>();
+    bowline.consumer(dead, PlainKafka.name()).start(letter -> seen.add(letter.text()));
+    PlainKafka.await(() -> seen.contains("last"));
+    assertEquals(List.of("b", "last"), seen);
   }
 
   @Test

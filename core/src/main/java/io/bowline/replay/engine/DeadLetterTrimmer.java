@@ -7,6 +7,7 @@ import io.bowline.message.Received.Origin;
 import io.bowline.message.Watermark;
 import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.ReplayGroups;
+import io.bowline.replay.ReplayReport.End;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Transport;
@@ -31,6 +32,9 @@ final class DeadLetterTrimmer {
 
   /** The most groups whose marks are held in memory. A letter of a further group ends its lane. */
   private static final int MAX_GROUPS = 100;
+
+  /** The most written-back letters of a group that are noted. With more, all its letters stay. */
+  private static final int MAX_COPIES = 10_000;
 
   private final Transport transport;
   private final LogTrimming trimming;
@@ -135,18 +139,34 @@ final class DeadLetterTrimmer {
 
   /**
    * Returns the test for a group's letters that lie before its replays' position, or are marked.
+   * One that was written back is not settled while its copy waits: listeners skip the copy, so one
+   * that starts later needs the original.
    */
   private Predicate<Received> readSettledLetters(String group) {
     DeadLetterMarks marks = new DeadLetterMarks(request.forGroup(group), transport);
     try (BacklogCursor backlog = openBacklog(ReplayGroups.of(group))) {
       Predicate<Origin> unread = backlog.unacknowledged();
-      readWhileTimeRemains(
-          backlog,
-          record -> {
-            marks.recordIfMark(record);
-            return true;
-          });
-      return letter -> !unread.test(letter.origin()) || !marks.isUnsettledLetter(letter);
+      Map<String, Origin> lastCopyById = new HashMap<>();
+      End end =
+          readWhileTimeRemains(
+              backlog,
+              record -> {
+                marks.recordIfMark(record);
+                if (record.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR)
+                    && group.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
+                  Received copy = record.asReceived();
+                  lastCopyById.put(copy.id(), copy.origin());
+                }
+                return lastCopyById.size() <= MAX_COPIES;
+              });
+      lastCopyById
+          .values()
+          .removeIf(
+              copy -> Long.parseLong(copy.position()) < marks.settledBeforePosition(copy.lane()));
+      return letter ->
+          end == End.DONE
+              && !lastCopyById.containsKey(letter.id())
+              && (!unread.test(letter.origin()) || !marks.isUnsettledLetter(letter));
     }
   }
 
@@ -154,8 +174,7 @@ final class DeadLetterTrimmer {
     return transport.admin().browse(request.topic(), reader).orElseThrow();
   }
 
-  /** A read that ends early is safe, since it only proves less. */
-  private void readWhileTimeRemains(BacklogCursor cursor, Predicate<Delivery> visitor) {
-    BacklogCursorReader.read(cursor, timeBudget::isOver, visitor, done -> {});
+  private End readWhileTimeRemains(BacklogCursor cursor, Predicate<Delivery> visitor) {
+    return BacklogCursorReader.read(cursor, timeBudget::isOver, visitor, done -> {});
   }
 }
