@@ -1,57 +1,75 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
-import io.bowline.Bowline;
-import io.bowline.consumer.ReliableConsumer;
-import io.bowline.message.Message;
-import io.bowline.producer.ReliableProducer;
+import io.bowline.rocketmq.engine.message.RocketNames;
+import io.bowline.testkit.BrokerFault;
+import io.bowline.testkit.BrokerFixture;
+import io.bowline.testkit.OutageConformance;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.servers.Servers;
-import io.bowline.transport.TopicSpec;
-import java.net.ConnectException;
-import java.util.List;
-import java.util.UUID;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Transport;
+import io.bowline.transport.TransportConfig;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.rocketmq.common.TopicConfig;
+import org.apache.rocketmq.common.constant.PermName;
 
-/** A message waits out an outage under the default retries, while it holds its queue. */
-@Tag("long")
-final class RocketOutageIT {
-  /** Their back-offs take about 25 s, which outlasts two leases. */
-  private static final int FAILING_CALLS = 8;
-
-  @Test
-  void aWaitBeyondItsLeaseUsesNoRetryOfTheBroker() {
-    String name = "outage-" + UUID.randomUUID().toString().substring(0, 8);
-    TopicSpec topic = TopicSpec.of(name).lanes(1).groups(name).deadLetters(name + "-dead");
-    List<Integer> attempts = new CopyOnWriteArrayList<>();
-    List<String> handled = new CopyOnWriteArrayList<>();
-    try (Bowline bowline = Patience.connect(Servers.rocketmq().address() + "&invisible=10s")) {
-      bowline.admin().ensure(topic);
-      ReliableProducer producer = bowline.producer("shop").open();
-      for (String text : List.of("placed", "cancelled")) {
-        producer.send(Message.to(name).key("anna").text(text)).join();
+/**
+ * An outage stays local on a real RocketMQ, where a topic is made read-only. There is no outage of
+ * one lane: the proxy spreads the lanes of a topic over those of its queues that are writable.
+ */
+final class RocketOutageIT extends OutageConformance {
+  @Override
+  protected BrokerFixture broker() {
+    return new RocketFixture() {
+      @Override
+      public TransportConfig config() {
+        return super.config().properties(Map.of("await", "1s"));
       }
-      ReliableConsumer consumer =
-          bowline
-              .consumer(topic, name)
-              .start(
-                  order -> {
-                    if (attempts.size() < FAILING_CALLS) {
-                      attempts.add(order.attempt());
-                      throw new ConnectException("on purpose");
-                    }
-                    handled.add(order.text() + " " + order.attempt());
-                  });
-      Patience.until("both are handled", () -> handled.size() >= 2, consumer::health);
-    }
 
-    // A delivery by the broker would raise these numbers.
-    assertEquals(IntStream.rangeClosed(1, FAILING_CALLS).boxed().toList(), attempts);
-    assertEquals(List.of("placed " + (FAILING_CALLS + 1), "cancelled 1"), handled);
+      @Override
+      public Optional<BrokerFault> topicOutage(String topic) {
+        return Optional.of(
+            BrokerFault.of(
+                () -> strike(topic),
+                () -> permit(topic, PermName.PERM_READ | PermName.PERM_WRITE)));
+      }
+
+      /** The proxy learns of the change when it next refreshes its routes. */
+      private void strike(String topic) {
+        try (Transport transport = connect(config())) {
+          transport.lanes(topic);
+          permit(topic, PermName.PERM_READ);
+          Patience.until("the topic refuses sends", () -> refuses(transport, topic));
+        }
+      }
+
+      @Override
+      public int tooLarge() {
+        return 5 << 20;
+      }
+    };
+  }
+
+  /** Decides by the cause: a broker that is only busy refuses sends too, but not for long. */
+  private static boolean refuses(Transport transport, String topic) {
+    return transport
+        .send(new Outgoing("probe", topic, 0, null, Map.of(), new byte[1]))
+        .handle((receipt, failure) -> String.valueOf(failure).contains("writable"))
+        .join();
+  }
+
+  private static void permit(String topic, int permissions) {
+    RocketFixture.byOperator(
+        operator -> {
+          TopicConfig config =
+              new TopicConfig(
+                  operator.tools.examineTopicConfig(
+                      operator.master, RocketNames.toBrokerTopic(topic)));
+          config.setPerm(permissions);
+          config.setAttributes(new HashMap<>()); // attributes are sent as changes
+          operator.tools.createAndUpdateTopicConfig(operator.master, config);
+        });
   }
 }
