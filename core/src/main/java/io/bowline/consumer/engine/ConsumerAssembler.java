@@ -150,9 +150,11 @@ public final class ConsumerAssembler {
     cleanupActions.push(threads::stop);
     DeadLetterSender deadLetterSender = createDeadLetterSender(threads);
     DispositionSettings disposition = settings.disposition();
+    CallAdmissionGate gate = createAdmissionGate(clock, threads);
+    cleanupActions.push(gate::close);
     OutageDetector outages =
         disposition.waitsOutOutages()
-            ? new OutageDetector(disposition.retry(), clock::nanos)
+            ? new OutageDetector(disposition.retry(), clock::nanos, gate::resumedAtNanos)
             : null;
     FailurePolicy failurePolicy =
         new FailurePolicy(
@@ -160,8 +162,6 @@ public final class ConsumerAssembler {
             disposition.failureClasses(),
             disposition.deadLetterTopic() != null,
             outages);
-    CallAdmissionGate gate = createAdmissionGate(clock, threads);
-    cleanupActions.push(gate::close);
     ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold(threads);
     if (!broker.isInMemory()) {
       earlierRelease.checkUnreadRetries(threads);

@@ -69,6 +69,8 @@ public final class CallAdmissionGate {
   private long wakeUpDueNanos;
   private volatile @Nullable TokenBucket rateLimit;
   private volatile boolean admitsWithoutLock;
+
+  private volatile long resumedAtNanos = Long.MIN_VALUE;
   private volatile boolean hasNoRecentFailures;
   private volatile State state;
 
@@ -330,6 +332,7 @@ public final class CallAdmissionGate {
       was = isPaused();
       if (was) {
         restartOutageTimer();
+        resumedAtNanos = nanoClock.getAsLong();
         state = new State(null, state.openCircuit(), nanoClock.getAsLong());
         updateAdmitsWithoutLock();
       }
@@ -344,6 +347,11 @@ public final class CallAdmissionGate {
       circuit.restartOutageTimer(nanoClock.getAsLong());
       updateOutageLimitState(circuit);
     }
+  }
+
+  /** When the last pause ended; the smallest number if there was none. */
+  public long resumedAtNanos() {
+    return resumedAtNanos;
   }
 
   public boolean isPaused() {

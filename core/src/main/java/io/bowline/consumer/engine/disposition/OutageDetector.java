@@ -50,6 +50,7 @@ public final class OutageDetector {
   private final Retry retry;
   private final long twoBackoffsNanos;
   private final LongSupplier nanoClock;
+  private final LongSupplier resumedAtNanos;
 
   /** The least recently failed message is first. */
   private final Map<MessageIdentity, FailingMessage> failingMessages = new LinkedHashMap<>();
@@ -101,16 +102,27 @@ public final class OutageDetector {
     long nextCallWithinNanos;
 
     boolean othersSucceed;
+
+    /** Whether one has succeeded between its last two failures, so that traffic still flows. */
+    boolean isPassedByOthers;
+
     boolean waits;
 
     FailingMessage(TypeHistory type, long failureNumber, long nowNanos) {
       this.type = type;
       this.firstFailureNumber = failureNumber;
+      this.lastFailureNumber = failureNumber;
       this.firstFailureNanos = nowNanos;
     }
   }
 
-  public OutageDetector(Retry retry, LongSupplier nanoClock) {
+  /**
+   * Creates the detector of one consumer.
+   *
+   * @param resumedAtNanos when its last pause ended, which begins each wait anew
+   */
+  public OutageDetector(Retry retry, LongSupplier nanoClock, LongSupplier resumedAtNanos) {
+    this.resumedAtNanos = resumedAtNanos;
     this.retry = retry;
     this.twoBackoffsNanos = 2 * SteadyClock.nanos(retry.longest());
     this.nanoClock = nanoClock;
@@ -210,6 +222,7 @@ public final class OutageDetector {
     }
     failingMessages.put(identity, message);
     message.othersSucceed = doOthersSucceed(message, type);
+    message.isPassedByOthers = type.failureNumberBeforeSuccess >= message.lastFailureNumber;
     message.lastFailureNumber = number;
     if (kind == FailureKind.UNAVAILABLE) {
       // This time does not count for other failures, since a proxy's 503 may begin the outage too.
@@ -265,7 +278,8 @@ public final class OutageDetector {
 
   private boolean isGivenUp(FailingMessage message, Tally tally, long nowNanos) {
     boolean hasNoAttemptLeft = !retry.allowsAfter(tally.counted);
-    boolean hasWaitedLong = nowNanos - tally.firstNanos >= WAIT_LIMIT.toNanos();
+    boolean hasWaitedLong =
+        nowNanos - Math.max(tally.firstNanos, resumedAtNanos.getAsLong()) >= WAIT_LIMIT.toNanos();
     return tally == message.unavailable
         ? hasNoAttemptLeft && hasWaitedLong && message.othersSucceed
         : hasNoAttemptLeft || hasWaitedLong;
@@ -273,13 +287,13 @@ public final class OutageDetector {
 
   /**
    * How many messages have waited for a minute or more, as in an outage. A single one beside which
-   * others succeed is no sign of an outage, and gives 0.
+   * others keep succeeding is no sign of an outage, and gives 0.
    */
   public synchronized int countWaitingMessages() {
     long now = nanoClock.getAsLong();
     List<FailingMessage> waiting =
         failingMessages.values().stream().filter(message -> hasWaitedLong(message, now)).toList();
-    return waiting.size() == 1 && waiting.get(0).othersSucceed ? 0 : waiting.size();
+    return waiting.size() == 1 && waiting.get(0).isPassedByOthers ? 0 : waiting.size();
   }
 
   private boolean hasWaitedLong(FailingMessage message, long nowNanos) {

@@ -144,6 +144,7 @@ final class DefaultRetriesTest {
           OTHER        |       1 |     60 | RETRY_STORE         |           1-15 | false
           OTHER        |       1 |     60 | BREAKER             |            1-5 | false
           # Accepted: a message that is alone of its type looks like an outage.
+          READ_TIMEOUT |       5 |      8 | DEFAULTS            |      1500-1530 | true
           OTHER        |       1 |      5 | DEFAULTS            |      1500-1530 | true
           """)
   void oneBadOrderLeavesItsKeyAsListed(
@@ -244,6 +245,18 @@ final class DefaultRetriesTest {
             .play(Setup.LONG_BACKOFF, failing(Failure.REFUSED, Affected.ALL, ofMinutes(40)));
 
     assertTrue(result.lastPagedAt().compareTo(ofMinutes(40)) >= 0, result::toString);
+  }
+
+  @Test
+  void theTimeOfAPauseDoesNotCountTowardsTheLimit() {
+    TrafficScenario scenario = new TrafficScenario(1, 20, ofSeconds(10));
+    scenario.pauseBetween(ofMinutes(5), ofMinutes(40));
+
+    assertEquals(
+        0,
+        scenario
+            .play(Setup.DEFAULTS, failing(Failure.STATUS_503, Affected.ALL, ofMinutes(41)))
+            .deadLetters());
   }
 
   @Test

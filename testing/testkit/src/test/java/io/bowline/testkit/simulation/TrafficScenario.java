@@ -140,6 +140,12 @@ final class TrafficScenario {
         service, at, () -> service.start(() -> members.add(startMember(setup, partner)), "start"));
   }
 
+  /** Pauses the first member for this span. */
+  void pauseBetween(Duration from, Duration to) {
+    time.schedule(service, from, () -> members.get(0).pause());
+    time.schedule(service, to, () -> members.get(0).resume());
+  }
+
   /** Runs until each order is handled or a dead letter, and checks that no key was reordered. */
   Result play(Setup setup, Partner partner) {
     addMemberAt(Duration.ZERO, setup, partner);
