@@ -54,12 +54,13 @@ public interface LetterQueues {
   }
 
   /**
-   * Checks that this group's letters can be written back to the queues from which they are read. A
-   * look at them calls it first, if the broker {@linkplain DryRunning#mayDropUnsettled may drop}
-   * those that it returns.
+   * From now on, what a look at this group's letters writes back reaches only the queues from which
+   * it reads them. A look calls it first, if the broker {@linkplain DryRunning#mayDropUnsettled may
+   * drop} those that it returns.
    *
    * @param topic the topic of the dead letters
-   * @throws TransportException REFUSED if they cannot; UNKNOWN if the broker did not answer
+   * @throws TransportException REFUSED if that is not possible; UNKNOWN if the broker did not
+   *     answer
    */
-  default void requireWriteBack(String topic, String group) {}
+  default void routeWriteBacks(String topic, String group) {}
 }

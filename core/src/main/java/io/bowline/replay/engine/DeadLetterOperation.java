@@ -5,6 +5,7 @@ import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Durations;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Received;
+import io.bowline.message.engine.LookRuns;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DiscardReport;
 import io.bowline.replay.ReplayProgress;
@@ -225,7 +226,8 @@ public final class DeadLetterOperation {
               compare.accept(letter);
               return true;
             })
-        .orElseGet(() -> writeBackAll(scan.awaitRecordCount(), compare, tally));
+        .orElseGet(
+            () -> writeBackAll(UuidV7Ids.system().next(), scan.awaitRecordCount(), compare, tally));
   }
 
   /** Looks at the letters where the broker may drop those that a reader returns. */
@@ -235,7 +237,10 @@ public final class DeadLetterOperation {
     ReplayResultCollector tally = new ReplayResultCollector(request, entry -> {});
     DeadLetterPassResult pass =
         writeBackAll(
-            countdown, letter -> wantsMore.set(wantsMore.get() && visitor.test(letter)), tally);
+            LookRuns.markAsLook(UuidV7Ids.system().next()),
+            countdown,
+            letter -> wantsMore.set(wantsMore.get() && visitor.test(letter)),
+            tally);
     return new DeadLetterPassResult(
         wantsMore.get() || pass.endReason() == ReplayReport.End.TROUBLE
             ? pass.endReason()
@@ -246,7 +251,10 @@ public final class DeadLetterOperation {
   }
 
   private DeadLetterPassResult writeBackAll(
-      DeadLetterCountdown countdown, Consumer<Received> visitor, ReplayResultCollector tally) {
+      String runId,
+      DeadLetterCountdown countdown,
+      Consumer<Received> visitor,
+      ReplayResultCollector tally) {
     WriteBackReplayPass.StartState start =
         new WriteBackReplayPass.StartState(
             broker.transport().lanes(request.topic()),
@@ -255,7 +263,7 @@ public final class DeadLetterOperation {
             false);
     DeadLetterPassResult pass =
         replayAndWriteBackRest(
-            request.selectingNothing(UuidV7Ids.system().next(), visitor),
+            request.selectingNothing(runId, visitor),
             start,
             tally,
             now ->

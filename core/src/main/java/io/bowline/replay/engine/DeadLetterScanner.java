@@ -137,7 +137,7 @@ final class DeadLetterScanner {
       member.close();
       transport
           .capability(LetterQueues.class)
-          .ifPresent(queues -> queues.requireWriteBack(request.topic(), request.group()));
+          .ifPresent(queues -> queues.routeWriteBacks(request.topic(), request.group()));
       return writingReader.read(countdown, visitor);
     }
     DeadLetterPassResult read =

@@ -4,6 +4,8 @@ package io.bowline.replay.engine;
 import io.bowline.message.Received;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Delivery;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** A dead letter during a replay. Confined to the replaying thread. */
 final class InFlightDeadLetter {
@@ -12,6 +14,9 @@ final class InFlightDeadLetter {
 
   /** What the replay has decided to do with this dead letter. */
   Fate fate;
+
+  /** What the letter shares with its copies; null if those are not looked for. */
+  @Nullable UUID fingerprint;
 
   boolean sendInFlight;
 
@@ -28,6 +33,11 @@ final class InFlightDeadLetter {
     this.delivery = delivery;
     this.received = received;
     this.fate = fate;
+  }
+
+  /** Letters for which this is equal are sent one at a time: those of a key, or else copies. */
+  @Nullable String queueKey() {
+    return delivery.key() != null || fingerprint == null ? delivery.key() : fingerprint.toString();
   }
 
   boolean goesToOriginalTopic() {

@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 
 /**
  * The dead letters in the memory of a replay. Of each key only one is sent at a time, in the order
- * of arrival; those without a key are sent concurrently. Pure; confined to the replaying thread.
+ * of arrival; those without a key are sent concurrently, except for copies of one letter. Pure;
+ * confined to the replaying thread.
  */
 final class ReplayKeyQueues {
   private final Map<String, Deque<InFlightDeadLetter>> lettersByKey = new HashMap<>();
@@ -26,7 +27,7 @@ final class ReplayKeyQueues {
   boolean add(InFlightDeadLetter letter) {
     letterCount++;
     bytes += letter.delivery.body().length;
-    String key = letter.delivery.key();
+    String key = letter.queueKey();
     if (key == null) {
       lettersWithoutKey.add(letter);
       return true;
@@ -40,7 +41,7 @@ final class ReplayKeyQueues {
   Optional<InFlightDeadLetter> removeAndPeekNext(InFlightDeadLetter letter) {
     letterCount--;
     bytes -= letter.delivery.body().length;
-    String key = letter.delivery.key();
+    String key = letter.queueKey();
     if (key == null) {
       lettersWithoutKey.remove(letter);
       return Optional.empty();

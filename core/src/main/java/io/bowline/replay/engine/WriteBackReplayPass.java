@@ -14,6 +14,7 @@ import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.DryRunning;
 import io.bowline.transport.LaneListener;
+import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Loss;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
@@ -67,6 +68,11 @@ final class WriteBackReplayPass implements LaneListener {
   private final BlockingQueue<LetterSendResult> sendResults = new LinkedBlockingQueue<>();
   private final DeadLetterReorderBuffer unreadLetters;
   private final ReplayKeyQueues heldLetters = new ReplayKeyQueues();
+  private final ReplayedLetters replayedLetters;
+
+  /** True where a mere look may write letters back, and so leave some twice. */
+  private final boolean looksForCopies;
+
   private final ReplayResultCollector tally;
   private final Consumer<ReplayProgress> progressListener;
   private final BrokerAdmin admin;
@@ -122,6 +128,8 @@ final class WriteBackReplayPass implements LaneListener {
     this.progressListener = progressListener;
     this.countdown = startState.countdown;
     this.unreadLetters = new DeadLetterReorderBuffer(request);
+    this.replayedLetters = new ReplayedLetters(request);
+    this.looksForCopies = broker.transport().capability(LetterQueues.class).isPresent();
     this.readAheadLetters =
         countdown.total() > limits.maxUnacknowledged() ? 0 : (int) countdown.total();
     // Letters that this replay has written back arrive again at the end of each lane and stay
@@ -312,6 +320,9 @@ final class WriteBackReplayPass implements LaneListener {
       tallyAndAcknowledge(letter);
     } else {
       countAndWarnIfOutOfOrder(next);
+      if (looksForCopies && letter.goesToOriginalTopic()) {
+        letter.fingerprint = ReplayedLetters.fingerprintOf(letter.received);
+      }
       if (heldLetters.add(letter)) {
         startSend(letter);
       }
@@ -352,6 +363,10 @@ final class WriteBackReplayPass implements LaneListener {
         : endReason == End.TIMEOUT || endReason == End.TROUBLE) {
       return;
     }
+    if (letter.goesToOriginalTopic() && replayedLetters.hasCopyOf(letter)) {
+      settleSecondCopy(letter);
+      return;
+    }
     if (letter.goesToOriginalTopic()) {
       letter.fate = sender.admitForReplay(letter.received);
     }
@@ -364,6 +379,18 @@ final class WriteBackReplayPass implements LaneListener {
             .whenComplete(
                 (receipt, failure) ->
                     sendResults.add(new LetterSendResult(letter, toOrigin, receipt, failure)));
+  }
+
+  private void settleSecondCopy(InFlightDeadLetter letter) {
+    log.info(
+        "Dead letter {} of {} for {} existed twice, and was replayed once",
+        LogSafeText.formatName(letter.received.id()),
+        request.topic(),
+        request.group());
+    if (!tryAcknowledge(letter.delivery)) {
+      tally.countUnacknowledged();
+    }
+    startNextOfKey(letter);
   }
 
   private void applySendResults(@Nullable LetterSendResult firstResult) {
@@ -385,6 +412,9 @@ final class WriteBackReplayPass implements LaneListener {
     writtenBackCount += letter.goesToOriginalTopic() ? 0 : 1;
     if (!letter.goesToOriginalTopic() && letter.delivery.key() != null) {
       writeBackProgress.onLetterWrittenBack(letter.delivery.lane(), receipt.lane());
+    }
+    if (letter.goesToOriginalTopic()) {
+      replayedLetters.add(letter);
     }
     tallyAndAcknowledge(letter);
     startNextOfKey(letter);

@@ -10,6 +10,7 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** The names of exchanges and queues; see {@code docs/operation/rabbitmq.md}. */
 public final class RabbitNames {
@@ -86,6 +87,15 @@ public final class RabbitNames {
    */
   public static String replayRoutingKey(String queue) {
     return "bowline.replay.for.one.queue." + UUID.nameUUIDFromBytes(queue.getBytes(UTF_8));
+  }
+
+  /**
+   * A routing key for a message that only its hidden keys should route. It is above all lanes, so
+   * no group is bound by it. Readers take such a number for a lane's key, and not for a tag, unless
+   * it equals the message's tag.
+   */
+  public static String unboundRoutingKey(@Nullable String tag) {
+    return "9999".equals(tag) ? "9998" : "9999";
   }
 
   private static String groupPrefix(String topic, String group) {

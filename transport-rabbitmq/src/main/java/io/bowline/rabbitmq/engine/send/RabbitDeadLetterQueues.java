@@ -7,7 +7,6 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.engine.EarlierLetterHeaders;
-import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.names.TopicAndGroup;
@@ -53,6 +52,7 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
   private final GroupQueueProvisioner groups;
   private final QueueMapping mapping;
   private final ReplayRouter replayRouter;
+  private final WriteBackRouter writeBackRouter;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** The last check of the replay queues of each group whose letters this transport sends. */
@@ -73,6 +73,7 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
     this.groups = groups;
     this.mapping = mapping;
     this.replayRouter = new ReplayRouter(topics, groups, mapping);
+    this.writeBackRouter = new WriteBackRouter(topics);
   }
 
   @Override
@@ -187,6 +188,10 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
    * special routing of a replay. Does not wait.
    */
   PublishRoute chooseRoute(Outgoing message, TopicLayout topic, @Nullable ExchangeType type) {
+    PublishRoute writeBack = writeBackRouter.findRoute(message);
+    if (writeBack != null) {
+      return writeBack;
+    }
     PublishRoute usual = PublishRoute.of(message, topic, type, mapping);
     TopicAndGroup owner = owningGroup(message);
     ReplayQueueCheck last = owner == null ? null : lastReplayQueueChecks.get(owner);
@@ -206,29 +211,9 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
   }
 
   @Override
-  public void requireWriteBack(String topic, String group) {
-    if (mayShareQueue(topic, group) || !topics.findTopic(topic).createdByBowline()) {
-      throw unsafeLookFailure(topic, "Bowline did not create their exchange or queue");
-    }
-    try {
-      // Removing a binding that does not exist changes nothing, and needs write permission.
-      topics.runRequest(
-          "check the permissions for exchange " + topic,
-          on -> on.exchangeUnbind(topic, topic, "bowline-permission-check"));
-    } catch (TransportException failure) {
-      throw RabbitErrorClassifier.isForbidden(failure)
-          ? unsafeLookFailure(topic, "this user needs read and write permission on that exchange")
-          : failure;
-    }
-  }
-
-  private static TransportException unsafeLookFailure(String topic, String reason) {
-    return new TransportException(
-        Verdict.REFUSED,
-        ("The dead letters of %s were not fetched, since a policy's delivery limit could drop them."
-                + " They cannot be written back instead: %s. Add ?management= to the address, with"
-                + " a user who may read the policies of their queues")
-            .formatted(topic, reason));
+  public void routeWriteBacks(String topic, String group) {
+    writeBackRouter.prepareRoute(
+        new TopicAndGroup(topic, group).replayGroup(), mayShareQueue(topic, group));
   }
 
   @Override
@@ -275,7 +260,7 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
     if (late) {
       log.warn(
           "Topic {} has dead letters of group {} that may be older than the queue of its replay."
-              + " They are copied to that queue, which may then have some of them twice",
+              + " A replay copies them to that queue, which may then have some of them twice",
           owner.topic(),
           LogSafeText.formatName(owner.group()));
       ensureReplayQueues(owner, true);

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -113,6 +114,86 @@ final class RabbitDeadLetterQueuesIT {
               () -> limited.replay(dead, "mail").summary(Patience.limit()));
       assertTrue(refused.toString().contains("write permission on that"), refused::toString);
     }
+  }
+
+  @Test
+  void aUserWhoSeesNoPolicyAndMayNotBindTheQueueFetchesNoLetter() throws IOException {
+    ensure("mail");
+    send(uncheckedLetter());
+    try (Bowline limited = connect(new Rights("^$", "^" + dead + "$", "^" + topic))) {
+      TransportException refused = assertThrows(TransportException.class, () -> look(limited));
+      assertTrue(refused.toString().contains("write permission on that"), refused::toString);
+    }
+    String letters = RabbitNames.queue(dead, "mail.replay", 0);
+    List<Boolean> redelivered = new CopyOnWriteArrayList<>();
+    env.plain()
+        .basicConsume(
+            letters, (tag, got) -> redelivered.add(got.getEnvelope().isRedeliver()), tag -> {});
+    Patience.until("the letter arrives", () -> !redelivered.isEmpty());
+    assertEquals(List.of(false), redelivered);
+  }
+
+  @Test
+  void aLookWritesBackToItsOwnQueueAloneAndKeepsTheTags() throws IOException {
+    ensure("billing", "mail");
+    String listener = env.plain().queueDeclare().getQueue();
+    env.plain().queueBind(listener, dead, "0");
+    ReliableConsumer failing = failing(bowline);
+    send(Message.to(topic).key("key"));
+    send(Message.to(topic).key("key").tag("9999"));
+    env.plain().queueBind(queue, topic, "invoice.sent");
+    env.plain().basicPublish(topic, "invoice.sent", null, new byte[1]);
+    awaitLetters("mail", 3);
+    failing.close();
+
+    try (Bowline blind = connectWithoutManagement()) {
+      assertEquals(3, look(blind));
+      assertEquals(3, look(blind));
+    }
+
+    assertEquals(3, letters("billing"));
+    assertEquals(3, env.plain().messageCount(listener));
+    assertEquals(3, replay(bowline, "mail").replayed());
+    List<String> tags = new CopyOnWriteArrayList<>();
+    bowline.consumer(topic, "mail").start(got -> tags.add(got.tag().orElse("none")));
+    Patience.until("all are handled", () -> tags.size() == 3, () -> tags);
+    assertEquals(Set.of("none", "9999", "invoice.sent"), Set.copyOf(tags));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aReplaySendsALetterThatALookLeftTwiceOnceAndOthersOfItsIdToo(boolean hasKey)
+      throws IOException {
+    ensure("mail");
+    Message letter =
+        (hasKey ? Message.to(dead).key("key") : Message.to(dead))
+            .id("one")
+            .header(DeadLetterHeaders.GROUP, "mail")
+            .header(DeadLetterHeaders.TOPIC, topic)
+            .header(DeadLetterHeaders.AT, "2026-01-01T00:00:00Z")
+            .header(DeadLetterHeaders.POSITION, "1");
+    send(letter);
+    try (Bowline blind = connectWithoutManagement()) {
+      assertEquals(1, look(blind));
+    }
+    send(letter); // as if the look had not acknowledged it
+    send(letter.body(new byte[1]));
+    send(letter.header(DeadLetterHeaders.POSITION, "2"));
+
+    ReplayReport report = replay(bowline, "mail");
+
+    assertEquals(Map.of(Fate.REPLAYED, 3L), report.counts());
+    assertTrue(report.complete(), report::toString);
+    assertEquals(3, env.plain().messageCount(queue));
+    awaitLetters("mail", 0);
+  }
+
+  private long look(Bowline operator) {
+    return operator.replay(dead, "mail").summary(Patience.limit()).letters();
+  }
+
+  private Bowline connectWithoutManagement() {
+    return Patience.connect(env.server().address().split("[?]", -1)[0]);
   }
 
   /** When a group got the queue of its replay, in relation to its letter. */
