@@ -45,9 +45,9 @@ public interface Prefetching {
   }
 
   /**
-   * Whether this member may return messages that were delivered for the first time, leave its
-   * group, and join it again at once. It is asked after a failover of the consumer's database, and
-   * may wait for the broker.
+   * Whether this member may return its messages, leave its group, and join it again at once. It is
+   * asked once after a failover of the consumer's database has lost their effects, and may wait for
+   * the broker.
    *
    * @return false if that could cost messages, as under a low delivery limit; by default what
    *     {@link #mayStayAway} returns

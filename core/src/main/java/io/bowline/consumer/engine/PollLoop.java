@@ -141,7 +141,7 @@ final class PollLoop {
             subscriptionState,
             wrongLaneDetector,
             pollTimeout,
-            acknowledger::onMessageFinished);
+            acknowledger);
     this.drainer =
         new SubscriptionDrainer(
             settings.subscription(),

@@ -122,10 +122,12 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
         heldMessages.listMessages().stream().anyMatch(InFlightMessage::isRunning), unsaved, full);
   }
 
-  /** Whether this member can leave its group and join again at once, without losing messages. */
+  /**
+   * Whether this member can leave its group and join again at once, without losing messages. That
+   * happens once for a failover, so messages that were delivered before are no obstacle.
+   */
   boolean mayRejoin() {
-    return mayReturnMessages()
-        && subscriptionState.prefetching().map(Prefetching::mayRejoin).orElse(true);
+    return subscriptionState.prefetching().map(Prefetching::mayRejoin).orElse(true);
   }
 
   /**
@@ -157,7 +159,9 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     Instant start = clock.instant();
     Instant deadline = deadlineAfter(timeout.dividedBy(2));
     Instant graceEnds = deadlineAfter(RETRY_GRACE);
-    while (!gate.isPausedOrCircuitOpen() && clock.instant().isBefore(deadline)) {
+    while (!gate.isPausedOrCircuitOpen()
+        && !subscriptionState.gapTracker().mustRejoin()
+        && clock.instant().isBefore(deadline)) {
       int room = subscriptionState.laneFlowControl().remainingCapacity();
       subscriptionState
           .prefetching()

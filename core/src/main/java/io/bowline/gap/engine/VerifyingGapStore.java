@@ -3,7 +3,6 @@ package io.bowline.gap.engine;
 
 import io.bowline.gap.GapStore;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +23,8 @@ public interface VerifyingGapStore {
    * The result of a save.
    *
    * @param refusedLanes the lanes that other members have claimed
-   * @param server as by {@link #findServer}; null if it was not asked for, or is not known
+   * @param server a name for the server that took it, which is another one after a failover; null
+   *     if it was not asked for, or is not known
    */
   record Result(Set<GapStore.GroupLane> refusedLanes, @Nullable String server) {}
 
@@ -35,12 +35,4 @@ public interface VerifyingGapStore {
    *     from which a consumer finds the lost messages are then not overwritten
    */
   Result verifyAndSaveAll(Check check, List<GapStore.Change> changes);
-
-  /**
-   * A name for the server that writes a claimed lane now, which is another one after a failover.
-   * Empty if the database does not say.
-   */
-  default Optional<String> findServer(GapStore.GroupLane lane) {
-    return Optional.empty();
-  }
 }

@@ -19,6 +19,8 @@ public final class HandlerCallContext {
   public interface CallingConsumer {
     void registerStores(HandlerStores stores);
 
+    @Nullable CommitWatch commitWatch();
+
     void recordHandlerSkipped();
 
     void recordHandlerReturned();
@@ -57,6 +59,12 @@ public final class HandlerCallContext {
     if (consumer != null) {
       consumer.registerStores(stores);
     }
+  }
+
+  /** Null outside a handler, and if no broker would deliver the call's messages again. */
+  public static @Nullable CommitWatch commitWatch() {
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    return consumer == null ? null : consumer.commitWatch();
   }
 
   /**

@@ -20,7 +20,10 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.ScriptedSubscription;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +41,8 @@ class ConsumerServerChangeTest {
   private final ConsumerFixture fixture = new ConsumerFixture();
   private final RestorableGapStore store = new RestorableGapStore();
   private final LoggedLines log = new LoggedLines(LostCommitGuard.class.getName());
+  private final ReplicatedInbox database = new ReplicatedInbox();
+  private final Map<String, Runnable> stepsAfterCommit = new ConcurrentHashMap<>();
   private final List<String> askedOfInbox = new CopyOnWriteArrayList<>();
   private final Semaphore slowCallMayEnd = new Semaphore(0);
   private @Nullable ReliableConsumer consumer;
@@ -64,39 +69,13 @@ class ConsumerServerChangeTest {
     if (message.text().equals("slow")) {
       slowCallMayEnd.acquire();
     }
+    database.process(message.text());
+    Optional.ofNullable(stepsAfterCommit.remove(message.text())).ifPresent(Runnable::run);
   }
 
   private ScriptedSubscription startWithInbox() throws InterruptedException {
     consumer = fixture.builder.start(new FakeDatabase().inbox(this::handle));
     return fixture.broker.nextSubscription();
-  }
-
-  private void failOverBetweenTwoMessages(ScriptedSubscription member) {
-    Numbers.deliver(member, 1);
-    awaitAccepted(member, "1");
-    store.answerAs("replica");
-    Numbers.deliver(member, 2);
-    Await.until("it is decided", () -> member.isClosed() || member.accepted().size() == 2);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aMemberWithAnInboxJoinsAgainOnceBeforeItAcknowledges(boolean claimsForEachBatch)
-      throws InterruptedException {
-    if (claimsForEachBatch) {
-      fixture.broker.shareLanesInTurns();
-    }
-    ScriptedSubscription before = startWithInbox();
-
-    failOverBetweenTwoMessages(before);
-
-    assertEquals(List.of("1"), before.accepted());
-    ScriptedSubscription after = fixture.broker.nextSubscription();
-    Numbers.deliver(after, 2, 3);
-    awaitAccepted(after, "2", "3");
-    assertEquals(List.of("1", "2", "2", "3"), askedOfInbox);
-    assertEquals(1, log.with("The consumer joins its group again, so that").size());
-    assertEquals(List.of(), log.with("has lost commits"));
   }
 
   private ScriptedSubscription startWithWrappedInbox() throws InterruptedException {
@@ -105,67 +84,154 @@ class ConsumerServerChangeTest {
     return fixture.broker.nextSubscription();
   }
 
-  @Test
-  void aMemberWhoseHandlerCallsAnInboxJoinsAgainToo() throws InterruptedException {
-    ScriptedSubscription before = startWithWrappedInbox();
+  private void failOverAfterCommitOf(String text, String... lost) {
+    stepsAfterCommit.put(
+        text,
+        () -> {
+          database.effects.removeAll(List.of(lost));
+          database.server = "replica";
+          store.answerAs("replica");
+        });
+  }
 
-    failOverBetweenTwoMessages(before);
-
-    assertEquals(List.of("1"), before.accepted());
+  private void assertRepairedByOneRejoin(ScriptedSubscription before) throws InterruptedException {
+    Await.until("it is decided", () -> before.isClosed() || before.accepted().contains("2"));
+    assertFalse(before.accepted().contains("2"));
     ScriptedSubscription after = fixture.broker.nextSubscription();
-    Numbers.deliver(after, 2, 3);
-    awaitAccepted(after, "2", "3");
-    assertEquals(List.of("1", "2", "2", "3"), askedOfInbox);
+    Numbers.deliver(after, 1, 2, 3);
+    awaitAccepted(after, "1", "2", "3");
+    assertEquals(List.of("1", "2", "3"), database.effects);
+    assertEquals(1, log.with("The consumer joins its group again, so that").size());
+    assertEquals(List.of(), log.with("has lost commits"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLostEffectIsNotAcknowledgedAlthoughNoMessageFollows(boolean claimsForEachBatch)
+      throws InterruptedException {
+    if (claimsForEachBatch) {
+      fixture.broker.shareLanesInTurns();
+    }
+    ScriptedSubscription member = startWithInbox();
+    failOverAfterCommitOf("2", "2");
+
+    Numbers.deliver(member, 1, 2);
+
+    assertRepairedByOneRejoin(member);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLostEffectIsRepeatedBeforeTheNextOneOfItsKey(boolean isWrapped)
+      throws InterruptedException {
+    ScriptedSubscription member = isWrapped ? startWithWrappedInbox() : startWithInbox();
+    failOverAfterCommitOf("2", "2");
+
+    Numbers.deliver(member, 1, 2, 3);
+
+    assertRepairedByOneRejoin(member);
   }
 
   @Test
-  void aMemberThatHandlesSomeMessagesWithoutItsInboxRepeatsNothing() throws InterruptedException {
+  void aHandlerThatPassesOnlySomeMessagesToItsInboxIsProtectedToo() throws InterruptedException {
     Handler inbox = new FakeDatabase().inbox(this::handle);
     consumer =
         fixture.builder.start(
             message -> {
-              if (message.text().equals("1")) {
+              if (!message.text().equals("other")) {
                 inbox.handle(message);
               }
             });
     ScriptedSubscription member = fixture.broker.nextSubscription();
+    member.deliver("k", "other");
+    awaitAccepted(member, "other");
+    failOverAfterCommitOf("2", "2");
 
-    failOverBetweenTwoMessages(member);
+    Numbers.deliver(member, 1, 2);
 
-    assertEquals(List.of("1", "2"), member.accepted());
-    assertEquals(List.of("1"), askedOfInbox);
+    assertRepairedByOneRejoin(member);
   }
 
   @Test
-  void aFilterInFrontOfAWrappedInboxKeepsTheProtection() throws InterruptedException {
-    fixture.builder.filter(message -> !message.text().equals("2"));
-    ScriptedSubscription member = startWithWrappedInbox();
-
-    failOverBetweenTwoMessages(member);
-
-    assertEquals(List.of("1"), member.accepted());
-  }
-
-  @Test
-  void aFailoverBeforeTheFirstSaveIsNoticedToo() throws InterruptedException {
+  void aMemberThatHoldsARedeliveredMessageJoinsAgainToo() throws InterruptedException {
+    fixture.builder.concurrency(2);
+    fixture.broker.prefetching(prefetching(true));
     ScriptedSubscription member = startWithInbox();
-    ConsumerFixture.turns(member, 2);
-    store.answerAs("replica");
+    member.redeliver("another key", "slow", 0);
+    Await.until("it runs", () -> askedOfInbox.contains("slow"));
+    failOverAfterCommitOf("2", "2");
+
+    Numbers.deliver(member, 1, 2);
+
+    assertRepairedByOneRejoin(member);
+  }
+
+  @Test
+  void aMemberWhoseInboxCannotBeAskedJoinsAgain() throws InterruptedException {
+    ScriptedSubscription member = startWithInbox();
+    database.failsLookups = true;
+    failOverAfterCommitOf("2", "2");
+
+    Numbers.deliver(member, 1, 2);
+
+    assertRepairedByOneRejoin(member);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2", "3"})
+  void aNewServerThatHasEverythingCausesNoRejoin(String lastOnPrimary) throws InterruptedException {
+    ScriptedSubscription member = startWithInbox();
+    failOverAfterCommitOf(lastOnPrimary);
+
+    Numbers.deliver(member, 1, 2, 3);
+
+    Await.until("it is decided", () -> member.isClosed() || member.accepted().size() == 3);
+    assertEquals(List.of("1", "2", "3"), member.accepted());
+    assertEquals(List.of("1", "2", "3"), askedOfInbox);
+    assertEquals(List.of(), log.with("failed over"));
+  }
+
+  @Test
+  void anInboxOnAnotherServerThanTheGapStoreIsAskedOnlyOnce() throws InterruptedException {
+    database.server = "another";
+    ScriptedSubscription member = startWithInbox();
 
     Numbers.deliver(member, 1);
+    awaitAccepted(member, "1");
+    Numbers.deliver(member, 2);
+    awaitAccepted(member, "1", "2");
 
-    Await.until("it is decided", () -> member.isClosed() || member.accepted().size() == 1);
-    assertEquals(List.of(), member.accepted());
+    assertEquals(1, database.lookups.get());
   }
 
   @Test
   void aMemberWithoutAnInboxRepeatsNothing() throws InterruptedException {
     ScriptedSubscription member = fixture.start();
+    Numbers.deliver(member, 1);
+    awaitAccepted(member, "1");
+    store.answerAs("replica");
 
-    failOverBetweenTwoMessages(member);
+    Numbers.deliver(member, 2);
 
-    assertEquals(List.of("1", "2"), member.accepted());
+    awaitAccepted(member, "1", "2");
     assertEquals(List.of(), log.with("failed over"));
+  }
+
+  @Test
+  void aHoldDoesNotHideTheLossOfAcknowledgedMessages() throws InterruptedException {
+    ScriptedSubscription member = startWithInbox();
+    Numbers.deliver(member, 1);
+    awaitAccepted(member, "1");
+    ChainState backup = Numbers.kept(store);
+    Numbers.deliver(member, 2);
+    awaitAccepted(member, "1", "2");
+    store.restore(backup, 0);
+    failOverAfterCommitOf("3", "2", "3");
+
+    Numbers.deliver(member, 3, 4);
+
+    Await.until("it has left", member::isClosed);
+    assertEquals(1, log.with("has lost commits").size());
   }
 
   @Test
@@ -188,24 +254,32 @@ class ConsumerServerChangeTest {
 
   @Test
   void aMemberThatMayNotReturnItsMessagesWarnsAndStays() throws InterruptedException {
-    fixture.broker.prefetching(
-        new Prefetching() {
-          @Override
-          public void reportDemand(boolean hasIdleHandlers, Set<Integer> starvedLanes) {}
-
-          @Override
-          public List<Delivery> takePrefetched(int max) {
-            return List.of();
-          }
-        });
+    fixture.broker.prefetching(prefetching(false));
     ScriptedSubscription member = startWithInbox();
+    failOverAfterCommitOf("2", "2");
 
-    failOverBetweenTwoMessages(member);
-    Numbers.deliver(member, 3);
+    Numbers.deliver(member, 1, 2, 3);
 
     awaitAccepted(member, "1", "2", "3");
     assertFalse(member.isClosed());
-    assertEquals(1, log.with("their effects may be gone").size());
+    assertEquals(1, log.with("cannot have them delivered again").size());
+  }
+
+  private static Prefetching prefetching(boolean mayRejoin) {
+    return new Prefetching() {
+      @Override
+      public void reportDemand(boolean hasIdleHandlers, Set<Integer> starvedLanes) {}
+
+      @Override
+      public List<Delivery> takePrefetched(int max) {
+        return List.of();
+      }
+
+      @Override
+      public boolean mayRejoin() {
+        return mayRejoin;
+      }
+    };
   }
 
   /** The commit of that call may be among those that a failover has lost. */

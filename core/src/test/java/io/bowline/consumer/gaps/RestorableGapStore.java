@@ -8,7 +8,6 @@ import io.bowline.gap.engine.ConfirmedSave;
 import io.bowline.gap.engine.VerifyingGapStore;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A gap store whose lane 0, with the chain of {@link Numbers}, can go back in time. */
@@ -51,11 +50,6 @@ public final class RestorableGapStore implements GapStore, VerifyingGapStore {
   @Override
   public synchronized Map<Integer, List<ChainState>> read(String topic, String group) {
     return kept.read(topic, group);
-  }
-
-  @Override
-  public synchronized Optional<String> findServer(GroupLane lane) {
-    return Optional.ofNullable(server);
   }
 
   @Override

@@ -79,7 +79,6 @@ final class TurnsModel {
             new LostCommitGuard(
                 new GapSettings("orders", "billing", null, store),
                 () -> false,
-                clock,
                 new GapMeters(new MeterSet(null), Tags.empty())));
     final GapDetector detector = new GapDetector("orders", "billing", GRACE, claims);
     final RotatingLaneGapTracker turns =

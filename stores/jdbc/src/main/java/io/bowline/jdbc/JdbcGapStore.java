@@ -321,25 +321,6 @@ public final class JdbcGapStore
         () -> saveInParts(changes, new VerifyingGapStore.Check(check.earlier(), false)));
   }
 
-  /**
-   * Names the server. The query takes a lock, so that no proxy sends it to a replica.
-   *
-   * @hidden for Bowline's engine
-   */
-  @Internal
-  @Override
-  public Optional<String> findServer(GroupLane lane) {
-    return serverName.runOrFallBack(() -> lockLane(lane, true), () -> lockLane(lane, false));
-  }
-
-  private Optional<String> lockLane(GroupLane lane, boolean namesServer) {
-    return transactions.run(
-        "Asking which server has " + lane,
-        transaction ->
-            Optional.ofNullable(
-                lockLanes(transaction, List.of(laneKey(lane)), namesServer).server));
-  }
-
   /** Saves the changes, and checks nothing if the check is null. */
   private VerifyingGapStore.Result saveInParts(
       List<Change> changes, VerifyingGapStore.@Nullable Check check) {

@@ -7,6 +7,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.engine.store.OneGroupPerTopicCheck;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
+import io.bowline.jdbc.engine.inbox.InboxCommits;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
@@ -56,7 +57,7 @@ public final class JdbcInbox implements AutoCloseable {
    */
   private static final Duration PURGE_MARGIN_FOR_SLOW_HANDLERS = Duration.ofHours(1);
 
-  private final InboxRows rows;
+  private final InboxCommits commits;
   private final InboxTransactionRunner transactionRunner;
   private final List<ExpiredRowSweeper> expiredRowSweepers;
   private final PurgeScheduler purge = new PurgeScheduler();
@@ -67,7 +68,7 @@ public final class JdbcInbox implements AutoCloseable {
 
   JdbcInbox(JdbcInboxBuilder settings) {
     InboxRows rows = new InboxRows(settings.group);
-    this.rows = rows;
+    this.commits = new InboxCommits(rows, newTransactions(settings));
     this.transactionRunner =
         new InboxTransactionRunner(
             newTransactions(settings),
@@ -220,7 +221,9 @@ public final class JdbcInbox implements AutoCloseable {
       addTopicToPurge(message.topic());
       purge.throttleWriter(1);
       transactionRunner.processOnce(
-          List.of(message), rows, (fresh, connection) -> work.handle(message, connection));
+          List.of(message),
+          commits.recorderForCall(),
+          (fresh, connection) -> work.handle(message, connection));
     }
   }
 
@@ -236,7 +239,7 @@ public final class JdbcInbox implements AutoCloseable {
       HandlerCallContext.registerStores(stores);
       messages.forEach(message -> addTopicToPurge(message.topic()));
       purge.throttleWriter(messages.size());
-      transactionRunner.processOnce(messages, rows, work::handle);
+      transactionRunner.processOnce(messages, commits.recorderForCall(), work::handle);
     }
   }
 }

@@ -28,7 +28,7 @@ public final class GapReportingComponents {
     view = new OpenGapView(clock);
     reporter = new GapReporter(settings.listener(), threads, meters, view);
     losses = new BrokerLossTracker(settings, reporter, view, clock);
-    lostCommits = new LostCommitGuard(settings, hasInbox, clock, meters);
+    lostCommits = new LostCommitGuard(settings, hasInbox, meters);
     meters.registerGauges(view);
   }
 

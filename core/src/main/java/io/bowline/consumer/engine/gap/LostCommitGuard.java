@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.engine.machine.SteadyClock;
 import io.bowline.gap.GapStore.Change;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.engine.CommitsLost;
@@ -14,48 +13,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when a consumer must join its group again because of its gap store's database: if that
- * has lost commits, or if another server answers, which may lack the latest ones. Confined to the
- * polling thread.
+ * Decides when a consumer must join its group again because its database has lost commits: saves of
+ * the gap store, or {@link UnacknowledgedCommits} of an inbox. Confined to the polling thread.
  */
 public final class LostCommitGuard {
   private static final Logger log = LoggerFactory.getLogger(LostCommitGuard.class);
 
   private final GapSettings settings;
   private final BooleanSupplier hasInbox;
-  private final SteadyClock clock;
   private final GapMeters meters;
   private final ConfirmedSaveHistory history = new ConfirmedSaveHistory();
-  private final RecentServers servers = new RecentServers();
+
+  /** The server that the last save has named. */
+  private @Nullable String lastServer;
 
   // The other fields belong to the current subscription.
   private BooleanSupplier mayRejoin = () -> false;
-  private ServerWatch serverWatch = ServerWatch.OFF;
+  private UnacknowledgedCommits commits = new UnacknowledgedCommits();
   private @Nullable IllegalStateException reasonToRejoin;
-
-  private enum ServerWatch {
-    /** The database does not name its server. */
-    OFF,
-    /**
-     * The server is asked for its name at the first claim, before any handler runs. An inbox inside
-     * the user's handler is not known by then, so the first save after its call asks.
-     */
-    NOT_ASKED,
-    /** Each save names its server. */
-    ON
-  }
 
   /**
    * Creates the guard of a consumer.
    *
-   * @param hasInbox whether the handler is known to use an inbox. Only then is the server watched,
-   *     since any other handler would repeat its effects after each restart of the database
+   * @param hasInbox whether the handler is known to use an inbox. Only then do saves name their
+   *     server
    */
-  public LostCommitGuard(
-      GapSettings settings, BooleanSupplier hasInbox, SteadyClock clock, GapMeters meters) {
+  public LostCommitGuard(GapSettings settings, BooleanSupplier hasInbox, GapMeters meters) {
     this.settings = settings;
     this.hasInbox = hasInbox;
-    this.clock = clock;
     this.meters = meters;
   }
 
@@ -64,20 +49,15 @@ public final class LostCommitGuard {
    *
    * @param mayRejoin whether the subscription can be closed without losing messages
    */
-  void beginSubscription(BooleanSupplier mayRejoin) {
+  void beginSubscription(UnacknowledgedCommits commits, BooleanSupplier mayRejoin) {
     this.mayRejoin = mayRejoin;
-    serverWatch = ServerWatch.NOT_ASKED;
+    this.commits = commits;
     reasonToRejoin = null;
   }
 
-  /**
-   * Checks a claim that the store has granted.
-   *
-   * @throws RuntimeException if the store fails
-   */
+  /** Checks a claim that the store has granted. */
   void onClaimed(Claim claim) {
-    if (!(settings.store() instanceof VerifyingGapStore store)
-        || reasonToRejoin instanceof CommitsLost) {
+    if (!(settings.store() instanceof VerifyingGapStore) || reasonToRejoin instanceof CommitsLost) {
       return;
     }
     try {
@@ -85,20 +65,12 @@ public final class LostCommitGuard {
     } catch (CommitsLost lost) {
       onCommitsLost(lost);
     }
-    if (serverWatch == ServerWatch.NOT_ASKED && hasInbox.getAsBoolean()) {
-      String server = store.findServer(claim.lane()).orElse(null);
-      serverWatch = server == null ? ServerWatch.OFF : ServerWatch.ON;
-      if (server != null) {
-        var unused = servers.recordAnswer(server, clock.nanos());
-      }
-    }
   }
 
   /** What the next save is to check, given the lanes that this member has claimed. */
   VerifyingGapStore.Check nextCheck(Set<Integer> claimedLanes) {
     ConfirmedSave earlier = history.findLastSave(claimedLanes);
-    return new VerifyingGapStore.Check(
-        earlier, serverWatch != ServerWatch.OFF && hasInbox.getAsBoolean());
+    return new VerifyingGapStore.Check(earlier, hasInbox.getAsBoolean() || !commits.isEmpty());
   }
 
   /** Records a save that the store has confirmed, and whose check has found no loss. */
@@ -108,35 +80,41 @@ public final class LostCommitGuard {
         history.recordSave(change);
       }
     }
-    if (result.server() != null) {
-      boolean hasAskedBefore = serverWatch == ServerWatch.ON;
-      serverWatch = ServerWatch.ON;
-      if (servers.recordAnswer(result.server(), clock.nanos()) && hasAskedBefore) {
-        onServerChanged();
+    String server = result.server();
+    if (server != null) {
+      commits.verifyAfterSaveOn(server);
+      if (lastServer != null && !lastServer.equals(server)) {
+        commits.holdIfAnyMessageIsStored();
       }
+      lastServer = server;
     }
   }
 
-  private void onServerChanged() {
+  private void rejoinOrAcceptLoss(UnacknowledgedCommits.Hold hold) {
+    String finding = hold.isLossProven() ? "lacks" : "may lack";
     if (mayRejoin.getAsBoolean()) {
       reasonToRejoin = new ServerChanged();
       log.info(
-          "The database of the gap store of group {} of {} has restarted or failed over. The"
-              + " consumer joins its group again, so that its inbox checks the messages that it"
-              + " has not acknowledged yet. If a failover has lost the effect of one, it is"
-              + " repeated after later ones of its key",
+          "The database of group {} of {} has restarted or failed over, and {} the effects of"
+              + " messages that are not acknowledged yet. The consumer joins its group again, so"
+              + " that they are repeated before later ones",
           settings.group(),
-          settings.topic());
-    } else {
-      log.warn(
-          "The database of the gap store of group {} of {} has restarted or failed over. The"
-              + " consumer cannot have its last messages checked again, since the broker might"
-              + " drop them if they were returned, as under a delivery limit. After a failover with"
-              + " asynchronous replication, their effects may be gone. See"
-              + " docs/operation/database-failures.md",
-          settings.group(),
-          settings.topic());
+          settings.topic(),
+          finding);
+      return;
     }
+    commits.acceptLoss(hold);
+    if (hold.isLossProven()) {
+      meters.countLostCommits();
+    }
+    log.warn(
+        "The database of group {} of {} has restarted or failed over, and {} the effects of the"
+            + " last messages. The consumer cannot have them delivered again, since the broker"
+            + " might drop them if they were returned, as under a delivery limit. Recover them by"
+            + " docs/operation/database-failures.md",
+        settings.group(),
+        settings.topic(),
+        finding);
   }
 
   void onCommitsLost(CommitsLost lost) {
@@ -161,6 +139,10 @@ public final class LostCommitGuard {
 
   /** Whether nothing more may be saved or acknowledged in this subscription. */
   boolean mustRejoin() {
+    UnacknowledgedCommits.Hold hold = commits.hold();
+    if (hold != null && reasonToRejoin == null) {
+      rejoinOrAcceptLoss(hold);
+    }
     return reasonToRejoin != null;
   }
 

@@ -2,8 +2,8 @@
 package io.bowline.consumer.engine.gap;
 
 /**
- * Another server than before answers for the gap store's database. It may lack the commits of the
- * messages that are not acknowledged yet, so the consumer must have them delivered again.
+ * Another server than before answers for the database, and may lack the commits of messages that
+ * are not acknowledged yet. The consumer must have them delivered again.
  */
 public final class ServerChanged extends IllegalStateException {
   private static final long serialVersionUID = 1;

@@ -29,6 +29,7 @@ public record HandlerCallHooks(
 
   /** The handler is about to be called, by this thread. */
   public void onCallStarted(HandlerInvocation call) {
+    call.forgetInboxCommits();
     meters.onCallStarted(call);
     healthMonitor.onCallStarted(call);
   }
@@ -65,6 +66,7 @@ public record HandlerCallHooks(
     // messages of a key again and the first runs again, the second must run again too.
     if (remainingFailure == null
         && !call.firstMessage.lane.isOpen()
+        && call.firstMessage.inboxCommits.isEmpty()
         && call.firstMessage.deliverySource.isBroker()) {
       call.messages().forEach(message -> earlierDeliveries.rememberHandled(message.delivery));
     }

@@ -111,6 +111,13 @@ public final class HandlerInvocation {
     }
   }
 
+  /** Forgets what earlier calls have committed for the messages. */
+  public void forgetInboxCommits() {
+    for (int i = 0; i < messages.size(); i++) {
+      messages.get(i).inboxCommits = List.of();
+    }
+  }
+
   /** The messages as the handler gets them. */
   public List<Received> messagesForHandler() {
     return messages.stream().map(InFlightMessage::messageForNextAttempt).toList();

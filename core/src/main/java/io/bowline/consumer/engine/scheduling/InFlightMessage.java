@@ -2,9 +2,12 @@
 package io.bowline.consumer.engine.scheduling;
 
 import io.bowline.engine.LogSafeText;
+import io.bowline.inbox.engine.CommitWatch;
+import io.bowline.inbox.engine.InboxCommit;
 import io.bowline.message.Received;
 import io.bowline.telemetry.engine.Watched;
 import io.bowline.transport.Delivery;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +30,15 @@ public final class InFlightMessage {
     default boolean isBroker() {
       return true;
     }
+
+    /** What watches the inbox commits of a call with messages of this source; null for nothing. */
+    default @Nullable CommitWatch watchCommits(List<InFlightMessage> messagesOfCall) {
+      return null;
+    }
   }
+
+  /** What inboxes have committed in the last call of the handler. */
+  public List<InboxCommit> inboxCommits = List.of();
 
   /**
    * Whether work on the message has started and not ended; its lane counts it as running meanwhile.

@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.settlement;
 import io.bowline.consumer.engine.arrival.PollTimeoutPolicy;
 import io.bowline.consumer.engine.arrival.SubscriptionState;
 import io.bowline.consumer.engine.gap.GapTracker;
+import io.bowline.consumer.engine.gap.UnacknowledgedCommits;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
@@ -12,6 +13,7 @@ import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
 import io.bowline.consumer.engine.settings.ConsumerSettings.SettlementSettings;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.machine.Machine;
+import io.bowline.inbox.engine.CommitWatch;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.engine.CommitPostponing;
 import java.time.Duration;
@@ -25,12 +27,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The last stage of a message: acknowledges it once it is finished. With a gap store, its number is
  * saved first, because a number that is acknowledged but not saved looks like a loss to the lane's
- * next owner. Confined to the polling thread, except {@link #onMessageFinished}.
+ * next owner. Confined to the polling thread, except {@link #onFinished} and {@link #watchCommits}.
  *
  * <p>To acknowledge means to pass one message to the subscription's {@code accept}. The transport
  * decides when that reaches the broker, and together with which others.
  */
-public final class MessageAcknowledger {
+public final class MessageAcknowledger implements InFlightMessage.DeliverySource {
   private static final Logger log = LoggerFactory.getLogger(MessageAcknowledger.class);
 
   /**
@@ -53,6 +55,7 @@ public final class MessageAcknowledger {
   private final SubscriptionState subscriptionState;
   private final ConsumerMessageBuffer heldMessages;
   private final GapTracker gapTracker;
+  private final UnacknowledgedCommits unacknowledgedCommits;
   private final @Nullable CommitPostponing postponedCommits;
   private final FinishedMessageQueue finishedMessages = new FinishedMessageQueue();
 
@@ -98,6 +101,7 @@ public final class MessageAcknowledger {
     this.subscriptionState = subscriptionState;
     this.heldMessages = subscriptionState.heldMessages();
     this.gapTracker = subscriptionState.gapTracker();
+    this.unacknowledgedCommits = gapTracker.unacknowledgedCommits();
     this.postponedCommits =
         settings.postponesCommits()
             ? subscriptionState.subscription().capability(CommitPostponing.class).orElse(null)
@@ -108,8 +112,15 @@ public final class MessageAcknowledger {
   }
 
   /** Queues a finished message for acknowledgement. Any thread may call this. */
-  public void onMessageFinished(InFlightMessage message) {
+  @Override
+  public void onFinished(InFlightMessage message) {
+    unacknowledgedCommits.onFinished(message);
     finishedMessages.add(message);
+  }
+
+  @Override
+  public CommitWatch watchCommits(List<InFlightMessage> messagesOfCall) {
+    return unacknowledgedCommits.watchCall(messagesOfCall, machine);
   }
 
   /**
@@ -204,13 +215,15 @@ public final class MessageAcknowledger {
       meters.countSettledMessage(inFlight);
     } else {
       meters.countLostAcknowledgement();
-      if (inFlight.processingOutcome() == ProcessingOutcome.HANDLED) {
+      if (inFlight.processingOutcome() == ProcessingOutcome.HANDLED
+          && inFlight.inboxCommits.isEmpty()) {
         earlierDeliveries.rememberHandled(inFlight.delivery);
       }
       log.debug(
           "{} was processed, but its lane is no longer ours: it will be redelivered",
           inFlight.message);
     }
+    unacknowledgedCommits.onSettled(inFlight);
     heldMessages.removeSettled(inFlight);
   }
 
@@ -222,6 +235,7 @@ public final class MessageAcknowledger {
   private boolean tryAcknowledge(InFlightMessage inFlight) {
     boolean accepted =
         !(isSubscriptionAbandoned && gapTracker.savesBeforeAcknowledging())
+            && !gapTracker.mustRejoin()
             && subscriptionState.subscription().accept(inFlight.delivery);
     if (accepted
         && postponedCommits != null

@@ -13,6 +13,7 @@ import io.bowline.engine.AtRisk;
 import io.bowline.engine.Purging;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.RequiredStore;
+import io.bowline.inbox.engine.CommitWatch;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
@@ -322,6 +323,11 @@ public final class HandlerCompatibilityCheck {
         if (!deregistrations.containsKey(database.consumers())) {
           checkNestedHandler(called, database);
         }
+      }
+
+      @Override
+      public @Nullable CommitWatch commitWatch() {
+        return call.firstMessage.deliverySource.watchCommits(call.messages());
       }
 
       @Override

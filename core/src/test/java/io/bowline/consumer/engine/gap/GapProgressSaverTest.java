@@ -26,7 +26,6 @@ class GapProgressSaverTest {
       new LostCommitGuard(
           new GapSettings("orders", "billing", null, store),
           () -> false,
-          Machine.REAL.clock(),
           new GapMeters(new MeterSet(meters), Tags.empty()));
   private final GapProgressSaver saver =
       new GapProgressSaver(store, "orders", "billing", Machine.REAL.clock(), () -> false, guard);

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.connection;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +10,9 @@ import com.alibaba.druid.pool.DruidDataSource;
 import com.alibaba.druid.pool.DruidPooledConnection;
 import com.alibaba.druid.wall.WallConfig;
 import io.bowline.Bowline;
+import io.bowline.gap.GapStore.Change;
 import io.bowline.gap.GapStore.GroupLane;
+import io.bowline.gap.engine.VerifyingGapStore.Check;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
@@ -72,7 +75,8 @@ final class DruidWallIT {
         bowline.consumer("orders", name).gapStore(gaps).start(inbox.handler((order, sql) -> {}));
         Patience.until("it is acknowledged", () -> broker.unaccepted("orders", name) == 0);
       }
-      assertTrue(gaps.findServer(new GroupLane("orders", name, 0)).isPresent());
+      Change none = new Change(gaps.claim(new GroupLane("orders", name, 0)), List.of());
+      assertNotNull(gaps.verifyAndSaveAll(new Check(null, true), List.of(none)).server());
     }
   }
 

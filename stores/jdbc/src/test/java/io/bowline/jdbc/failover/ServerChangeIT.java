@@ -3,11 +3,12 @@ package io.bowline.jdbc.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
+import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.GapStore.Change;
 import io.bowline.gap.GapStore.GroupLane;
@@ -31,21 +32,25 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.URI;
 import java.sql.Statement;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** A gap store names its server, so that a consumer notices a failover that lost very little. */
+/** An inbox and a gap store name their server, so that even a very short loss is noticed. */
 final class ServerChangeIT {
   private static final GroupLane LANE = new GroupLane("orders", "billing", 0);
   private static final Check NAMING = new Check(null, true);
 
   /** The replica has the gap store's last save, and lacks only the commit of one handler. */
   @Test
-  void anEffectThatAShortFailoverLosesIsRepeated() {
+  void anEffectThatAShortFailoverLosesIsRepeatedBeforeTheNextOfItsKey() {
     InMemoryBroker broker = InMemoryBroker.named("short-" + UUID.randomUUID());
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     try (BrokerServer primary = LocalPostgres.startNew();
@@ -56,7 +61,8 @@ final class ServerChangeIT {
                   .formatted(hostOf(primary), hostOf(replica.server())));
       JdbcTemplate tables = new JdbcTemplate(database);
       JdbcSchema.of(database).create();
-      tables.execute("create table invoices (name text)");
+      tables.execute("create table invoices (id serial, name text)");
+      CountDownLatch nextIsSent = new CountDownLatch(1);
       AtomicBoolean hasFailedOver = new AtomicBoolean();
       try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open();
           Bowline bowline = Bowline.at(broker.address()).metrics(meters).connect()) {
@@ -71,6 +77,7 @@ final class ServerChangeIT {
                           call.messages().get(0).text().equals("lost")
                               && !hasFailedOver.getAndSet(true);
                       if (fails) {
+                        nextIsSent.await();
                         awaitReplication(tables, replica);
                         replica.replication().freeze();
                       }
@@ -86,22 +93,29 @@ final class ServerChangeIT {
                         (message, connection) -> {
                           try (Statement insert = connection.createStatement()) {
                             insert.execute(
-                                "insert into invoices values ('" + message.text() + "')");
+                                "insert into invoices (name) values ('" + message.text() + "')");
                           }
                         }));
         ReliableProducer producer = bowline.producer("shop").open();
 
-        for (String text : List.of("before", "lost", "next")) {
+        Runnable awaitAcknowledgements =
+            () ->
+                Patience.until(
+                    "all is acknowledged",
+                    () -> broker.unaccepted("orders", "billing") == 0,
+                    consumer::health);
+
+        producer.send(Message.to("orders").key("anna").text("before")).join();
+        awaitAcknowledgements.run();
+        for (String text : List.of("lost", "next")) {
           producer.send(Message.to("orders").key("anna").text(text)).join();
-          Patience.until(
-              text + " is acknowledged",
-              () -> broker.unaccepted("orders", "billing") == 0,
-              consumer::health);
         }
+        nextIsSent.countDown();
+        awaitAcknowledgements.run();
 
         assertEquals(
             List.of("before", "lost", "next"),
-            tables.queryForList("select name from invoices order by name", String.class));
+            tables.queryForList("select name from invoices order by id", String.class));
         assertEquals(0, meters.get("bowline.consumer.commits.lost").counter().count());
       }
     }
@@ -120,6 +134,81 @@ final class ServerChangeIT {
         () -> Boolean.TRUE.equals(standby.queryForObject(hasAll, Boolean.class)));
   }
 
+  /** A new {@code server_id} stands in for the replica, and a deletion for what that lacks. */
+  @Test
+  void mariaDbIsAskedForTheUnacknowledgedCommitsAndOnlyALossRepeatsACall() {
+    try (BrokerServer server = LocalMariaDb.startNew()) {
+      DataSource database = TestDatabases.source(server);
+      JdbcSchema.of(database).create();
+      JdbcTemplate tables = new JdbcTemplate(database);
+      Runnable harmless = () -> tables.execute("set global server_id = @@server_id + 1");
+      Runnable lossy =
+          () -> {
+            tables.execute("delete from bowline_inbox where message_id in ('first', 'second')");
+            harmless.run();
+          };
+      List<String> once = List.of("first", "second", "third");
+
+      for (int batchSize : List.of(1, 2)) {
+        for (int sentAtOnce : List.of(batchSize, 3)) {
+          assertEquals(new Run(once, 1), process(database, batchSize, sentAtOnce, harmless));
+          tables.execute("delete from bowline_inbox");
+
+          List<String> lost = once.subList(0, batchSize);
+          assertEquals(
+              new Run(Stream.concat(lost.stream(), once.stream()).toList(), 2),
+              process(database, batchSize, sentAtOnce, lossy));
+          tables.execute("delete from bowline_inbox");
+        }
+      }
+    }
+  }
+
+  /** What the inbox has passed to its handler, and how often the first message was delivered. */
+  private record Run(List<String> effects, int deliveries) {}
+
+  /** Processes three messages of a key, and changes the server after the first commit. */
+  private static Run process(DataSource database, int batchSize, int sentAtOnce, Runnable change) {
+    InMemoryBroker broker = InMemoryBroker.named("change-" + UUID.randomUUID());
+    String group = "billing-" + UUID.randomUUID();
+    List<String> effects = new CopyOnWriteArrayList<>();
+    AtomicInteger deliveries = new AtomicInteger();
+    try (JdbcInbox inbox = JdbcInbox.in(database, group).open();
+        Bowline bowline = Bowline.connect(broker.address())) {
+      bowline.admin().ensure(TopicSpec.of("orders").lanes(1).groups(group));
+      ReliableProducer producer = bowline.producer("shop").open();
+      Consumer<String> send =
+          id -> producer.send(Message.to("orders").key("anna").id(id).text(id)).join();
+      List<String> ids = List.of("first", "second", "third");
+      ids.subList(0, sentAtOnce).forEach(send);
+      BatchHandler handler =
+          inbox.batchHandler((fresh, sql) -> fresh.forEach(one -> effects.add(one.text())));
+      ReliableConsumer consumer =
+          bowline
+              .consumer("orders", group)
+              .gapStore(JdbcGapStore.in(database))
+              .startBatches(
+                  batchSize,
+                  messages -> {
+                    handler.handle(messages);
+                    if (messages.get(0).text().equals("first")
+                        && deliveries.incrementAndGet() == 1) {
+                      change.run();
+                    }
+                  });
+      Runnable awaitAcknowledgements =
+          () ->
+              Patience.until(
+                  "all is acknowledged",
+                  () -> broker.unaccepted("orders", group) == 0,
+                  consumer::health);
+      awaitAcknowledgements.run();
+      ids.subList(sentAtOnce, ids.size()).forEach(send);
+      awaitAcknowledgements.run();
+    }
+    return new Run(effects, deliveries.get());
+  }
+
   @Test
   void mariaDbIsNamedByItsServerId() {
     try (BrokerServer server = LocalMariaDb.startNew()) {
@@ -127,8 +216,7 @@ final class ServerChangeIT {
       JdbcSchema.of(database).create();
       JdbcGapStore store = JdbcGapStore.in(database);
       List<Change> changes = List.of(new Change(store.claim(LANE), List.of()));
-      String first = store.findServer(LANE).orElseThrow();
-      assertEquals(first, store.verifyAndSaveAll(NAMING, changes).server());
+      String first = store.verifyAndSaveAll(NAMING, changes).server();
 
       new JdbcTemplate(database).execute("set global server_id = 77");
 
@@ -154,10 +242,10 @@ final class ServerChangeIT {
     owner.execute("revoke all on bowline_gap_lane from " + name);
     assertThrows(JdbcStoreException.class, () -> running.verifyAndSaveAll(NAMING, changes));
     owner.execute("grant all on bowline_gap_lane to " + name);
-    assertTrue(running.findServer(LANE).isPresent());
+    assertNotNull(running.verifyAndSaveAll(NAMING, changes).server());
 
     owner.execute("revoke execute on function pg_postmaster_start_time from public");
     assertNull(running.verifyAndSaveAll(NAMING, changes).server());
-    assertEquals(Optional.empty(), JdbcGapStore.in(limited).findServer(LANE));
+    assertEquals(List.of("first", "second", "third"), process(limited, 1, 1, () -> {}).effects);
   }
 }

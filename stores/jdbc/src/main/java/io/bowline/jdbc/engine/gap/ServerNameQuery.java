@@ -34,10 +34,15 @@ public final class ServerNameQuery {
 
   /** Makes {@link #runOrFallBack} fall back, if the column may be why its query has failed. */
   public void throwIfRefused(Transaction transaction, SQLException failure) {
-    if (transaction.dialect().errors().classify(failure) == DatabaseFailureKind.OTHER
-        && !LockWaitTimeout.isCancelledStatement(failure)) {
+    if (mayBeRefusal(transaction, failure)) {
       throw new Refused(failure);
     }
+  }
+
+  /** Whether a statement may have failed only because it asked for the server. */
+  public static boolean mayBeRefusal(Transaction transaction, SQLException failure) {
+    return transaction.dialect().errors().classify(failure) == DatabaseFailureKind.OTHER
+        && !LockWaitTimeout.isCancelledStatement(failure);
   }
 
   /**

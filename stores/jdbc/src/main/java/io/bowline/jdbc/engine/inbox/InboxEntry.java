@@ -81,6 +81,10 @@ final class InboxEntry {
     return derivedId.isEmpty() && formerId.isEmpty() && cloudEventId.isEmpty();
   }
 
+  boolean hasSameId(InboxEntry other) {
+    return id.equals(other.id) && message.topic().equals(other.message.topic());
+  }
+
   boolean hasDerivedId() {
     return derivedId.isPresent();
   }

@@ -49,10 +49,13 @@ public final class InboxRows implements MessageRecorder {
   public static final RequiredTable TABLE = new RequiredTable(TABLE_NAME, InboxInsertBatch.COLUMNS);
 
   private static final SqlByDialect INSERT_ROW =
+      new SqlByDialect(dialect -> insertRowSql(dialect.nowMillisSql()));
+
+  private static final SqlByDialect INSERT_ROW_AND_NAME_SERVER =
       new SqlByDialect(
           dialect ->
-              "insert into %s (%s) values (?, ?, ?, ?, ?, %s)"
-                  .formatted(TABLE_NAME, TABLE.columns(), dialect.nowMillisSql()));
+              insertRowSql(
+                  dialect.nowMillisSql() + " + " + dialect.serverAsGeneratedKeySql().orElse("0")));
 
   private static final String SERIALIZATION_FAILURE_SQL_STATE = "40001";
   private static final String READ_COLUMNS = "message_id, done_at, group_key, message_key";
@@ -186,7 +189,21 @@ public final class InboxRows implements MessageRecorder {
         .or(() -> Optional.ofNullable(rows.get(toHex(entry.fullIdRowKey()))));
   }
 
-  private InboxEntry toEntry(Received message) {
+  /** Whether each entry has its row. It starts no snapshot that a handler would inherit. */
+  boolean areAllRecorded(Transaction transaction, List<InboxEntry> entries) throws SQLException {
+    Map<String, InboxRow> rows =
+        readRowsBeforeHandler(
+            transaction, entries.stream().map(InboxEntry::baseIdRowLocator).toList());
+    List<RowLocator> further =
+        entries.stream()
+            .filter(entry -> findRowOf(entry, rows).isEmpty())
+            .map(InboxEntry::fullIdRowLocator)
+            .toList();
+    rows.putAll(readRowsBeforeHandler(transaction, further));
+    return entries.stream().allMatch(entry -> findRowOf(entry, rows).isPresent());
+  }
+
+  InboxEntry toEntry(Received message) {
     return new InboxEntry(message, group, InboxDedupeIds.of(message));
   }
 
@@ -340,13 +357,19 @@ public final class InboxRows implements MessageRecorder {
 
   private boolean insertIfAbsent(Transaction transaction, InboxInsertBatch.Row row)
       throws SQLException {
-    return transaction.insertIfAbsent(
-        INSERT_ROW.textFor(transaction.dialect()),
-        row.key(),
-        groupKey,
-        row.topic(),
-        RowKey.truncateName(group),
-        row.messageId());
+    Object[] values = {
+      row.key(), groupKey, row.topic(), RowKey.truncateName(group), row.messageId()
+    };
+    Dialect dialect = transaction.dialect();
+    return transaction.awaitsServerNameFromInsert()
+        ? transaction.insertIfAbsentAndLearnServer(
+            INSERT_ROW_AND_NAME_SERVER.textFor(dialect), values)
+        : transaction.insertIfAbsent(INSERT_ROW.textFor(dialect), values);
+  }
+
+  private static String insertRowSql(String timeSql) {
+    return "insert into %s (%s) values (?, ?, ?, ?, ?, %s)"
+        .formatted(TABLE_NAME, TABLE.columns(), timeSql);
   }
 
   /**

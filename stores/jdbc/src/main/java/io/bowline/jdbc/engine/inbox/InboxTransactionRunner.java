@@ -116,6 +116,9 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     long startNanos = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
       AttemptFailure failure = runAttempt(task);
+      while (failure != null && messageRecorder.awaitRepetition()) {
+        failure = runAttempt(task);
+      }
       if (failure == null) {
         conflicts.recordSuccess(messages, attempt - 1, System.nanoTime());
         return;
@@ -174,8 +177,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     } else if (conflicts.tryPostpone(messages, now)) {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
-               + " s. If that is frequent, key the messages by the contested row, or lock it first."
-               + " If the message is outdated, throw Unprocessable: %s")
+                  + " s. If that is frequent, key the messages by the contested row, or lock it first."
+                  + " If the message is outdated, throw Unprocessable: %s")
               .formatted(
                   inbox.descriptionInErrors(),
                   TransactionConflictTracker.MAX_POSTPONEMENT.toSeconds(),
@@ -194,6 +197,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
               : new ManagedTransactionAttempt(inbox, manager, task).run();
       if (failure == null) {
         sends.markCommitted();
+        task.messageRecorder().onCommitted(task.messages());
       }
       return failure;
     }
@@ -209,8 +213,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     SQLTimeoutException timeoutError =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
-                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
-                 + " timeout")
+                    + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                    + " timeout")
                 .formatted(
                     inbox.descriptionInErrors(),
                     ProcessingTask.describeMessages(task.messages()),

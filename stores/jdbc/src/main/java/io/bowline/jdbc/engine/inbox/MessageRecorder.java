@@ -29,4 +29,17 @@ public interface MessageRecorder {
       Transaction transaction, List<Received> messages) {
     return Optional.empty();
   }
+
+  /**
+   * Whether the recorder itself has made the last attempt fail, and wants it repeated. It is asked
+   * after the rollback, and may wait.
+   *
+   * @throws io.bowline.consumer.Postponed if the call must end instead
+   */
+  default boolean awaitRepetition() {
+    return false;
+  }
+
+  /** The transaction that has recorded or skipped these messages is committed. */
+  default void onCommitted(List<Received> messages) {}
 }

@@ -93,6 +93,14 @@ public abstract class Dialect {
     return Optional.empty();
   }
 
+  /**
+   * For a database whose statements cannot share a round trip: an expression with the value 0 that
+   * makes an insert return {@link #serverNameSql} plus 1 as its generated key.
+   */
+  public Optional<String> serverAsGeneratedKeySql() {
+    return Optional.empty();
+  }
+
   /** An expression for the current time in a timestamp column, whatever zone the session has. */
   public String nowTimestampSql() {
     return "current_timestamp(6)";

@@ -39,6 +39,11 @@ public interface StatementRunner {
   /** A parameter that is an array of texts, one for each item. */
   <T> Array toTextArray(List<T> items, Function<T, String> text) throws SQLException;
 
+  /** Whether the next insert should name the server, if it can without a further round trip. */
+  boolean awaitsServerNameFromInsert();
+
+  void recordServerName(String name);
+
   DatabaseMetaData metaData() throws SQLException;
 
   /** Whether Druid's SQL firewall checks the statements. */

@@ -51,6 +51,9 @@ public final class Transaction implements StatementRunner {
   /** The isolation level; null while it is unknown. */
   private @Nullable Integer isolationLevel;
 
+  private @Nullable String serverName;
+  private boolean awaitsServerNameFromInsert;
+
   private record DeferredQuery(SetupStatement statement, RowConsumer consumer) {}
 
   /**
@@ -525,6 +528,65 @@ public final class Transaction implements StatementRunner {
     } else {
       forEachRow(query.sql(), consumer);
     }
+  }
+
+  /**
+   * Asks which server runs this transaction, in the round trip of the next statement or insert. The
+   * dialect must have a {@link Dialect#serverNameSql}.
+   */
+  public void requestServerName() throws SQLException {
+    if (dialect.serverAsGeneratedKeySql().isPresent()) {
+      awaitsServerNameFromInsert = true;
+    } else if (queryToSendWithNext == null
+        && dialect.transactionControl().canSendQueriesInOneRoundTrip(connection)) {
+      sendSettingWithNextStatement(
+          SetupStatement.select(dialect.serverNameSql().orElseThrow() + " as bowline_server"));
+      queryToSendWithNext =
+          new DeferredQuery(
+              statementsToSendWithNext.get(statementsToSendWithNext.size() - 1),
+              row -> recordServerName(row.getString("bowline_server")));
+    }
+  }
+
+  @Override
+  public boolean awaitsServerNameFromInsert() {
+    return awaitsServerNameFromInsert;
+  }
+
+  @Override
+  public void recordServerName(String name) {
+    serverName = name;
+    awaitsServerNameFromInsert = false;
+  }
+
+  /** As {@link #insertIfAbsent}, for an insert with {@link Dialect#serverAsGeneratedKeySql}. */
+  public boolean insertIfAbsentAndLearnServer(String insert, Object... values) throws SQLException {
+    try {
+      insertBatch(
+          insert,
+          List.of(List.of(values)),
+          row -> row,
+          key -> recordServerName(Long.toString(key.getLong(1) - 1)));
+      return true;
+    } catch (SQLException failure) {
+      if (dialect.errors().isDuplicateKey(failure)) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
+  /** The name of the server, if a statement has returned it. */
+  public Optional<String> knownServerName() {
+    return Optional.ofNullable(serverName);
+  }
+
+  /** The name of the server, which takes a query unless it is known. */
+  public String findServerName() throws SQLException {
+    return serverName != null
+        ? serverName
+        : queryFirst("select " + dialect.serverNameSql().orElseThrow(), row -> row.getString(1))
+            .orElseThrow();
   }
 
   private void deferStatement(SetupStatement statement) {
