@@ -25,7 +25,6 @@ bowline:
   listeners:
     billing:
       concurrency: 10
-      gap-store: true
 management:
   server.port: 9081 # no Service or Ingress may expose this port
   endpoints.web.exposure.include: health,prometheus

@@ -12,6 +12,16 @@ create table if not exists bowline_inbox (
 );
 create index if not exists bowline_inbox_old on bowline_inbox (group_key, done_at);
 
+-- The gap store of the inbox.
+create table if not exists bowline_gap_lane (
+  lane_key binary(16) not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  lane integer not null,
+  claim bigint not null,
+  primary key (lane_key)
+);
+
 -- Also records on which broker each topic is.
 create table if not exists bowline_gap_chain (
   lane_key binary(16) not null,

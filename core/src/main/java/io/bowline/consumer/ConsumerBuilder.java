@@ -11,6 +11,7 @@ import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.gap.GapSettings;
+import io.bowline.consumer.engine.gap.GapStoreChoice;
 import io.bowline.consumer.engine.invocation.HandlerAdapter;
 import io.bowline.consumer.engine.invocation.InterceptorChain;
 import io.bowline.consumer.engine.invocation.SharedTransactionCall;
@@ -134,6 +135,7 @@ public final class ConsumerBuilder {
   private Duration replayedFor = DEFAULT_REPLAYED_FOR;
   private @Nullable GapListener gapListener;
   private @Nullable GapStore gapStore;
+  private boolean isGapStoreTurnedOff;
   private @Nullable ServiceDescription service;
   private @Nullable SentLog sentLog;
   private double maxCallsPerSecond = Double.POSITIVE_INFINITY;
@@ -601,11 +603,23 @@ public final class ConsumerBuilder {
 
   /**
    * Saves what the group has processed in this store before it is acknowledged, so that losses
-   * around restarts and rebalances are detected too. The default is none. All members must use the
-   * same store from the first day. While it fails, nothing is acknowledged.
+   * around restarts and rebalances are detected too. All members must use the same store. While it
+   * fails, nothing is acknowledged. The default is the store in the database of the inbox, if the
+   * handler is one.
    */
   public ConsumerBuilder gapStore(GapStore store) {
     this.gapStore = Objects.requireNonNull(store);
+    return this;
+  }
+
+  /**
+   * Uses no gap store, not even that of an inbox. That saves a few statements a second, but a loss
+   * around a restart, a rebalance or a failover of the database then stays unnoticed. The default
+   * is off.
+   */
+  public ConsumerBuilder withoutGapStore() {
+    this.gapStore = null;
+    this.isGapStoreTurnedOff = true;
     return this;
   }
 
@@ -929,6 +943,16 @@ public final class ConsumerBuilder {
             handlerStores::databaseOf);
   }
 
+  private GapStoreChoice chooseGapStore(HandlerStores handlerStores, boolean filtersInConsumer) {
+    if (gapStore != null) {
+      return GapStoreChoice.named(gapStore, handlerStores);
+    }
+    return isGapStoreTurnedOff
+        ? GapStoreChoice.turnedOff()
+        : GapStoreChoice.byDefault(
+            handlerStores, !tags.passesAll() && !filtersInConsumer, broker.isInMemory());
+  }
+
   private ConsumerSettings buildSettings(HandlerStores handlerStores) {
     boolean checksNumbers = gapListener != null || gapStore != null || sentLog != null;
     TagFilter filter = checksNumbers ? tags.inConsumer() : tags;
@@ -945,7 +969,8 @@ public final class ConsumerBuilder {
             groupStart,
             maxBytesInMemory,
             leaveWithin,
-            new GapSettings(topic, group, gapListener, gapStore),
+            new GapSettings(
+                topic, group, gapListener, chooseGapStore(handlerStores, checksNumbers)),
             sentLog),
         new SchedulingSettings(ordering, virtualThreads),
         new DiversionSettings(buildRetryStoreSettings(handlerStores), maxParkedKeys, shedding),

@@ -33,6 +33,16 @@ public interface Prefetching {
   List<Delivery> takePrefetched(int max);
 
   /**
+   * Whether the lane's unsettled messages use at most half of its prefetch, so that the consumer
+   * can wait before it settles them.
+   *
+   * @return false by default
+   */
+  default boolean hasSparePrefetch(int lane) {
+    return false;
+  }
+
+  /**
    * Whether this member may leave its group for a long time, and return messages that were
    * delivered for the first time. It is asked again and again while the member cannot reach its
    * database, and may wait for the broker.

@@ -142,6 +142,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.inbox",
               List.of(
+                  "io.bowline.gap",
                   "io.bowline.producer..",
                   "io.bowline.consumer..",
                   "io.bowline.outbox..",
@@ -207,7 +208,8 @@ final class ArchitectureTest {
           Map.entry("io.bowline.lock", List.of("io.bowline.message", MACHINE, "io.bowline.retry")),
           Map.entry(
               "io.bowline.inbox",
-              List.of("io.bowline.message", "io.bowline.dedupe", "io.bowline.move")),
+              List.of(
+                  "io.bowline.gap", "io.bowline.message", "io.bowline.dedupe", "io.bowline.move")),
           Map.entry("io.bowline.sequence", List.of("io.bowline.message")),
           Map.entry("io.bowline.retrystore", List.of("io.bowline.message", "io.bowline.transport")),
           Map.entry("io.bowline.backlog", List.of("io.bowline.transport")),

@@ -273,7 +273,7 @@ public final class ConsumerAssembler {
     ConsumerSettings.SheddingSettings shedding = settings.diversion().shedding();
     Optional<PlacementStore> lanePlacements =
         PlacementStore.of(retrySettings == null ? null : retrySettings.store())
-            .or(() -> PlacementStore.of(settings.arrival().gaps().store()));
+            .or(() -> PlacementStore.of(settings.arrival().gaps().storeChoice().namedStore()));
     Set<String> deadLetterAndParkingTopics =
         Stream.of(
                 settings.disposition().deadLetterTopic(),

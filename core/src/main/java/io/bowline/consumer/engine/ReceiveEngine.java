@@ -192,6 +192,11 @@ public final class ReceiveEngine
   }
 
   private PollLoop joinGroup() {
+    settings
+        .arrival()
+        .gaps()
+        .storeChoice()
+        .beforeJoining(membership.brokerChangeHold().groupReadsSeveralBrokers());
     if (!hasJoined) {
       deadLetterAndParkingSenders.forEach(this::prepareDeadLetterOrParkingTopic);
       GroupStartPosition start = settings.arrival().groupStart();

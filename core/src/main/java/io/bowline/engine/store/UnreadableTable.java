@@ -5,14 +5,20 @@ package io.bowline.engine.store;
 public final class UnreadableTable extends IllegalStateException {
   private static final long serialVersionUID = 1;
 
+  private final String table;
   private final String summary;
   private final boolean missing;
 
   public UnreadableTable(
       String message, String table, String advice, boolean missing, Throwable cause) {
     super(message, cause);
+    this.table = table;
     this.missing = missing;
     this.summary = "table " + table + " cannot be read: " + advice;
+  }
+
+  public String table() {
+    return table;
   }
 
   /** The table and what to do, without any text of the database, so that health may show it. */

@@ -176,6 +176,11 @@ public final class GapDetector {
     lanesSavedBeforeEachAck.add(lane);
   }
 
+  /** Notes that the group may have read chains of a restored lane which the store does not have. */
+  public void markIncompletelySaved(int lane) {
+    lanesWithSavedChains.remove(lane);
+  }
+
   /** A chain from memory or from the store; null if it is unknown. */
   private @Nullable ChainSequenceTracker findOrLoadChain(
       int lane, String source, long epoch, long nowMillis) {

@@ -39,6 +39,8 @@ public final class HandlerCallContext {
         String topic, String id, Map<String, String> headers, @Nullable String tag);
 
     boolean readsFromBroker(String address);
+
+    boolean savesProgress();
   }
 
   private HandlerCallContext() {}
@@ -140,6 +142,12 @@ public final class HandlerCallContext {
   public static boolean readsFromBroker(String address) {
     CallingConsumer consumer = CURRENT_CONSUMER.get();
     return consumer != null && consumer.readsFromBroker(address);
+  }
+
+  /** Whether the consumer saves its progress in a gap store; false outside a handler. */
+  public static boolean savesProgress() {
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    return consumer != null && consumer.savesProgress();
   }
 
   /** The class by which the consumer's settings make a failure fatal; null if none does. */

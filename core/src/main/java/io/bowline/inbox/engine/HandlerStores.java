@@ -80,13 +80,25 @@ public record HandlerStores(
    *
    * @param placements where it records which broker has each topic; null if it does not
    * @param allowsRetryStore whether the consumer can have a retry store in it
+   * @param gapStore null unless it brings one
    */
   public record Database(
       RequiredStore store,
       @Nullable PlacementStore placements,
       Purging purge,
       ConsumerRegistry consumers,
-      boolean allowsRetryStore) {}
+      boolean allowsRetryStore,
+      @Nullable InboxGapStore gapStore) {
+    /** A database that brings no gap store. */
+    public Database(
+        RequiredStore store,
+        @Nullable PlacementStore placements,
+        Purging purge,
+        ConsumerRegistry consumers,
+        boolean allowsRetryStore) {
+      this(store, placements, purge, consumers, allowsRetryStore, null);
+    }
+  }
 
   /** How long an inbox remembers, and its name in errors. */
   public record Retention(Duration remembers, String memory) implements Remembers {}

@@ -61,14 +61,15 @@ public final class ConsumerBrokerChangeHold {
   private final Runnable onNewGroup;
   private volatile boolean hasReportedNewGroup;
   private volatile boolean checkRunning;
+  private volatile boolean groupReadsSeveralBrokers;
   private boolean sawClusterChange;
   private int consecutiveChecksWithBacklog = BACKLOG_CHECKS_TO_REJOIN;
   private volatile long nextCheckNanos;
   private volatile HoldDecision lastHoldDecision = NOT_HELD;
 
   /**
-   * @param laneStorePlacements the placements of a retry store or a gap store, which can serve only
-   *     one broker
+   * @param laneStorePlacements the placements of a retry store or a named gap store, which can
+   *     serve only one broker
    * @param inboxPlacements the placements of an inbox, which may serve several brokers on purpose
    * @param onNewGroup runs once if the store had no record of the group; it must not wait
    */
@@ -151,6 +152,11 @@ public final class ConsumerBrokerChangeHold {
     return lastHoldDecision.reason;
   }
 
+  /** Whether, if this consumer works, members on another broker may work beside it. */
+  public boolean groupReadsSeveralBrokers() {
+    return groupReadsSeveralBrokers;
+  }
+
   /** Whether the consumer is out of its group because of a move or another broker. */
   public boolean isOnHold() {
     HoldDecision now = lastHoldDecision;
@@ -203,6 +209,9 @@ public final class ConsumerBrokerChangeHold {
   private HoldDecision decideAction(
       TopicBrokerPlacementCheck check, TopicBrokerPlacement placement) {
     check.answerRollCall(placement);
+    groupReadsSeveralBrokers =
+        placement.state() == TopicBrokerPlacement.MoveState.ANYWHERE
+            || check.isOnOtherBroker(placement);
     if (check.isOnOtherBroker(placement)) {
       return decideForOtherBroker(check, placement);
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.engine.gap.GapMeters;
 import io.bowline.consumer.engine.gap.GapProgressSaver;
 import io.bowline.consumer.engine.gap.GapSettings;
+import io.bowline.consumer.engine.gap.GapStoreChoice;
 import io.bowline.consumer.engine.gap.LostCommitGuard;
 import io.bowline.consumer.engine.gap.RotatingLaneGapTracker;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
@@ -19,6 +20,7 @@ import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.gap.engine.GapDetector;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -71,13 +73,16 @@ final class TurnsModel {
     final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
     final GapProgressSaver claims =
         new GapProgressSaver(
-            store,
-            "orders",
-            "billing",
+            new GapSettings(
+                "orders", "billing", null, GapStoreChoice.named(store, HandlerStores.of(store))),
             clock,
             () -> false,
             new LostCommitGuard(
-                new GapSettings("orders", "billing", null, store),
+                new GapSettings(
+                    "orders",
+                    "billing",
+                    null,
+                    GapStoreChoice.named(store, HandlerStores.of(store))),
                 () -> false,
                 new GapMeters(new MeterSet(null), Tags.empty())));
     final GapDetector detector = new GapDetector("orders", "billing", GRACE, claims);

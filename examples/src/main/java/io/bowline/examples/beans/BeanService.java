@@ -3,7 +3,6 @@ package io.bowline.examples.beans;
 
 import io.bowline.Bowline;
 import io.bowline.jdbc.InboxHandler;
-import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Received;
@@ -53,7 +52,6 @@ public final class BeanService implements AutoCloseable {
     bowline
         .consumer(topic, GROUP)
         .concurrency(HANDLERS)
-        .gapStore(JdbcGapStore.in(database)) // finds losses across restarts, too
         .onGap(gap -> log.error("Orders were lost: {}", gap))
         .start(inbox.handler(InboxHandler.typed(DeductBeans.JSON, BeanService::deduct)));
   }

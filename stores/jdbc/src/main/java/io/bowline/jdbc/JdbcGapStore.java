@@ -59,6 +59,11 @@ public final class JdbcGapStore
   private static final String LANE_TABLE = "bowline_gap_lane";
   private static final String CHAIN_TABLE = "bowline_gap_chain";
 
+  static final RequiredTable LANES =
+      new RequiredTable(LANE_TABLE, "lane_key, topic, group_name, lane, claim");
+  static final RequiredTable CHAINS =
+      new RequiredTable(CHAIN_TABLE, "lane_key, chain_key, source, epoch, state, saved_at");
+
   /**
    * The prefix of the group name under which an index of a lane's gaps is stored, as if it were
    * another lane. The index has a row for each chain that was saved with missing numbers. That row
@@ -109,11 +114,7 @@ public final class JdbcGapStore
 
   private JdbcGapStore(DataSource database) {
     placements = new JdbcBrokerPlacementStore(database);
-    transactions =
-        new JdbcTransactionRunner(
-            database,
-            new RequiredTable(LANE_TABLE, "lane_key, topic, group_name, lane, claim"),
-            new RequiredTable(CHAIN_TABLE, "lane_key, chain_key, source, epoch, state, saved_at"));
+    transactions = new JdbcTransactionRunner(database, LANES, CHAINS);
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -201,7 +202,7 @@ public final class JdbcGapStore
     };
   }
 
-  private static byte[] laneKey(GroupLane lane) {
+  static byte[] laneKey(GroupLane lane) {
     return RowKey.of(lane.topic(), lane.group(), lane.lane());
   }
 

@@ -86,7 +86,8 @@ public final class JdbcInbox implements AutoCloseable {
                 new JdbcBrokerPlacementStore(settings.database),
                 purge,
                 this::registerConsumer,
-                /* allowsRetryStore= */ true));
+                /* allowsRetryStore= */ true,
+                new JdbcInboxGapStore(settings.database, settings.group)));
     JdbcTransactionRunner purging = newTransactions(settings);
     this.expiredRowSweepers =
         rows.purgeableRows().stream()

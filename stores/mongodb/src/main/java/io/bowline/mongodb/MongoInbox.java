@@ -130,7 +130,8 @@ public final class MongoInbox {
                 new MongoBrokerPlacementStore(mongo),
                 HandlerStores.NO_PURGE,
                 new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group)::registerConsumer,
-                /* allowsRetryStore= */ false));
+                /* allowsRetryStore= */ false,
+                new MongoInboxGapStore(mongo, records)));
   }
 
   /**

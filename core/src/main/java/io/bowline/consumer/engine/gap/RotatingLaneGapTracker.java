@@ -84,7 +84,10 @@ public final class RotatingLaneGapTracker {
         inPart
             ? claims.claimLanePartially(lane, stampsOfLane(lane, batch))
             : claims.claimLane(lane);
-    if (saved && before != null && claim.number() == before.number() + 1) {
+    if (saved
+        && before != null
+        && claim.number() == before.number() + 1
+        && !claims.wasOutdatedAtClaim(lane)) {
       return; // no other member had the lane in between
     }
     restoreDetectorState(claim, inPart, processedUnsaved, nowMillis);
@@ -106,7 +109,9 @@ public final class RotatingLaneGapTracker {
     int lane = claim.lane().lane();
     detector.forgetLanes(Set.of(lane));
     detector.restoreRotatingLane(lane, claim.chains(), nowMillis);
-    if (isPartialClaim) {
+    if (claims.wasOutdatedAtClaim(lane)) {
+      detector.markIncompletelySaved(lane);
+    } else if (isPartialClaim) {
       detector.markPartlyRestored(lane);
     }
     for (InFlightMessage inFlight : processedUnsaved) {

@@ -59,6 +59,12 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
   private final @Nullable CommitPostponing postponedCommits;
   private final FinishedMessageQueue finishedMessages = new FinishedMessageQueue();
 
+  /** Whether the handler is an inbox, and the user has not said how soon to commit. */
+  private final boolean mayPostponeAcknowledgements;
+
+  /** Whether a message that waits for the gap store could do harm if it came again. */
+  private boolean hasUrgentMessage;
+
   private long settledCount;
 
   /**
@@ -102,6 +108,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
     this.heldMessages = subscriptionState.heldMessages();
     this.gapTracker = subscriptionState.gapTracker();
     this.unacknowledgedCommits = gapTracker.unacknowledgedCommits();
+    this.mayPostponeAcknowledgements = settings.postponesCommits();
     this.postponedCommits =
         settings.postponesCommits()
             ? subscriptionState.subscription().capability(CommitPostponing.class).orElse(null)
@@ -174,10 +181,25 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
    * wait only while they keep no other message from arriving.
    */
   private boolean canDelayGapSave() {
-    return gapTracker.isCollectingForNextSave()
-        && !subscriptionState.isPrefetching()
+    boolean canWait = mayPostponeAcknowledgements && !hasUrgentMessage;
+    return gapTracker.isCollectingForNextSave(canWait)
+        && subscriptionState
+            .prefetching()
+            .map(
+                ahead ->
+                    canWait
+                        && heldMessages.lanesAwaitingGapStore().stream()
+                            .allMatch(ahead::hasSparePrefetch))
+            .orElse(true)
         && heldMessages.messageCount() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
         && heldMessages.bytes() < memoryShare.currentLimitBytes() / 4;
+  }
+
+  /** An inbox may be unable to recognize another client's message, which has no stamp. */
+  private static boolean isHarmlessToRedeliver(InFlightMessage inFlight) {
+    return inFlight.isPassedOver()
+        || (HARMLESS_TO_REDELIVER.contains(inFlight.processingOutcome())
+            && inFlight.message.stamp().isPresent());
   }
 
   private void settleFinishedMessages(@Nullable InFlightMessage firstFinished, GapSaveMode saving) {
@@ -188,6 +210,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
       if (gapTracker.savesBeforeAcknowledging()) {
         gapTracker.onMessageProcessed(inFlight);
         heldMessages.countAsAwaitingGapStore(inFlight);
+        hasUrgentMessage |= !isHarmlessToRedeliver(inFlight);
       } else {
         acknowledgeAndRelease(inFlight);
       }
@@ -201,6 +224,7 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
               && !gapTracker.saveInBackground())) {
         gapTracker.saveAndTakeMessages().forEach(this::acknowledgeAndRelease);
       }
+      hasUrgentMessage &= heldMessages.unfinishedCount() < heldMessages.messageCount();
     }
   }
 

@@ -24,9 +24,22 @@ public final class ConsumerStartLogger {
         describeOrdering(settings),
         describeConcurrency(settings),
         describeDeadLetters(settings),
-        locksQueues && settings.arrival().gaps().store() == null
-            ? ", no detection of lost numbers (this broker needs a gap store for that)"
-            : "");
+        describeMissingGapStore(settings, locksQueues));
+  }
+
+  private static String describeMissingGapStore(ConsumerSettings settings, boolean locksQueues) {
+    return settings
+        .arrival()
+        .gaps()
+        .storeChoice()
+        .reasonForNone()
+        .map(
+            reason ->
+                ", no gap store (%s)%s"
+                    .formatted(
+                        reason,
+                        locksQueues ? ", so no detection of lost numbers on this broker" : ""))
+        .orElse("");
   }
 
   public static void logStoresReplaced(String topic, String group) {

@@ -91,6 +91,7 @@ public final class HandlerCompatibilityCheck {
     }
     if (handler.database() != null) {
       handler.database().store().checkAtStart();
+      settings.arrival().gaps().storeChoice().checkAtStart();
       registerWith(handler, handler.database());
     }
     warnOfAuditedRetention(handler.retention());
@@ -375,6 +376,11 @@ public final class HandlerCompatibilityCheck {
             .disposition()
             .failureClasses()
             .fatalClassOf(failure instanceof FailedInBatch named ? named.failure() : failure);
+      }
+
+      @Override
+      public boolean savesProgress() {
+        return settings.arrival().gaps().store() != null;
       }
 
       @Override

@@ -10,6 +10,7 @@ import io.bowline.consumer.gaps.RestorableGapStore;
 import io.bowline.engine.machine.Machine;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.engine.CommitsLost;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -24,11 +25,17 @@ class GapProgressSaverTest {
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final LostCommitGuard guard =
       new LostCommitGuard(
-          new GapSettings("orders", "billing", null, store),
+          new GapSettings(
+              "orders", "billing", null, GapStoreChoice.named(store, HandlerStores.of(store))),
           () -> false,
           new GapMeters(new MeterSet(meters), Tags.empty()));
   private final GapProgressSaver saver =
-      new GapProgressSaver(store, "orders", "billing", Machine.REAL.clock(), () -> false, guard);
+      new GapProgressSaver(
+          new GapSettings(
+              "orders", "billing", null, GapStoreChoice.named(store, HandlerStores.of(store))),
+          Machine.REAL.clock(),
+          () -> false,
+          guard);
 
   private static ChainState finishedUpTo(long number) {
     ChainState.Extent extent = new ChainState.Extent(1, number, true);

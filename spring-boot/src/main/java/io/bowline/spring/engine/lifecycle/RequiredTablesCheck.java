@@ -46,6 +46,7 @@ public final class RequiredTablesCheck
   public static final String OUTBOX_TABLE = "bowline_outbox";
 
   public static final String INBOX_TABLE = "bowline_inbox";
+  public static final String GAP_TABLE = "bowline_gap_lane";
 
   private static final Logger log = LoggerFactory.getLogger(RequiredTablesCheck.class);
 
@@ -93,6 +94,20 @@ public final class RequiredTablesCheck
     if (singletonsInstantiated) {
       checkTables(fresh);
     }
+  }
+
+  /**
+   * Adds a table that a consumer has missed at its start, which may be after the application's.
+   *
+   * @throws LateStart.NotYet if it is still missing
+   */
+  public synchronized void addAndThrowIfMissing(String table) {
+    requiredTables.add(table);
+    checkTables(List.of(table));
+    if (applicationStarted && !refusingTraffic && lacksOneOf(List.of(table))) {
+      publishReadiness(ReadinessState.REFUSING_TRAFFIC);
+    }
+    throwIfStillMissing(List.of(table));
   }
 
   @Override

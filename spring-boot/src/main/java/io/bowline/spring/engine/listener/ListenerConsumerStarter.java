@@ -11,6 +11,7 @@ import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.engine.LateStart;
 import io.bowline.engine.ParallelTasks;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.BowlineListener;
@@ -196,7 +197,18 @@ public record ListenerConsumerStarter(
         "consumer of " + listener,
         () -> {
           tables.ifAvailable(required -> required.throwIfStillMissing(needed));
-          return startListener(listener, opener, limits);
+          try {
+            return startListener(listener, opener, limits);
+          } catch (UnreadableTable unreadable) {
+            // Only the consumer knows whether it gets the gap store of its inbox.
+            if (unreadable.isMissing()
+                && unreadable.table().equals(RequiredTablesCheck.GAP_TABLE)) {
+              needed.add(RequiredTablesCheck.GAP_TABLE);
+              tables.ifAvailable(
+                  required -> required.addAndThrowIfMissing(RequiredTablesCheck.GAP_TABLE));
+            }
+            throw unreadable;
+          }
         });
   }
 
@@ -211,7 +223,7 @@ public record ListenerConsumerStarter(
       needed.addAll(inboxFactory.requiredTables());
     }
     if (listener.storesGaps() && gapAndAttemptStores.getObject().usesServiceDatabase()) {
-      needed.add("bowline_gap_lane");
+      needed.add(RequiredTablesCheck.GAP_TABLE);
     }
     if (listener.storesAttempts() && gapAndAttemptStores.getObject().usesServiceDatabase()) {
       needed.add("bowline_attempt");
@@ -412,7 +424,10 @@ public record ListenerConsumerStarter(
         all ->
             all.applyTo(
                 builder, listener.settings().storesGaps(), listener.settings().storesAttempts()));
-    if (listener.settings().storesGaps() && gapAndAttemptStores.getObject().usesServiceDatabase()) {
+    if (listener.settings().refusesGapStore()) {
+      builder.withoutGapStore();
+    } else if (listener.settings().storesGaps()
+        && gapAndAttemptStores.getObject().usesServiceDatabase()) {
       startContext.testStores.replaceGapStoreIfReserved(builder);
     }
     if (listener.settings().retryStore().isUsed()) {

@@ -94,7 +94,7 @@ public record ListenerProperties(
    *     only method of a group still gets such a message, unless its class has a BowlineEvent
    *     annotation. Default: dead-letter.
    * @param gapStore Whether the service's database keeps what was processed, so that losses are
-   *     also detected across restarts. Default: false.
+   *     also detected across restarts. Default: true with an inbox.
    * @param attemptStore Whether a table in the DataSource counts attempts, so that a message that
    *     crashes the service becomes a dead letter. Needs dead-letters. Default: false.
    * @param leaveWithin Longest wait for running calls when a lane is given up. A shutdown waits at

@@ -253,6 +253,11 @@ public final class ListenerSettings {
     return resolveSetting(one -> one.gapStore()).orElse(false);
   }
 
+  /** Whether the listener is to have no gap store, not even that of its inbox. */
+  boolean refusesGapStore() {
+    return !resolveSetting(one -> one.gapStore()).orElse(true);
+  }
+
   boolean storesAttempts() {
     return resolveSetting(one -> one.attemptStore()).orElse(false);
   }

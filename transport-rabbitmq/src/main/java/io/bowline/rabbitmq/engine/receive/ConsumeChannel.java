@@ -473,6 +473,11 @@ public final class ConsumeChannel {
     return consumerOf(lane).describeReachedLimit();
   }
 
+  boolean hasSparePrefetch(int lane) {
+    LaneConsumer consumer = consumersByLane.get(lane);
+    return consumer != null && consumer.hasSparePrefetch();
+  }
+
   /** Whether a lane needs a larger prefetch, which only a new channel can give it. */
   boolean needsNewChannel() {
     for (LaneConsumer consumer : consumersByLane.values()) {

@@ -321,6 +321,10 @@ final class LaneConsumer {
             window.unsettledCount()));
   }
 
+  boolean hasSparePrefetch() {
+    return window.unsettledCount() <= window.prefetch() / 2;
+  }
+
   /** Whether a fixed prefetch could be much larger than when the channel was opened. */
   boolean isFixedPrefetchTooSmall() {
     return consumerReplacementRule == ConsumerReplacementRule.NEVER

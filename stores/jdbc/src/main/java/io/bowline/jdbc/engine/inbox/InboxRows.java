@@ -6,6 +6,7 @@ import static io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch.toHex;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.InboxDedupeIds;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch;
@@ -65,7 +66,8 @@ public final class InboxRows implements MessageRecorder {
           .withOwnerColumns("topic");
 
   private final String group;
-  private final byte[] groupKey;
+  private final byte[] unsavedGroupKey;
+  private final byte[] savedGroupKey;
 
   /** The group key in the rows of older versions, which record no {@link DerivedMessageId}. */
   private final byte[] legacyGroupKey;
@@ -77,7 +79,8 @@ public final class InboxRows implements MessageRecorder {
 
   public InboxRows(String group) {
     this.group = group;
-    this.groupKey = RowKey.of(group, 2);
+    this.unsavedGroupKey = InboxGroupKeys.unsaved(group);
+    this.savedGroupKey = InboxGroupKeys.saved(group);
     this.legacyGroupKey = RowKey.of(group);
   }
 
@@ -340,7 +343,8 @@ public final class InboxRows implements MessageRecorder {
       Transaction transaction, List<InboxInsertBatch.Row> rows) throws SQLException {
     Dialect dialect = transaction.dialect();
     if (rows.size() > 1) {
-      InboxInsertBatch all = new InboxInsertBatch(groupKey, RowKey.truncateName(group), rows);
+      InboxInsertBatch all =
+          new InboxInsertBatch(groupKeyOfCaller(), RowKey.truncateName(group), rows);
       Set<String> keys = dialect.insertAbsentAndReturnKeys(transaction, all).orElse(null);
       if (keys != null) {
         return rows.stream().filter(row -> keys.contains(toHex(row.key()))).toList();
@@ -355,10 +359,14 @@ public final class InboxRows implements MessageRecorder {
     return inserted;
   }
 
+  private byte[] groupKeyOfCaller() {
+    return HandlerCallContext.savesProgress() ? savedGroupKey : unsavedGroupKey;
+  }
+
   private boolean insertIfAbsent(Transaction transaction, InboxInsertBatch.Row row)
       throws SQLException {
     Object[] values = {
-      row.key(), groupKey, row.topic(), RowKey.truncateName(group), row.messageId()
+      row.key(), groupKeyOfCaller(), row.topic(), RowKey.truncateName(group), row.messageId()
     };
     Dialect dialect = transaction.dialect();
     return transaction.awaitsServerNameFromInsert()
@@ -372,15 +380,13 @@ public final class InboxRows implements MessageRecorder {
         .formatted(TABLE_NAME, TABLE.columns(), timeSql);
   }
 
-  /**
-   * Describes the group's inbox rows for the purge, as two sets: rows written by older versions of
-   * Bowline, and rows in the current format.
-   */
+  /** Describes the group's inbox rows for the purge, as a set for each group key. */
   public List<PurgeableRows> purgeableRows() {
     PurgeableRows all =
         PURGEABLE_ROWS_BY_AGE.withExtraColumns("message_id").withDeletion(InboxRows::deleteExpired);
-    return List.of(
-        all.where("group_key = ?", legacyGroupKey), all.where("group_key = ?", groupKey));
+    return Stream.of(legacyGroupKey, unsavedGroupKey, savedGroupKey)
+        .map(key -> all.where("group_key = ?", key))
+        .toList();
   }
 
   private static int deleteExpired(

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.reconcile;
 
 import io.bowline.dedupe.DedupeKey;
+import io.bowline.jdbc.engine.inbox.InboxGroupKeys;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.retry.RetryMessageRows;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
@@ -14,6 +15,8 @@ import io.bowline.message.engine.DerivedMessageId;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +37,10 @@ public final class InboxRecords {
           + " and done_at >= ? and done_at < ? and (done_at > ? or message_key > ?)"
           + " order by done_at, message_key";
 
+  private static final Comparator<Row> PAGE_ORDER =
+      Comparator.<Row>comparingLong(row -> row.applied.at)
+          .thenComparing(Row::keyBytes, Arrays::compareUnsigned);
+
   private static final RequiredTable VERSIONS =
       new RequiredTable("bowline_version", "group_key, topic");
   private static final String SELECT_VERSIONS =
@@ -51,7 +58,13 @@ public final class InboxRecords {
    */
   public record Applied(String idColumn, long at) {}
 
-  private record Row(ByteBuffer key, Applied applied, String topic) {}
+  private record Row(ByteBuffer key, Applied applied, String topic) {
+    byte[] keyBytes() {
+      byte[] bytes = new byte[key.capacity()];
+      key.get(0, bytes);
+      return bytes;
+    }
+  }
 
   public InboxRecords(DataSource database, String topic, String group) {
     this.transactions = new JdbcTransactionRunner(database, InboxRows.TABLE);
@@ -160,26 +173,29 @@ public final class InboxRecords {
   }
 
   private List<Row> readPage(long from, long until, Row after) {
-    byte[] afterKey = new byte[after.key.capacity()];
-    after.key.get(0, afterKey);
     return transactions.run(
         "Reading the inbox of group " + group,
         transaction -> {
           transaction.forceIndexes();
-          return transaction.queryWithLimit(
-              SELECT_PAGE.formatted(
-                  transaction.dialect().withIndexHint("bowline_inbox", "bowline_inbox_old")),
-              row ->
-                  new Row(
-                      ByteBuffer.wrap(row.getBytes(1)),
-                      new Applied(row.getString(2), row.getLong(3)),
-                      row.getString(4)),
-              RowKey.of(group, 2), // as InboxRows writes it
-              from,
-              until,
-              after.applied.at,
-              afterKey,
-              PAGE_ROWS);
+          List<Row> rows = new ArrayList<>();
+          for (byte[] groupKey : InboxGroupKeys.current(group)) {
+            rows.addAll(
+                transaction.queryWithLimit(
+                    SELECT_PAGE.formatted(
+                        transaction.dialect().withIndexHint("bowline_inbox", "bowline_inbox_old")),
+                    row ->
+                        new Row(
+                            ByteBuffer.wrap(row.getBytes(1)),
+                            new Applied(row.getString(2), row.getLong(3)),
+                            row.getString(4)),
+                    groupKey,
+                    from,
+                    until,
+                    after.applied.at,
+                    after.keyBytes(),
+                    PAGE_ROWS));
+          }
+          return rows.stream().sorted(PAGE_ORDER).limit(PAGE_ROWS).toList();
         });
   }
 }

@@ -6,15 +6,21 @@ import static com.mongodb.client.model.Filters.in;
 
 import com.mongodb.bulk.BulkWriteUpsert;
 import com.mongodb.client.ClientSession;
+import com.mongodb.client.model.Aggregates;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.Sorts;
 import com.mongodb.client.model.UpdateOneModel;
 import com.mongodb.client.model.UpdateOptions;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.store.RowKeyDigest;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.InboxDedupeIds;
+import io.bowline.inbox.engine.InboxGapStore;
 import io.bowline.message.Received;
 import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -29,6 +35,9 @@ import org.bson.Document;
  * processed message and CloudEvent. A TTL index deletes them. Thread-safe.
  */
 public final class InboxDocuments {
+  /** Is true in the documents of a member that saves its progress in a gap store. */
+  private static final String PROGRESS_SAVED = "progressSaved";
+
   private final MongoStoreDatabase mongo;
   private final String group;
   private final Duration retention;
@@ -98,6 +107,32 @@ public final class InboxDocuments {
     return mongo.collection(MongoStoreCollection.INBOX).find(in("_id", keys)).first() != null;
   }
 
+  /**
+   * Whether a member that saves no progress has recorded a message of a topic since a time. Only
+   * the time of expiry has an index, so that member must have remembered for as long as this one.
+   */
+  public boolean hasUnsavedMessages(String topic, Instant since) {
+    Instant now = Instant.ofEpochMilli(mongo.queryNowMillis());
+    return mongo
+            .collection(MongoStoreCollection.INBOX)
+            .aggregate(
+                List.of(
+                    Aggregates.match(
+                        Filters.and(
+                            Filters.gte("expiresAt", since.plus(retention)),
+                            Filters.lte("expiresAt", now.plus(retention)))),
+                    Aggregates.sort(Sorts.descending("expiresAt")),
+                    Aggregates.limit(InboxGapStore.MAX_SEARCHED_RECORDS),
+                    Aggregates.match(
+                        Filters.and(
+                            eq("group", group),
+                            eq("topic", topic),
+                            Filters.ne(PROGRESS_SAVED, true))),
+                    Aggregates.limit(1)))
+            .first()
+        != null;
+  }
+
   /** Inserts and returns the missing entries. Upserts, since a duplicate key ends a transaction. */
   private List<MessageWithIds> insertMissing(
       ClientSession session,
@@ -133,6 +168,9 @@ public final class InboxDocuments {
                 new Document(
                     "$ifNull",
                     List.of("$expiresAt", MongoStoreDatabase.serverTimePlusExpression(retention))));
+    if (HandlerCallContext.savesProgress()) {
+      fields.append(PROGRESS_SAVED, MongoStoreDatabase.literal(true));
+    }
     return new UpdateOneModel<>(
         eq(RowKeyDigest.of(topic, group, id)),
         MongoStoreDatabase.setFieldsPipeline(fields),
