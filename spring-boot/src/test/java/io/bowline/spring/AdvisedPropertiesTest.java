@@ -8,6 +8,7 @@ import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Watermark;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.spring.engine.lifecycle.ServiceTopicCreator;
 import io.bowline.spring.engine.listener.IgnoredPropertyWarnings;
 import io.bowline.testkit.Patience;
 import java.util.List;
@@ -157,7 +158,7 @@ final class AdvisedPropertiesTest {
   void aRetentionThatTheBrokerCannotSetIsReported() {
     try (ConnectionLog log = new ConnectionLog()) {
       new Billing().with("bowline.topics[0].dead-letter-retention=30d").run(context -> {});
-      assertThat(log.warnings(BowlineAutoConfiguration.class))
+      assertThat(log.warnings(ServiceTopicCreator.class))
           .contains("retention of topic orders.dead");
     }
   }
@@ -189,7 +190,7 @@ final class AdvisedPropertiesTest {
       new Billing()
           .with("bowline.topics[0].retention=7d", "bowline.topics[0].replicas=2")
           .run(context -> {});
-      assertThat(log.warnings(BowlineAutoConfiguration.class))
+      assertThat(log.warnings(ServiceTopicCreator.class))
           .contains("retention of topic", "replication factor of topic");
       assertThat(log.warnings(IgnoredPropertyWarnings.class)).doesNotContain("bowline.topics");
     }

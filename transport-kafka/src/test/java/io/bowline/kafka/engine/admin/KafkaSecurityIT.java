@@ -112,6 +112,7 @@ final class KafkaSecurityIT {
 
   @BeforeEach
   void listen() {
+    logged.list.clear(); // all tests share this instance
     logged.start();
     OURS.setLevel(Level.DEBUG);
     OURS.addAppender(logged);
