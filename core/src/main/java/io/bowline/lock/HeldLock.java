@@ -33,6 +33,10 @@ public interface HeldLock extends AutoCloseable {
   /**
    * Releases the lock, also on an interrupted thread. Does nothing if it is lost or closed. Does
    * not throw.
+   *
+   * <p>In the transaction of an inbox, of a version guard or of an outbox's {@code inTransaction},
+   * others get the lock only after that transaction has ended, so that they see its changes. The
+   * same transaction can take it again at once, with the same token.
    */
   @Override
   void close();

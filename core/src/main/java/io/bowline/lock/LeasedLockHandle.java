@@ -2,8 +2,10 @@
 package io.bowline.lock;
 
 import io.bowline.engine.LogSafeText;
+import io.bowline.engine.store.TransactionScope;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +24,7 @@ final class LeasedLockHandle implements HeldLock {
 
   private State state = State.HELD;
   private volatile long endNanos;
+  private volatile @Nullable Thread closingThread;
 
   private enum State {
     HELD,
@@ -111,13 +114,32 @@ final class LeasedLockHandle implements HeldLock {
 
   @Override
   public void close() {
-    synchronized (this) {
-      if (state != State.HELD) {
-        return;
-      }
-      state = State.CLOSED;
-      lossListeners.clear();
+    if (markClosed()) {
+      closingThread = Thread.currentThread();
+      TransactionScope.runAtEnd(() -> locks.releaseIfHeld(this));
     }
+  }
+
+  /** Releases the lease, also if a transaction still keeps it. */
+  void releaseNow() {
+    markClosed();
     locks.releaseIfHeld(this);
+  }
+
+  private synchronized boolean markClosed() {
+    if (state != State.HELD) {
+      return false;
+    }
+    state = State.CLOSED;
+    lossListeners.clear();
+    return true;
+  }
+
+  boolean wasClosedByThisThread() {
+    return Thread.currentThread().equals(closingThread);
+  }
+
+  long endNanos() {
+    return endNanos;
   }
 }

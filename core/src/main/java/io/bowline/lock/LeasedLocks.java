@@ -8,6 +8,7 @@ import io.bowline.engine.Names;
 import io.bowline.engine.Threads;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.store.TransactionScope;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -109,6 +110,10 @@ public final class LeasedLocks implements KeyLock {
   @Override
   public Optional<HeldLock> take(String name, Duration maxWait) throws InterruptedException {
     String checked = Names.required("name of a lock", name);
+    Optional<HeldLock> kept = retakeFromTransaction(checked);
+    if (kept.isPresent()) {
+      return kept;
+    }
     String owner = UUID.randomUUID().toString();
     long until = nowNanos() + SteadyClock.nanos(maxWait);
     Backoff waits = Backoff.doubling(FIRST_RETRY_DELAY, MAX_RETRY_DELAY);
@@ -125,6 +130,18 @@ public final class LeasedLocks implements KeyLock {
       }
       closed.await(Math.min(left, waits.recordFailure(nowNanos())), TimeUnit.NANOSECONDS);
     }
+  }
+
+  /** Takes a lock again that this thread has closed, and that its transaction still keeps. */
+  private Optional<HeldLock> retakeFromTransaction(String name) {
+    if (!TransactionScope.isOpen()) {
+      return Optional.empty();
+    }
+    return heldLeases.stream()
+        .filter(one -> one.wasClosedByThisThread() && one.name().equals(name))
+        .findAny()
+        .filter(kept -> kept.remainingNanos() > 0 && heldLeases.remove(kept))
+        .map(kept -> registerLease(kept.storeLease(), kept.endNanos()));
   }
 
   /**
@@ -166,7 +183,7 @@ public final class LeasedLocks implements KeyLock {
     LeasedLockHandle lease = new LeasedLockHandle(this, granted, endNanos);
     heldLeases.add(lease);
     if (closed.getCount() == 0) { // close() may have missed this lease
-      lease.close();
+      lease.releaseNow();
       requireOpen(granted.name());
     }
     return lease;
@@ -277,7 +294,7 @@ public final class LeasedLocks implements KeyLock {
     removeLeaseEndListener.run();
     // The timer is not interrupted: H2 closes its file when a writing thread is interrupted.
     renewalTimer.shutdown();
-    Runnable releaseAll = () -> heldLeases.forEach(LeasedLockHandle::close);
+    Runnable releaseAll = () -> heldLeases.forEach(LeasedLockHandle::releaseNow);
     if (Thread.currentThread().isInterrupted()) {
       releaseForCancelledThread(releaseAll);
     } else {

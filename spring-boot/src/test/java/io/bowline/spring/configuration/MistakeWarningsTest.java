@@ -25,9 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationContext;
-import org.springframework.transaction.annotation.Isolation;
-import org.springframework.transaction.annotation.Propagation;
-import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -48,57 +45,6 @@ final class MistakeWarningsTest {
 
   @BowlineEvent(topic = "mistakes.no-keys", type = "viewed")
   record Viewed(int number) {}
-
-  static class Accounts {
-    @Transactional(isolation = Isolation.SERIALIZABLE)
-    public void credit() {}
-
-    @Transactional(isolation = Isolation.READ_COMMITTED)
-    public void notifyOwner() {}
-
-    @Transactional(isolation = Isolation.SERIALIZABLE, propagation = Propagation.REQUIRES_NEW)
-    public void writeAudit() {}
-  }
-
-  static class Ledger {
-    private final Accounts accounts;
-
-    Ledger(Accounts accounts) {
-      this.accounts = accounts;
-    }
-
-    @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true)
-    public void book(String order) {
-      accounts.credit();
-      accounts.credit();
-      accounts.notifyOwner();
-      accounts.writeAudit();
-    }
-  }
-
-  static class Statements {
-    @Transactional(isolation = Isolation.REPEATABLE_READ, readOnly = true)
-    public void sumUp() {}
-  }
-
-  record Auditor(Statements statements) {
-    @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true)
-    void audit(String order) {
-      statements.sumUp();
-    }
-  }
-
-  static class StrictLedger extends Ledger {
-    StrictLedger(Accounts accounts) {
-      super(accounts);
-    }
-
-    @Override
-    @Transactional(isolation = Isolation.SERIALIZABLE)
-    public void book(String order) {
-      super.book(order);
-    }
-  }
 
   /** Fails once, and sends to the topic that the body names, at the time that the key names. */
   static class Forwarder {
@@ -206,39 +152,6 @@ final class MistakeWarningsTest {
         .singleElement()
         .asString()
         .contains("was not confirmed");
-  }
-
-  @Test
-  void onlyAStricterIsolationThatJoinsTheInboxIsLogged() {
-    Shop shop = shop(false).with(Accounts.class).with(Ledger.class);
-    shop.run(
-        context -> {
-          commit(context, context.getBean(Accounts.class)::credit);
-          assertEquals(List.of(), warningsWith("The isolation of"));
-          handle(shop, context, "anna");
-        });
-    assertThat(warningsWith("The isolation of"))
-        .singleElement()
-        .asString()
-        .contains("Accounts.credit", "can lose updates");
-  }
-
-  @Test
-  void aReadOnlyMethodIsNotSaidToLoseUpdates() {
-    Shop shop = shop(false).with(Statements.class).with(Auditor.class);
-    shop.run(context -> handle(shop, context, "anna"));
-    assertThat(warningsWith("The isolation of"))
-        .singleElement()
-        .asString()
-        .contains("Statements.sumUp", "its reads can see")
-        .doesNotContain("lose updates");
-  }
-
-  @Test
-  void theSameIsolationOnTheListenerEndsThatWarning() {
-    Shop shop = shop(false).with(Accounts.class).with(StrictLedger.class);
-    shop.run(context -> handle(shop, context, "anna"));
-    assertEquals(List.of(), warningsWith("The isolation of"));
   }
 
   @Test

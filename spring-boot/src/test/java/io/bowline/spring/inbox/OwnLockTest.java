@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.inbox;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.HandlerInterceptor;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 
-/** Runs the sample of {@code effects-once.md} for a lock of the application. */
+/** Locks in a listener with an inbox, and the sample of {@code effects-once.md} for them. */
 final class OwnLockTest {
   /** Notes at each release how many sales its next holder can see. */
   static final class ObservedLock extends ReentrantLock {
@@ -68,6 +69,25 @@ final class OwnLockTest {
         }
       };
     }
+  }
+
+  record Synchronized(Shop.Trades sales) {
+    @BowlineListener(topic = Shop.TOPIC, group = "beans")
+    synchronized void sell(String order) {
+      sales.store(order);
+    }
+  }
+
+  @Test
+  void aSynchronizedListenerIsRefusedOnlyWithAnInbox() {
+    Shop shop = new Shop(false).with(Synchronized.class);
+    shop.run(
+        context -> {
+          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "order").join();
+          Patience.until("it is sold", () -> context.getBean(Shop.Trades.class).count() == 1);
+        });
+    assertThatThrownBy(() -> shop.property("bowline.listener.inbox", "true").run(context -> {}))
+        .hasStackTraceContaining("it is synchronized and has an inbox");
   }
 
   private static void assertCommittedAtReleases(List<Integer> expected, Shop shop) {

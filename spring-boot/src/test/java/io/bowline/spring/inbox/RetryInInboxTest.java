@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.inbox;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.BowlineSender;
-import io.bowline.spring.ConnectionLog;
 import io.bowline.spring.Shop;
 import io.bowline.testkit.Patience;
 import java.io.IOException;
@@ -18,7 +17,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,9 +36,8 @@ import org.springframework.retry.annotation.Retryable;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 
-/** A listener with a retry annotation is logged exactly if it bills an order twice. */
+/** A listener with a retry annotation is refused exactly if it would bill an order twice. */
 final class RetryInInboxTest {
-  @AutoClose private final ConnectionLog log = new ConnectionLog();
 
   /** Its first call fails after it has written an invoice. */
   static class Invoices {
@@ -186,12 +183,10 @@ final class RetryInInboxTest {
     return invoices.get();
   }
 
-  private List<String> warnings() {
-    return log.warnings().stream().filter(line -> line.contains("repeats the method")).toList();
-  }
-
-  private void assertLoggedOnce(String text) {
-    assertThat(warnings()).singleElement().asString().contains(text);
+  private void assertRefused(String text, Class<?>... beans) {
+    assertThatThrownBy(() -> countInvoicesOfOneOrder(beans))
+        .hasMessage("It did not start")
+        .hasStackTraceContaining(text);
   }
 
   @ParameterizedTest
@@ -202,24 +197,22 @@ final class RetryInInboxTest {
         WithCheckedException.class,
         WithRuleForAnotherException.class
       })
-  void aRetryThatCommitsItsFailedCallIsLogged(Class<?> listener) {
-    assertEquals(2, countInvoicesOfOneOrder(RetryConfiguration.class, listener));
-    assertLoggedOnce(listener.getSimpleName() + ".bill has an inbox and @Retryable,");
+  void aRetryThatWouldCommitItsFailedCallIsRefused(Class<?> listener) {
+    assertRefused("it has an inbox and @Retryable,", RetryConfiguration.class, listener);
   }
 
   @Test
-  void aRetryInsideTransactionalIsLogged() {
-    assertEquals(
-        2,
-        countInvoicesOfOneOrder(
-            RetryConfiguration.class, TransactionsOutermost.class, WithTransactional.class));
-    assertLoggedOnce("WithTransactional.bill");
+  void aRetryInsideTransactionalIsRefused() {
+    assertRefused(
+        "it has an inbox and @Retryable,",
+        RetryConfiguration.class,
+        TransactionsOutermost.class,
+        WithTransactional.class);
   }
 
   @Test
-  void anAnnotationNamedRetryIsLoggedToo() {
-    assertEquals(2, countInvoicesOfOneOrder(OtherLibrary.class, WithOtherLibrary.class));
-    assertLoggedOnce("@Retry,");
+  void anAnnotationNamedRetryIsRefusedToo() {
+    assertRefused("@Retry,", OtherLibrary.class, WithOtherLibrary.class);
   }
 
   @ParameterizedTest
@@ -231,14 +224,12 @@ final class RetryInInboxTest {
         OnOtherMethod.class,
         WithoutInbox.class
       })
-  void aRetryThatBillsOnceIsNotLogged(Class<?> listener) {
+  void aRetryThatBillsOnceIsAccepted(Class<?> listener) {
     assertEquals(1, countInvoicesOfOneOrder(RetryConfiguration.class, listener));
-    assertEquals(List.of(), warnings());
   }
 
   @Test
-  void anAnnotationThatIsNotEnabledIsNotLogged() {
+  void anAnnotationThatIsNotEnabledIsAccepted() {
     assertEquals(1, countInvoicesOfOneOrder(OnMethod.class));
-    assertEquals(List.of(), warnings());
   }
 }

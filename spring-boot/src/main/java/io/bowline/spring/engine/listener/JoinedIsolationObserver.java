@@ -3,14 +3,9 @@ package io.bowline.spring.engine.listener;
 
 import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import java.lang.reflect.Method;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.core.MethodClassKey;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
@@ -19,18 +14,14 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Warns, once for each method, if {@code @Transactional} asks for a stricter isolation than that of
- * the inbox's transaction which it joins. Spring reports a join to no listener, but looks up the
+ * Raises the isolation level of an inbox if a {@code @Transactional} method that joins its
+ * transaction asks for a stricter one. Spring reports a join to no listener, but looks up the
  * method's attributes for each call. This class passes them on unchanged. Thread-safe.
  */
 final class JoinedIsolationObserver implements TransactionAttributeSource {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.warnings.ignored-isolation");
-
   private final TransactionAttributeSource delegate;
   private final PlatformTransactionRunner inboxTransactions;
   private final ListenerTransactionAttributeReader attributeReader;
-  private final Set<MethodClassKey> checkedMethods = ConcurrentHashMap.newKeySet();
 
   private JoinedIsolationObserver(
       TransactionAttributeSource delegate,
@@ -72,16 +63,9 @@ final class JoinedIsolationObserver implements TransactionAttributeSource {
     TransactionAttribute declared = delegate.getTransactionAttribute(method, targetClass);
     if (declared != null
         && PlatformTransactionRunner.isInInboxBelow(declared.getIsolationLevel())
-        && checkedMethods.add(new MethodClassKey(method, targetClass))
         && joinsInbox(declared, targetClass == null ? method.getDeclaringClass() : targetClass)) {
-      log.warn(
-          "The isolation of {} has no effect when it joins the transaction of an inbox, which runs"
-              + " at a lower level, so {}. Put @Transactional with the same"
-              + " isolation on the listener that calls it. Logged once",
-          ClassUtils.getQualifiedMethodName(method, targetClass),
-          declared.isReadOnly()
-              ? "its reads can see what other transactions commit in between"
-              : "it can lose updates");
+      PlatformTransactionRunner.raiseInboxIsolation(
+          declared.getIsolationLevel(), ClassUtils.getQualifiedMethodName(method, targetClass));
     }
     return declared;
   }

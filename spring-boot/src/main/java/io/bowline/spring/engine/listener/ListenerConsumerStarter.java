@@ -72,7 +72,7 @@ public record ListenerConsumerStarter(
       requireInboxFactory(withInbox.get(0)).validateAndRegister(withInbox);
       withInbox.stream()
           .flatMap(one -> one.methods().stream())
-          .forEach(RetryAnnotationCheck::warnIfFailedCallsCommit);
+          .forEach(InboxMethodCheck::requireSafeInTransaction);
     }
     startContext.deadLetterTopicCheck.registerAndWarn(listeners);
     poolCheck.registerListeners(listeners);

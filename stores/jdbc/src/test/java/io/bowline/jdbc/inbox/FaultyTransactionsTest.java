@@ -6,14 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.OutboxWork;
 import io.bowline.jdbc.TestDatabases;
-import io.bowline.jdbc.Warnings;
-import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
 import io.bowline.message.Message;
 import java.io.IOException;
 import java.sql.Connection;
@@ -103,7 +102,7 @@ final class FaultyTransactionsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aFailedCallIsLoggedAsAnErrorIfSomebodyHasCommittedItsRow(boolean commits) throws Exception {
+  void aFailedCallIsUnprocessableIfSomebodyHasCommittedItsRow(boolean commits) throws Exception {
     String id = "order-" + UUID.randomUUID();
     InboxHandler failing =
         (message, connection) -> {
@@ -113,15 +112,12 @@ final class FaultyTransactionsTest {
           throw planned;
         };
 
-    try (Warnings errors = new Warnings(InboxTransactionRunner.class.getPackageName());
-        JdbcInbox inbox =
-            JdbcInbox.in(fixture.database, "billing").transactions(manager(Defect.NONE)).open()) {
-      assertSame(
-          planned,
-          assertThrows(
-              IOException.class, () -> inbox.handler(failing).handle(fixture.message(id))));
+    try (JdbcInbox inbox =
+        JdbcInbox.in(fixture.database, "billing").transactions(manager(Defect.NONE)).open()) {
+      Exception failure =
+          assertThrows(Exception.class, () -> inbox.handler(failing).handle(fixture.message(id)));
 
-      assertEquals(commits ? 1 : 0, errors.count("message " + id + " of key user-7 failed, but"));
+      assertEquals(commits ? Unprocessable.class : IOException.class, failure.getClass());
     }
   }
 

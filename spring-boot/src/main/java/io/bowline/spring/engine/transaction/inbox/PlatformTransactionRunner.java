@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction.inbox;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.IsolationRaised;
 import io.bowline.jdbc.engine.deferred.SharedTransactionManager;
 import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.spring.engine.transaction.append.TrackedTransaction;
@@ -13,6 +14,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,9 +51,11 @@ public final class PlatformTransactionRunner
   private final DataSource database;
   private final SpringTransactionConnections connections;
   private final TransactionDefinition definition;
-  private final TransactionIsolationSetter isolationSetter;
   private final Work connectionCheck;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
+
+  /** Replaced when a called method asks for a stricter level. A transaction reads it once. */
+  private volatile TransactionIsolationSetter isolationSetter;
 
   private PlatformTransactionRunner(
       PlatformTransactionManager manager,
@@ -113,6 +117,31 @@ public final class PlatformTransactionRunner
             TransactionSynchronizationManager.getCurrentTransactionName());
   }
 
+  /**
+   * Ends the inbox's transaction of this thread, and has the inbox use this level from now on. Does
+   * nothing if the listener names a level itself, or if the transaction is over.
+   *
+   * @param method names the method that asks for the level
+   * @throws IsolationRaised which makes the inbox repeat its transaction, even if it is caught
+   */
+  public static void raiseInboxIsolation(int isolation, String method) {
+    if (TransactionSynchronizationManager.isSynchronizationActive()) {
+      for (TransactionSynchronization one :
+          TransactionSynchronizationManager.getSynchronizations()) {
+        if (one instanceof InboxTransaction inbox) {
+          inbox.raiseIsolation(isolation, method);
+        }
+      }
+    }
+  }
+
+  private synchronized void raiseLevel(int isolation, String method) {
+    if (isolationSetter.requestedLevel() < isolation) {
+      isolationSetter = isolationSetter.withLevel(isolation);
+      log.info("An inbox now runs at the isolation level of {}, which its listener calls", method);
+    }
+  }
+
   public boolean isManagedBy(TransactionManager other) {
     return manager.equals(other);
   }
@@ -171,8 +200,22 @@ public final class PlatformTransactionRunner
 
   @Override
   public void run(Duration networkTimeout, Work work) throws Exception {
-    boolean workSetsLevel = isolationSetter.canLeaveLevelTo(work);
-    TransactionStatus status = isolationSetter.begin(manager, workSetsLevel);
+    AtomicBoolean mustRepeat = new AtomicBoolean();
+    try {
+      runOnce(networkTimeout, work, mustRepeat);
+    } catch (Exception failure) {
+      if (mustRepeat.get()) {
+        throw new IsolationRaised(); // whatever the listener has made of the first one
+      }
+      throw failure;
+    }
+  }
+
+  private void runOnce(Duration networkTimeout, Work work, AtomicBoolean mustRepeat)
+      throws Exception {
+    TransactionIsolationSetter isolation = isolationSetter;
+    boolean workSetsLevel = isolation.canLeaveLevelTo(work);
+    TransactionStatus status = isolation.begin(manager, workSetsLevel);
     try {
       if (!status.isNewTransaction() && TrackedTransaction.hasCurrentEnded()) {
         throw new IllegalStateException(
@@ -187,9 +230,10 @@ public final class PlatformTransactionRunner
         connectionCheck.in(connection);
         if (servesInbox()) {
           TransactionSynchronizationManager.registerSynchronization(
-              new InboxTransaction(connection, Math.toIntExact(networkTimeout.toMillis())));
+              new InboxTransaction(
+                  connection, Math.toIntExact(networkTimeout.toMillis()), mustRepeat));
         }
-        isolationSetter.runAtIsolationLevel(connection, work, workSetsLevel);
+        isolation.runAtIsolationLevel(connection, work, workSetsLevel);
       } finally {
         connections.release(connection);
       }
@@ -320,9 +364,11 @@ public final class PlatformTransactionRunner
 
     private final Connection connection;
     private final int previousNetworkTimeoutMillis;
+    private final AtomicBoolean mustRepeat;
+    private boolean isCompleting;
 
-    InboxTransaction(Connection connection, int networkTimeoutMillis) {
-
+    InboxTransaction(Connection connection, int networkTimeoutMillis, AtomicBoolean mustRepeat) {
+      this.mustRepeat = mustRepeat;
       this.connection = connection;
       this.previousNetworkTimeoutMillis = swapNetworkTimeout(networkTimeoutMillis);
     }
@@ -340,6 +386,28 @@ public final class PlatformTransactionRunner
         log.trace("The driver has no network timeout", notThere);
         return NETWORK_TIMEOUT_UNSUPPORTED;
       }
+    }
+
+    void raiseIsolation(int isolation, String method) {
+      if (!isCompleting
+          && definition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT) {
+        raiseLevel(isolation, method);
+        mustRepeat.set(true);
+        throw new IsolationRaised();
+      }
+    }
+
+    @Override
+    public void beforeCommit(boolean readOnly) {
+      if (mustRepeat.get()) {
+        throw new IsolationRaised();
+      }
+    }
+
+    @Override
+    public void beforeCompletion() {
+      isCompleting = true;
+      super.beforeCompletion();
     }
 
     @Override

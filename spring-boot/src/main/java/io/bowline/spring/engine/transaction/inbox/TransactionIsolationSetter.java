@@ -54,6 +54,22 @@ final class TransactionIsolationSetter {
     this.choosesLevel = choosesLevel;
   }
 
+  /** The level of the definition, which may be {@code ISOLATION_DEFAULT}. */
+  int requestedLevel() {
+    return requestedDefinition.getIsolationLevel();
+  }
+
+  /** A setter for another level, which keeps what this one has learned. */
+  TransactionIsolationSetter withLevel(int isolation) {
+    DefaultTransactionDefinition definition = new DefaultTransactionDefinition(requestedDefinition);
+    definition.setIsolationLevel(isolation);
+    TransactionIsolationSetter other =
+        new TransactionIsolationSetter(database, definition, choosesLevel);
+    other.pool = pool;
+    other.jpaRefusedIsolationLevel = jpaRefusedIsolationLevel;
+    return other;
+  }
+
   /** Whether the next transaction is begun without a level, which this work then sets. */
   boolean canLeaveLevelTo(ManagedTransactions.Work work) throws SQLException {
     return managerAcceptedIsolationLevel

@@ -26,7 +26,7 @@ final class HandlerInvocation {
   private final Connection connection;
   private final DatabaseInfo databaseInfo;
   private final List<Received> newMessages;
-  private final NewMessageHandler work;
+  private final ProcessingTask task;
   private final boolean hasMessageRecordRow;
   private final TransactionIntegrityCheck transactionCheck;
   private final GuardedConnection guardedConnection;
@@ -56,7 +56,7 @@ final class HandlerInvocation {
     this.connection = connection;
     this.databaseInfo = databaseInfo;
     this.newMessages = newMessages;
-    this.work = task.work();
+    this.task = task;
     this.hasMessageRecordRow = recordEvidence.isPresent();
     this.transactionCheck =
         recordEvidence
@@ -82,7 +82,7 @@ final class HandlerInvocation {
       if (hasTransactionManager) {
         transactionCheck.beforeUnobservedAccess();
       }
-      work.process(newMessages, guardedConnection.connectionProxy());
+      task.work().process(newMessages, guardedConnection.connectionProxy());
       if (hasTransactionManager) {
         // The manager may refuse the commit without saying why.
         transactionCheck.verifyNotAborted();
@@ -117,6 +117,25 @@ final class HandlerInvocation {
         failure.databaseInfo(),
         handlerTimedOut,
         transactionCheck.fatalFailure());
+  }
+
+  /**
+   * Checks after the rollback that the handler has committed nothing, and returns the failure that
+   * the attempt ends with.
+   *
+   * @param isManagerInDoubt whether the manager may have let other code commit
+   */
+  AttemptFailure checkRollback(AttemptFailure failure, boolean isManagerInDoubt) {
+    boolean mayHaveCommitted =
+        isManagerInDoubt
+            || (transactionCheck.hasUnobservedStatements()
+                && databaseInfo
+                    .dialect()
+                    .transactionControl()
+                    .commitsImplicitly("truncate", "table"));
+    return hasMessageRecordRow && mayHaveCommitted && failure.phase() == TransactionPhase.HANDLER
+        ? inbox.earlyCommits().check(failure, task.messageRecorder(), newMessages, startNanos)
+        : failure;
   }
 
   /**

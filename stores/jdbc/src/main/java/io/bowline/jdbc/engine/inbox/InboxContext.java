@@ -22,7 +22,8 @@ record InboxContext(
     Duration handlerTimeout,
     LongAdder duplicateCount,
     AtomicInteger runningHandlers,
-    TransactionTimeouts timeouts) {
+    TransactionTimeouts timeouts,
+    EarlyCommitDetector earlyCommits) {
   InboxContext(
       JdbcTransactionRunner transactions, String descriptionInErrors, Duration handlerTimeout) {
     this(
@@ -31,7 +32,8 @@ record InboxContext(
         handlerTimeout,
         new LongAdder(),
         new AtomicInteger(),
-        TransactionTimeouts.ofHandler(handlerTimeout));
+        TransactionTimeouts.ofHandler(handlerTimeout),
+        new EarlyCommitDetector(transactions, descriptionInErrors));
   }
 
   /** Runs a transaction that needs no table. The first one also checks tables and settings. */

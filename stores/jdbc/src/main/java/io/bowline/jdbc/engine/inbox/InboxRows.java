@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +76,12 @@ public final class InboxRows implements MessageRecorder {
   private final ThrottledLog throttledLog = new ThrottledLog(InboxRows.class);
 
   private record InboxRow(
-      String rowKeyHex, String messageId, long processedAtMillis, boolean writtenByOlderVersion) {}
+      String rowKeyHex, String messageId, long processedAtMillis, boolean writtenByOlderVersion) {
+    PurgeableRows.ExpiredRow toExpiredRow() {
+      return new PurgeableRows.ExpiredRow(
+          List.of(HexFormat.of().parseHex(rowKeyHex)), processedAtMillis, "", List.of(messageId));
+    }
+  }
 
   public InboxRows(String group) {
     this.group = group;
@@ -296,6 +302,25 @@ public final class InboxRows implements MessageRecorder {
     InboxRow first = rows.get(toHex(entry.baseIdRowKey));
     return (first != null && entry.matchesStoredId(first.messageId))
         || rows.containsKey(toHex(entry.fullIdRowKey()));
+  }
+
+  @Override
+  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long upToMillis)
+      throws SQLException {
+    List<InboxEntry> entries =
+        messages.stream()
+            .map(this::toEntry)
+            .flatMap(own -> Stream.of(Optional.of(own), own.formerIdEntry(), own.cloudEventEntry()))
+            .flatMap(Optional::stream)
+            .toList();
+    Map<String, InboxRow> rows = readRowsOf(transaction, entries);
+    List<PurgeableRows.ExpiredRow> own =
+        entries.stream()
+            .flatMap(entry -> findRowOf(entry, rows).stream())
+            .filter(row -> row.processedAtMillis <= upToMillis)
+            .map(InboxRow::toExpiredRow)
+            .toList();
+    return !own.isEmpty() && deleteExpired(transaction, own, upToMillis) > 0;
   }
 
   /** When a message was processed; empty if no row records it. Changes nothing. */

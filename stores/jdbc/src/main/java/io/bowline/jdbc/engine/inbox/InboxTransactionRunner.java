@@ -11,6 +11,7 @@ import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.engine.store.SerializationFailure;
+import io.bowline.engine.store.TransactionScope;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.CommitBlocker;
@@ -23,6 +24,7 @@ import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -112,6 +114,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   public void processOnce(
       List<Received> messages, MessageRecorder messageRecorder, NewMessageHandler work)
       throws Exception {
+    inbox.earlyCommits().refuseIfIncomplete(messages);
     ProcessingTask task = new ProcessingTask(messages, messageRecorder, work);
     long startNanos = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
@@ -192,9 +195,13 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   private @Nullable AttemptFailure runAttempt(ProcessingTask task) {
     try (DirectSendTracker.Scope sends = DirectSendTracker.openScope()) {
       AttemptFailure failure =
-          manager == null
-              ? new OwnTransactionAttempt(inbox, task).run()
-              : new ManagedTransactionAttempt(inbox, manager, task).run();
+          TransactionScope.run(
+                  () ->
+                      Optional.ofNullable(
+                          manager == null
+                              ? new OwnTransactionAttempt(inbox, task).run()
+                              : new ManagedTransactionAttempt(inbox, manager, task).run()))
+              .orElse(null);
       if (failure == null) {
         sends.markCommitted();
         task.messageRecorder().onCommitted(task.messages());

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import io.bowline.engine.LogSafeText;
+import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.IsolationRaised;
 import io.bowline.jdbc.engine.deferred.IsolationSettingWork;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
@@ -59,10 +60,18 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
       return null;
     } catch (Throwable thrown) { // the manager may throw whatever a handler throws
       AttemptFailure classified = classifyThrown(thrown);
-      if (!transactionManager.isConformant() && classified.phase() == TransactionPhase.HANDLER) {
-        logIfRecordedDespiteFailure();
+      if (handlerCall != null) {
+        classified =
+            handlerCall.checkRollback(
+                handlerCall.withObservations(classified), !transactionManager.isConformant());
       }
-      return handlerCall == null ? classified : handlerCall.withObservations(classified);
+      return thrown instanceof IsolationRaised && !(classified.thrown() instanceof Unprocessable)
+          ? new AttemptFailure(
+              TransactionPhase.BEFORE_HANDLER,
+              DatabaseFailureKind.CONFLICT,
+              thrown,
+              classified.databaseInfo())
+          : classified;
     }
   }
 
@@ -194,36 +203,6 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
     return task.messageRecorder().recordExistenceCheck(transaction, newMessages);
   }
 
-  /**
-   * Logs if the messages of a failed call are recorded after its rollback, since their retry is
-   * then skipped. It only logs, because another member may have processed them meanwhile.
-   */
-  private void logIfRecordedDespiteFailure() {
-    try {
-      ManagedTransactionGuard.runInTransaction(
-          transactionManager, inbox.timeouts().networkTimeout(), this::logIfRecorded);
-    } catch (Exception unknown) {
-      log.debug("Whether {} was rolled back is not known", newMessages, unknown);
-    }
-  }
-
-  private void logIfRecorded(Connection connection) throws SQLException {
-    Optional<NoRollbackEvidence> recordEvidence = recordExistenceCheck(connection);
-    if (recordEvidence.isPresent() && recordEvidence.get().exists()) {
-      log.error(
-          "{}: the handler of {} failed, but the record is still there after the rollback, so a"
-              + " retry is skipped as a duplicate. Either another member has processed it"
-              + " meanwhile, or something has committed the transaction during the handler, such"
-              + " as a repository with a transaction manager of its own. The effect is then"
-              + " incomplete: check it. {} must begin the transaction that the handler's code"
-              + " joins{}",
-          inbox.descriptionInErrors(),
-          LogSafeText.escape(ProcessingTask.describeMessages(newMessages)),
-          ManagedTransactionGuard.describeManager(transactionManager),
-          ManagedTransactionGuard.FAULTY_MANAGER_ADVICE);
-    }
-  }
-
   private void requireMessagesRecorded(Connection connection) throws SQLException {
     Optional<NoRollbackEvidence> recordEvidence = recordExistenceCheck(connection);
     if (recordEvidence.isPresent() && !recordEvidence.get().exists()) {
@@ -259,7 +238,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
    */
   private AttemptFailure classifyThrown(Throwable thrown) {
     DatabaseInfo databaseInfo = inbox.transactions().cachedDatabaseInfo();
-    if (failure != null) {
+    if (failure != null && !(thrown instanceof IsolationRaised)) {
       return failure;
     }
     if (phase == TransactionPhase.CONNECT) {

@@ -42,4 +42,15 @@ public interface MessageRecorder {
 
   /** The transaction that has recorded or skipped these messages is committed. */
   default void onCommitted(List<Received> messages) {}
+
+  /**
+   * Withdraws the committed records of these new messages, so that they can take effect again.
+   *
+   * @param upToMillis records that were written later stay, by the database's clock
+   * @return false if there were none
+   */
+  default boolean withdrawRecords(Transaction transaction, List<Received> messages, long upToMillis)
+      throws SQLException {
+    return false;
+  }
 }

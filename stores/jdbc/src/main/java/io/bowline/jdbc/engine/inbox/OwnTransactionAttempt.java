@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class OwnTransactionAttempt {
   private final InboxContext inbox;
   private final ProcessingTask task;
+  private @Nullable HandlerInvocation handlerCall;
 
   OwnTransactionAttempt(InboxContext inbox, ProcessingTask task) {
     this.inbox = inbox;
@@ -27,6 +28,13 @@ final class OwnTransactionAttempt {
 
   /** Runs the attempt, and returns null unless it has failed. */
   @Nullable AttemptFailure run() {
+    AttemptFailure failure = runOnConnection();
+    return failure == null || handlerCall == null
+        ? failure
+        : handlerCall.checkRollback(failure, /* isManagerInDoubt= */ false);
+  }
+
+  private @Nullable AttemptFailure runOnConnection() {
     Connection connection;
     try {
       connection = inbox.transactions().openConnection();
@@ -82,6 +90,7 @@ final class OwnTransactionAttempt {
             task,
             NoRollbackEvidence.NONE,
             /* hasTransactionManager= */ false);
+    handlerCall = call;
     AttemptFailure failure = call.callHandler();
     failure = failure == null ? call.verifyTransaction() : failure;
     failure = failure == null ? commit(connection, databaseInfo, skipped) : failure;

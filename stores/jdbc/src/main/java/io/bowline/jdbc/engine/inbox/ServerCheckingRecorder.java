@@ -79,6 +79,12 @@ final class ServerCheckingRecorder implements MessageRecorder {
   }
 
   @Override
+  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long upToMillis)
+      throws SQLException {
+    return commits.rows().withdrawRecords(transaction, messages, upToMillis);
+  }
+
+  @Override
   public boolean awaitRepetition() {
     if (isHeld) {
       isHeld = false;

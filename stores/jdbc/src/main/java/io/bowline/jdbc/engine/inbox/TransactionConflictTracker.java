@@ -189,8 +189,8 @@ final class TransactionConflictTracker {
     }
   }
 
-  /** A replayed dead letter keeps its id, but gets a new minute. */
-  private static ByteBuffer messageDigest(Received message) {
+  /** Identifies a message until it is replayed as a dead letter, after which it begins anew. */
+  static ByteBuffer messageDigest(Received message) {
     String replays = message.headers().getOrDefault(DeadLetterHeaders.REPLAYS, "0");
     return ByteBuffer.wrap(RowKey.of(message.topic(), message.id(), replays));
   }

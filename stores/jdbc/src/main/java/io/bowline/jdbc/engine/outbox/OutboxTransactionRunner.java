@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.outbox;
 import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.TransactionScope;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.OutboxWork;
@@ -70,7 +71,7 @@ public final class OutboxTransactionRunner {
     for (int attempt = 1; ; attempt++) {
       TransactionAttempt current = new TransactionAttempt(transactions);
       try {
-        return current.runAndCommit(work);
+        return TransactionScope.run(() -> current.runAndCommit(work));
       } catch (Exception failure) {
         boolean early = System.nanoTime() - begun < JdbcTransactionRunner.RETRY_WINDOW.toNanos();
         if (attempt == JdbcTransactionRunner.MAX_ATTEMPTS || !current.canRetry(failure, early)) {
@@ -161,6 +162,12 @@ public final class OutboxTransactionRunner {
 
   /** Runs work in a manager's transaction, without retries, since the caller may have begun it. */
   public static <T> T runManaged(
+      JdbcTransactionRunner transactions, ManagedTransactions manager, OutboxWork<T> work)
+      throws Exception {
+    return TransactionScope.run(() -> runInManagedTransaction(transactions, manager, work));
+  }
+
+  private static <T> T runInManagedTransaction(
       JdbcTransactionRunner transactions, ManagedTransactions manager, OutboxWork<T> work)
       throws Exception {
     List<T> result = new ArrayList<>(1);

@@ -112,6 +112,12 @@ public final class VersionGuardCheck implements MessageRecorder {
                 == VersionGuardMessageRows.MessageState.APPLIED);
   }
 
+  @Override
+  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long upToMillis)
+      throws SQLException {
+    return processedMessageRecords.readmitApplied(transaction, messages.get(0), upToMillis);
+  }
+
   private Verdict decideAndRecord(Transaction transaction, Received message) throws SQLException {
     KeyStateRow known = lockOrCreateRow(transaction);
     keyStateBeforeMessage = known.state();

@@ -29,6 +29,10 @@ public final class VersionGuardMessageRows {
       "select last_number from " + VersionGuardKeyRows.TABLE_NAME + " where version_key = ?";
   private static final String UPDATE_STATE =
       "update " + VersionGuardKeyRows.TABLE_NAME + " set last_number = ? where version_key = ?";
+  private static final String DELETE_IF_WRITTEN_BY =
+      "delete from "
+          + VersionGuardKeyRows.TABLE_NAME
+          + " where version_key = ? and touched_at <= ?";
   private static final String RENEW_TIMESTAMP =
       "update "
           + VersionGuardKeyRows.TABLE_NAME
@@ -134,6 +138,29 @@ public final class VersionGuardMessageRows {
     byte[] row = refusedMessageRowKey(messageId);
     transaction.update(UPDATE_STATE, MessageState.ADMITTED.storedCode, row);
     return readState(transaction, row) == MessageState.ADMITTED;
+  }
+
+  /**
+   * Allows a message to be processed again that was recorded as applied up to this time.
+   *
+   * @return false if there is no such record
+   */
+  boolean readmitApplied(Transaction transaction, Received message, long upToMillis)
+      throws SQLException {
+    byte[] row = appliedMessageRowKey(message, message.id());
+    // The read waits for no lock of a statement that was cut off.
+    if (readState(transaction, row) != MessageState.APPLIED
+        || transaction.update(DELETE_IF_WRITTEN_BY, row, upToMillis) == 0) {
+      return false;
+    }
+    if (message.formerId().isPresent()) {
+      transaction.update(
+          DELETE_IF_WRITTEN_BY,
+          appliedMessageRowKey(message, message.formerId().get()),
+          upToMillis);
+    }
+    recordRefused(transaction, message);
+    return admitRefusedMessage(transaction, message.id());
   }
 
   /** Reads whether a message was applied, refused or admitted. */

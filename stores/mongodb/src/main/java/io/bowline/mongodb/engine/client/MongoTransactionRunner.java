@@ -8,6 +8,7 @@ import com.mongodb.TransactionOptions;
 import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import io.bowline.engine.ConflictBackOff;
+import io.bowline.engine.store.TransactionScope;
 import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -75,6 +76,11 @@ public final class MongoTransactionRunner {
 
   /** Runs work and commits it, or aborts it if it throws. */
   public static <T, E extends Exception> T runAndCommit(
+      ClientSession session, Duration timeout, TransactionWork<T, E> work) throws E {
+    return TransactionScope.run(() -> startRunAndCommit(session, timeout, work));
+  }
+
+  private static <T, E extends Exception> T startRunAndCommit(
       ClientSession session, Duration timeout, TransactionWork<T, E> work) throws E {
     session.startTransaction(
         TransactionOptions.builder()

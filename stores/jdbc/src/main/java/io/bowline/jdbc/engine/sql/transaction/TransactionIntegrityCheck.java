@@ -145,6 +145,11 @@ public final class TransactionIntegrityCheck {
     }
   }
 
+  /** Whether statements may have run whose text or outcome was not seen. */
+  public boolean hasUnobservedStatements() {
+    return mustCheckForRollback;
+  }
+
   /** The observed failure after which the transaction must be repeated; null if there is none. */
   public @Nullable SQLException fatalFailure() {
     return fatalFailure;

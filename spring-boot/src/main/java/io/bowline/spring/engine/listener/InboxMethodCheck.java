@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.aspectj.AspectJPrecedenceInformation;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -20,29 +19,28 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 /**
- * Warns of a listener with an inbox that a retry annotation repeats. All its calls then share the
- * inbox's transaction, which commits the changes of the failed ones too.
+ * Refuses a listener method that would be right by itself, but not inside an inbox's transaction.
  */
-final class RetryAnnotationCheck {
-  private static final Logger log = LoggerFactory.getLogger("io.bowline.warnings.retry-in-inbox");
-
+final class InboxMethodCheck {
   /** The annotations of Spring and Spring Retry, and that of Resilience4j. */
   private static final Set<String> ANNOTATION_NAMES = Set.of("Retryable", "Retry");
 
-  private RetryAnnotationCheck() {}
+  private InboxMethodCheck() {}
 
-  static void warnIfFailedCallsCommit(ListenerMethod method) {
-    findRepeatingAnnotation(method)
-        .filter(any -> retriesWithoutRollback(method))
-        .ifPresent(
-            annotation ->
-                log.warn(
-                    "{} has an inbox and @{}, which repeats the method inside the inbox's"
-                        + " transaction. The changes of a failed call are then committed too, so an"
-                        + " effect can be doubled. Remove the annotation, and set"
-                        + " bowline.listener.retry instead",
-                    method,
-                    annotation.getType().getSimpleName()));
+  static void requireSafeInTransaction(ListenerMethod method) {
+    if (Modifier.isSynchronized(method.declaredMethod().getModifiers())) {
+      throw method.declarationError(
+          "it is synchronized and has an inbox, which commits only after the lock is released, so"
+              + " updates would be lost. Remove synchronized, and lock in a HandlerInterceptor or"
+              + " set concurrency = 1");
+    }
+    Optional<? extends MergedAnnotation<?>> retry = findRepeatingAnnotation(method);
+    if (retry.isPresent() && retriesWithoutRollback(method)) {
+      throw method.declarationError(
+          ("it has an inbox and @%s, which would repeat it inside the inbox's transaction, and so"
+                  + " double its changes. Remove the annotation, since Bowline rolls back and retries")
+              .formatted(retry.get().getType().getSimpleName()));
+    }
   }
 
   /** A stateful retry does not count, since it passes each failure on to its caller. */
