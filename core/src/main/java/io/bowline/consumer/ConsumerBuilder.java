@@ -164,11 +164,8 @@ public final class ConsumerBuilder {
   /**
    * Handles only messages whose {@linkplain Received#tag tag} matches one of these patterns. A
    * pattern is words separated by dots, where {@code *} stands for one word and {@code #} for any
-   * number of words: {@code order.*}. A message without a tag matches only {@code #}. The default
-   * is all messages.
-   *
-   * <p>The type of an event is no tag. A message whose sender has set no tag matches no pattern but
-   * {@code #}.
+   * number of words: {@code order.*}. For a message without a tag, its {@linkplain Received#type
+   * type} counts, and one with neither matches only {@code #}. The default is all messages.
    *
    * <p>Other messages are acknowledged for the whole group, even if another member has a different
    * filter. Changing the filter later does not bring them back. A filter cannot be combined with a

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * apply it themselves, so a transport may ignore it. Immutable and thread-safe.
  *
  * <p>A pattern is words separated by dots, where {@code *} stands for one word and {@code #} for
- * any number of words, including none. A message without a tag passes only {@code #}.
+ * any number of words, including none. For a message without a tag, consumers match its type
+ * instead.
  */
 public final class TagFilter {
   /** Passes every message. */

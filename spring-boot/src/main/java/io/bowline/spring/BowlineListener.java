@@ -105,15 +105,15 @@ public @interface BowlineListener {
    * <p>By default a method takes the class of its value, and the subclasses of a sealed one: by the
    * names that {@link io.bowline.message.BowlineEvent} declares, which exclude this attribute, or
    * else by their simple and full names. The only method of a group also takes messages without a
-   * type. If its class is not declared, it takes other types too, unless {@code unknown-types} is
-   * set.
+   * type. If its class is not declared, it also takes other types from senders that do not use
+   * Bowline, unless {@code unknown-types} is set.
    */
   String[] types() default {};
 
   /**
    * Patterns of the tags that its group handles, such as {@code "region.*"}; all by default. A tag
-   * is what the sender passes to {@link io.bowline.message.Message#tag}, and <b>the type of an
-   * event is no tag</b>. Other messages are acknowledged without a call: see {@link
+   * is what the sender passes to {@link io.bowline.message.Message#tag}, or else the type of the
+   * message. Other messages are acknowledged without a call: see {@link
    * io.bowline.consumer.ConsumerBuilder#tags}. All methods with the same topic and group need the
    * same patterns.
    */
@@ -153,8 +153,8 @@ public @interface BowlineListener {
    * Whether the method is called in a transaction that also records the message, so that its
    * changes in the database are committed exactly once. Needs one data source and its transaction
    * manager. The transaction has the isolation and timeout of the method's {@code @Transactional}.
-   * A service that the method calls only joins it, and so loses its own isolation: name that level
-   * on the listener too.
+   * Without an isolation there, it gets the strictest one that a called {@code @Transactional} bean
+   * asks for. The method must not be {@code synchronized}, nor have a retry annotation.
    */
   boolean inbox() default false;
 }

@@ -329,9 +329,11 @@ public final class BowlineListenerAutoConfiguration {
   static class Jackson3Configuration {
     @Bean
     @ConditionalOnMissingBean(ignored = PortedServiceCodecs.class)
-    ValueCodecs bowlineValues(ObjectProvider<JsonMapper> mappers, ResourceLoader classes) {
+    ValueCodecs bowlineValues(
+        ObjectProvider<JsonMapper> mappers, Environment environment, ResourceLoader classes) {
       return new Jackson3Codecs(
           () -> JacksonMapperSelector.chooseMapper(mappers, any -> true).orElseThrow(),
+          environment,
           classes.getClassLoader());
     }
   }
@@ -366,6 +368,7 @@ public final class BowlineListenerAutoConfiguration {
             JacksonMapperSelector.requireNoJacksonProperties(environment);
             return JsonMapper.builder().findAndAddModules().build();
           },
+          environment,
           classes.getClassLoader());
     }
   }

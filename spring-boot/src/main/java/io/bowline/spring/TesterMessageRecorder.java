@@ -135,7 +135,7 @@ final class TesterMessageRecorder implements ObservationHandler<Observation.Cont
     }
     Set<DeliveryKey> known = new HashSet<>(isFinishedByDelivery.keySet());
     messagesSentTo(topic).stream()
-        .filter(message -> filter.acceptsTag(message.tag().orElse(null)))
+        .filter(message -> filter.acceptsTag(message.tag().or(message::type).orElse(null)))
         .forEach(message -> known.add(new DeliveryKey(topic, group, message.id())));
     return known.stream()
         .filter(one -> one.topic.equals(topic) && one.group.equals(group))

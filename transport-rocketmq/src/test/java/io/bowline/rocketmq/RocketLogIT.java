@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.Bowline;
-import io.bowline.message.BowlineEvent;
-import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
@@ -28,9 +25,6 @@ final class RocketLogIT {
   private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
   private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
   @AutoClose private final Bowline bowline = Patience.connect(Servers.rocketmq().address());
-
-  @BowlineEvent(topic = "orders", type = "logged.placed")
-  record Placed(int number) {}
 
   @BeforeEach
   void createTopicAndListen() {
@@ -53,16 +47,5 @@ final class RocketLogIT {
   void theAdminClientLeavesTheLogOfNettyAlone() {
     InternalLoggerFactory.getInstance("application").error("Netty reports {}", topic);
     assertTrue(isLogged("Netty reports " + topic));
-  }
-
-  @Test
-  void aTypeIsLoggedAsATagOnlyIfTheBrokerFiltersByIt() {
-    String type = DeclaredEvent.of(Placed.class).orElseThrow().typeName();
-    String warning = topic + " are types of events";
-    bowline.consumer(topic, topic).tags("urgent").start(message -> {}).close();
-    bowline.consumer(topic, topic).tags(type, "urgent.*").start(message -> {}).close();
-    assertFalse(isLogged(warning));
-    bowline.consumer(topic, topic).tags(type).start(message -> {}).close();
-    assertTrue(isLogged(warning));
   }
 }

@@ -118,7 +118,7 @@ public record EventFieldMapping(
   }
 
   /** The names under which a field is written; {@code isPaid} or {@code _paid} may be "paid". */
-  private List<String> jsonNamesOf(String field) {
+  List<String> jsonNamesOf(String field) {
     String bare = field.replaceFirst("^(_|(is|m)(?=\\p{Lu}))", "");
     Predicate<String> isField = name -> name.equalsIgnoreCase(field) || name.equalsIgnoreCase(bare);
     return writtenProperties.keySet().stream()

@@ -121,7 +121,7 @@ public final class JsonBodyCheck {
         && others.stream().allMatch(one -> isUnset(event, one));
   }
 
-  private static boolean isUnset(Object event, Field field) {
+  static boolean isUnset(Object event, Field field) {
     Object unset = Array.get(Array.newInstance(field.getType(), 1), 0);
     try {
       return field.trySetAccessible()

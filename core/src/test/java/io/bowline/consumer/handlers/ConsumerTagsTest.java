@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.LoggedLines;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
 import io.bowline.gap.InMemoryGapStore;
@@ -73,21 +72,17 @@ final class ConsumerTagsTest {
   }
 
   @Test
-  void onlyAnUntaggedMessageWhoseTypeMatchesIsDroppedWithAWarning() throws InterruptedException {
-    Message typed = Message.to("orders").type("mistaken.type").text("order");
-    try (ConsumerFixture fixture = new ConsumerFixture();
-        LoggedLines log = new LoggedLines("io.bowline.warnings.type-as-tag")) {
-      fixture.builder.tags("mistaken.*");
+  void theTypeCountsOnlyForAMessageWithoutATag() throws InterruptedException {
+    Message typed = Message.to("orders").type("order.placed").text("order");
+    try (ConsumerFixture fixture = new ConsumerFixture()) {
+      fixture.builder.tags("order.*");
       ScriptedSubscription member = fixture.start();
-      member.deliver(0, null, "order", sentBy("a", typed.tag("mistaken.type")));
-      member.deliver(0, null, "order", sentBy("b", typed.tag("other")));
-      member.deliver(0, null, "order", sentBy("c", typed.type("other")));
-      Await.until("they are acknowledged", () -> member.accepted().size() == 3);
-      assertEquals(List.of(), log.with("mistaken.*"));
+      member.deliver(0, null, "other tag", sentBy("a", typed.tag("other").text("other tag")));
+      member.deliver(0, null, "other type", sentBy("b", typed.type("other").text("other type")));
+      member.deliver(0, null, "order", sentBy("c", typed));
 
-      member.deliver(0, null, "order", sentBy("d", typed));
-      Await.until("it is acknowledged", () -> member.accepted().size() == 4);
-      assertEquals(1, log.with("mistaken.*").size());
+      Await.until("they are acknowledged", () -> member.accepted().size() == 3);
+      assertEquals(List.of("order"), List.copyOf(fixture.begun));
     }
   }
 }

@@ -138,7 +138,7 @@ final class ChangingEventsTest {
   }
 
   @Test
-  void aChangedMapperIsReadWithAliasesAndWarnedOfWithout() {
+  void aChangedMapperIsReadWithAliasesAndRefusedWithout() {
     old.run(
         first ->
             next.run(
@@ -148,14 +148,14 @@ final class ChangingEventsTest {
                         .run(
                             sender -> {
                               Message snake = message(sender, new Placed("anna", "EUR"));
-                              assertEquals(2, old.handle(snake, snake).size());
+                              assertEquals(List.of(), old.handle(snake, snake));
                               PlacedWithChannel whole = new PlacedWithChannel("anna", "EUR", null);
                               assertNextGets(whole, whole);
-                              assertThat(log.warnings())
-                                  .filteredOn(line -> line.contains("'customerId' is null"))
-                                  .singleElement()
-                                  .asString()
-                                  .doesNotContain("anna");
+                              assertThat(old.deadLetters())
+                                  .hasSize(2)
+                                  .allMatch(
+                                      reason ->
+                                          reason.contains("'customerId' in another spelling"));
                             })));
   }
 }

@@ -163,22 +163,27 @@ final class DeclaredEventsTest {
   }
 
   @Test
-  void anUndeclaredClassGetsOtherTypesUnlessUnknownTypesIsSet() {
+  void anUndeclaredClassGetsOtherTypesOnlyFromOtherClientsAndByDefault() {
     Message[] sent = {
       event(1).type("Order"),
       event(2).header("__TypeId__", "com.shop.Order"),
       event(3),
-      event(4).type("Refund")
+      event(4).header("__TypeId__", "com.shop.OrderDto"),
+      event(5).type("Refund")
     };
-    Billing released = new Billing(Undeclared.class);
-    released.run(context -> assertEquals(List.of(1L, 2L, 3L, 4L), released.handle(sent)));
+    Billing usual = new Billing(Undeclared.class);
+    usual.run(
+        context -> {
+          assertEquals(List.of(1L, 2L, 3L, 4L), usual.handle(sent));
+          assertEquals(1, usual.deadLetters().size());
+        });
     for (String choice : List.of("skip", "dead-letter")) {
       Billing strict =
           new Billing(Undeclared.class).with("bowline.listener.unknown-types=" + choice);
       strict.run(
           context -> {
             assertEquals(List.of(1L, 2L, 3L), strict.handle(sent));
-            assertEquals(choice.equals("skip") ? 0 : 1, strict.deadLetters().size());
+            assertEquals(choice.equals("skip") ? 0 : 2, strict.deadLetters().size());
           });
     }
   }

@@ -187,7 +187,7 @@ final class EventSamplesTest {
                             () ->
                                 EventSamples.verify(
                                     folder, context.getBean(ValueCodecs.class)::of, PLACED)))
-                    .hasMessageContaining("'customerId' is null"));
+                    .hasMessageContaining("in another spelling"));
   }
 
   /** Commit 7e0f0407 wrote these files, which are never changed. */

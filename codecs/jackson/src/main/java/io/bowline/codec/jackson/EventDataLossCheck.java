@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.codec.jackson;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty.Access;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.bowline.message.engine.EventFieldMapping;
@@ -13,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
@@ -63,6 +65,20 @@ final class EventDataLossCheck extends ValueSerializerModifier {
     var config = mapper.deserializationConfig();
     return config.getAnnotationIntrospector().findPolymorphicTypeInfo(config, annotationsOf(type))
         != null;
+  }
+
+  /** Whether a missing primitive is an error: not if the mapper reads it as 0, or leaves out 0. */
+  boolean requiresPrimitives(JavaType type) {
+    SerializationConfig config = mapper.serializationConfig();
+    JsonInclude.Value included =
+        config
+            .getDefaultPropertyInclusion(type.getRawClass())
+            .withOverrides(
+                config
+                    .getAnnotationIntrospector()
+                    .findPropertyInclusion(config, annotationsOf(type)));
+    return mapper.isEnabled(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+        && included.getValueInclusion() != JsonInclude.Include.NON_DEFAULT;
   }
 
   EventFieldMapping mappingOf(Class<?> type) {

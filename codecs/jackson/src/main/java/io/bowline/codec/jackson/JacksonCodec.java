@@ -6,6 +6,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.JsonBodyCheck;
+import io.bowline.message.engine.MisnamedFieldCheck;
 import java.util.Objects;
 import java.util.Optional;
 import tools.jackson.core.JacksonException;
@@ -23,13 +24,13 @@ import tools.jackson.databind.module.SimpleModule;
  *
  * <p>With {@linkplain #mapper() the default mapper} unknown properties are ignored, so that newer
  * producers may add some. Everything else that does not match is {@link Undecodable}: a missing
- * number, a text or fraction instead of a whole number, an unknown enum constant, or {@code null}
- * for the whole value. Times of {@code java.time} are ISO 8601 texts. A body cannot select the
- * class that is created, unless annotations of the type allow that. For a class with {@link
- * io.bowline.message.BowlineEvent}, a message that names another type or lacks its fields is
- * undecodable too, and an event with data that would become {@code {}} is not written. Any other
- * field that would not arrive is named in a warning. A structured CloudEvent is undecodable unless
- * the type can hold its envelope.
+ * number, a fraction instead of a whole number, a field in another spelling, an unknown enum
+ * constant, or {@code null} for the whole value. Times of {@code java.time} are ISO 8601 texts. A
+ * body cannot select the class that is created, unless annotations of the type allow that. For a
+ * class with {@link io.bowline.message.BowlineEvent}, a message that names another type or lacks
+ * its fields is undecodable too, and an event with data that would become {@code {}} is not
+ * written. Any other field that would not arrive is named in a warning. A structured CloudEvent is
+ * undecodable unless the type can hold its envelope.
  *
  * <p>Errors never contain parts of the body, so messages of Jackson and of constructors are not
  * included. They contain the type, line, column and path, with {@code *} for names from the body,
@@ -45,6 +46,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   private final ObjectWriter writer;
   private final JacksonFailureDescriber failureDescriber;
   private final JsonBodyCheck bodyCheck;
+  private final MisnamedFieldCheck nameCheck;
   private final boolean isPolymorphic;
   private final Optional<DeclaredEvent> declaredEvent;
 
@@ -62,6 +64,9 @@ public final class JacksonCodec<T> implements Codec<T> {
     this.writer = silent.writerFor(type);
     this.failureDescriber = new JacksonFailureDescriber(type, silent);
     this.bodyCheck = new JsonBodyCheck(eventCheck::mappingOf);
+    this.nameCheck =
+        new MisnamedFieldCheck(
+            eventCheck::mappingOf, JacksonCodec::parse, eventCheck.requiresPrimitives(type));
     this.isPolymorphic = eventCheck.isPolymorphic(type);
     this.declaredEvent = DeclaredEvent.of(type.getRawClass());
     requireSupportedType();
@@ -172,8 +177,17 @@ public final class JacksonCodec<T> implements Codec<T> {
     if (isPolymorphic) {
       bodyCheck.rejectCloudEventEnvelope(message, value.getClass());
     }
+    nameCheck.check(message, value);
     bodyCheck.checkKey(message, value);
     return value;
+  }
+
+  private static Optional<Object> parse(byte[] body) {
+    try {
+      return Optional.ofNullable(mapper().readValue(body, Object.class));
+    } catch (JacksonException dialect) {
+      return Optional.empty(); // the application's mapper may accept more than JSON
+    }
   }
 
   @Override

@@ -122,7 +122,7 @@ class JacksonCodecTest {
         "{",
         "{\"bean\":\"a\"}",
         "{\"bean\":\"a\",\"grams\":null}",
-        "{\"bean\":\"a\",\"grams\":\"12\"}",
+        "{\"bean\":\"a\",\"grams\":\"12.5\"}",
         "{\"bean\":\"a\",\"grams\":\"\"}",
         "{\"bean\":\"a\",\"grams\":12.5}",
         "{\"bean\":\"a\",\"grams\":true}",

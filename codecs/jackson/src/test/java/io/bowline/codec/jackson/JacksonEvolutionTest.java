@@ -64,10 +64,10 @@ class JacksonEvolutionTest {
   }
 
   @Test
-  void aFractionOrATextIsNoWholeNumber() {
+  void aFractionIsNoWholeNumberButOneInQuotesIs() {
     Fraction fraction = new Fraction("arabica", new BigDecimal("7.5"));
     assertThrows(Undecodable.class, () -> reread(fraction, Fraction.class, Old.class));
-    assertThrows(Undecodable.class, () -> reread(new Text("a", "7"), Text.class, Old.class));
+    assertEquals(7, reread(new Text("a", "7"), Text.class, Old.class).count());
   }
 
   @Test

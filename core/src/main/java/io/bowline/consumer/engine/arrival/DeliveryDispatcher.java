@@ -52,7 +52,6 @@ public final class DeliveryDispatcher {
   private final InFlightMessage.DeliverySource deliverySource;
   private final @Nullable AcceptanceRecording acceptances;
   private final boolean hasTagFilter;
-  private final TypeAsTagWarnings tagWarnings;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** The deliveries of the poll that is being dispatched, or whose dispatch has failed. */
@@ -94,10 +93,6 @@ public final class DeliveryDispatcher {
       acceptances.recordAcceptances();
     }
     this.hasTagFilter = !spec.tags().passesAll();
-    this.tagWarnings = new TypeAsTagWarnings(spec);
-    if (hasTagFilter && TransportCapabilityLookup.lossFacts(subscription).isFiltered()) {
-      tagWarnings.checkFilterOfBroker();
-    }
   }
 
   public void onDeliveriesPolled(List<Delivery> deliveries) {
@@ -138,7 +133,6 @@ public final class DeliveryDispatcher {
         log.debug("{} was replayed for another group than {}", message, spec.group());
         inFlight.finish(ProcessingOutcome.HANDLED);
       } else if (hasTagFilter && !passesTagFilter(message)) {
-        tagWarnings.checkDroppedMessage(message);
         inFlight.finish(ProcessingOutcome.FILTERED);
       } else {
         messages.add(inFlight);

@@ -7,7 +7,7 @@ import io.bowline.transport.TagFilter;
 
 /**
  * Applies a filter to each tag that a message may have been sent with. Where the tag is a routing
- * key, a shovel or the broker can replace it. Pure.
+ * key, a shovel or the broker can replace it. The type stands in for a missing tag. Pure.
  */
 final class PossibleTagMatcher {
   /** The property in which a transport lists the earlier tags of a message, one on each line. */
@@ -21,7 +21,7 @@ final class PossibleTagMatcher {
    * Whether the message may pass the filter. Returns false only if its tag is known and unwanted.
    */
   static boolean anyPasses(TagFilter filter, Received message) {
-    if (filter.passes(message.tag().orElse(null))) {
+    if (filter.passes(message.tag().or(message::type).orElse(null))) {
       return true;
     }
     // Other clients copy headers to new messages, so only a matching stamp vouches for the header.

@@ -7,10 +7,14 @@ import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.Module;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.cfg.CoercionAction;
+import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
+import com.fasterxml.jackson.databind.cfg.MutableCoercionConfig;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -18,17 +22,17 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
-import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.EventFieldMapping;
 import io.bowline.message.engine.GeneratedClassAdvice;
 import io.bowline.message.engine.JsonBodyCheck;
+import io.bowline.message.engine.MisnamedFieldCheck;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Type;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
@@ -40,10 +44,13 @@ public final class Jackson2Codec implements Codec<Object> {
   private static final String BOOT_3_SETTINGS_CLASS =
       "org.springframework.boot.autoconfigure.jackson.JacksonProperties";
 
+  private static final ObjectMapper PLAIN_MAPPER = new ObjectMapper();
+
   private final ObjectMapper mapper;
   private final JavaType type;
   private final ObjectReader reader;
   private final JsonBodyCheck bodyCheck;
+  private final MisnamedFieldCheck nameCheck;
   private final boolean isPolymorphic;
 
   public Jackson2Codec(ObjectMapper mapper, Type type, Environment environment) {
@@ -54,32 +61,65 @@ public final class Jackson2Codec implements Codec<Object> {
             mapper, new SimpleModule("bowline-events").setSerializerModifier(eventCheck));
     this.bodyCheck = new JsonBodyCheck(eventCheck::mappingOf);
     this.isPolymorphic = eventCheck.isPolymorphic(this.type);
-    ObjectReader usual = this.mapper.readerFor(this.type);
-    // A declared event fails on a missing number, as with Jackson 3. Other classes have always
-    // got 0 for one.
-    this.reader =
-        DeclaredEvent.of(this.type.getRawClass()).isPresent()
-                && shouldFailOnMissingPrimitives(mapper, this.type, environment)
-            ? usual.with(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-            : usual;
+    JacksonSettings settings = new JacksonSettings(environment);
+    boolean requiresPrimitives =
+        settings
+            .valueOf(JacksonSettings.NULL_FOR_PRIMITIVES)
+            .orElseGet(() -> writesZeros(mapper, this.type));
+    this.nameCheck =
+        new MisnamedFieldCheck(eventCheck::mappingOf, Jackson2Codec::parse, requiresPrimitives);
+    if (JacksonSettings.isReadStrictly(type)) {
+      if (!this.mapper.equals(mapper)) { // the application's own must stay as it is
+        refuseChangedScalars(this.mapper, settings);
+      }
+      this.reader =
+          withoutChangedValues(this.mapper, settings, requiresPrimitives).forType(this.type);
+    } else {
+      this.reader = this.mapper.readerFor(this.type);
+    }
   }
 
-  /**
-   * A mapper does not show whether FAIL_ON_NULL_FOR_PRIMITIVES is off by default or on purpose, so
-   * Boot's properties and the type's inclusion rule decide.
-   */
-  private static boolean shouldFailOnMissingPrimitives(
-      ObjectMapper mapper, JavaType type, Environment environment) {
-    Binder properties = Binder.get(environment);
-    for (String prefix : List.of("spring.jackson2", "spring.jackson")) {
-      Boolean set =
-          properties
-              .bind(prefix + ".deserialization.fail-on-null-for-primitives", Boolean.class)
-              .orElse(null);
-      if (set != null) {
-        return set;
+  /** A reader that refuses a value instead of changing it to fit its field. */
+  private static ObjectReader withoutChangedValues(
+      ObjectMapper mapper, JacksonSettings settings, boolean requiresPrimitives) {
+    ObjectReader reader = mapper.reader();
+    if (requiresPrimitives) {
+      reader = reader.with(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+    }
+    if (settings.isUnset(JacksonSettings.FLOAT_AS_INT)) {
+      reader = reader.without(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+    }
+    if (settings.isUnset(JacksonSettings.TRAILING_TOKENS)) {
+      reader = reader.with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+    }
+    return settings.isUnset(JacksonSettings.NUMBERS_FOR_ENUMS_IN_JACKSON_2)
+            && !mapper.isEnabled(SerializationFeature.WRITE_ENUMS_USING_INDEX)
+        ? reader.with(DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
+        : reader;
+  }
+
+  /** Refuses "" for a number and 1 for a boolean. A number in quotes stays accepted. */
+  private static void refuseChangedScalars(ObjectMapper copy, JacksonSettings settings) {
+    if (settings.isUnset(JacksonSettings.SCALAR_COERCION)
+        && copy.isEnabled(MapperFeature.ALLOW_COERCION_OF_SCALARS)) {
+      copy.setConfig(
+          copy.getDeserializationConfig().without(MapperFeature.ALLOW_COERCION_OF_SCALARS));
+      MutableCoercionConfig coercions = copy.coercionConfigDefaults();
+      if (coercions.findAction(CoercionInputShape.String) == null) {
+        coercions.setCoercion(CoercionInputShape.String, CoercionAction.TryConvert);
       }
     }
+  }
+
+  private static Optional<Object> parse(byte[] body) {
+    try {
+      return Optional.ofNullable(PLAIN_MAPPER.readValue(body, Object.class));
+    } catch (IOException dialect) {
+      return Optional.empty(); // the application's mapper may accept more than JSON
+    }
+  }
+
+  private static boolean writesZeros(ObjectMapper mapper, JavaType type) {
     var config = mapper.getSerializationConfig();
     return config
             .introspectClassAnnotations(type)
@@ -177,6 +217,7 @@ public final class Jackson2Codec implements Codec<Object> {
     if (isPolymorphic) {
       bodyCheck.rejectCloudEventEnvelope(message, value.getClass());
     }
+    nameCheck.check(message, value);
     bodyCheck.checkKey(message, value);
     return value;
   }

@@ -7,8 +7,15 @@ import io.bowline.spring.ValueCodecs;
 import java.lang.reflect.Type;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.cfg.CoercionAction;
+import tools.jackson.databind.cfg.CoercionInputShape;
+import tools.jackson.databind.cfg.EnumFeature;
+import tools.jackson.databind.cfg.MutableCoercionConfig;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -16,7 +23,8 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * @param classLoader that of the application, which the thread of the first value may not have
  */
-public record Jackson3Codecs(Supplier<JsonMapper> mapper, @Nullable ClassLoader classLoader)
+public record Jackson3Codecs(
+    Supplier<JsonMapper> mapper, Environment environment, @Nullable ClassLoader classLoader)
     implements ValueCodecs {
 
   @Override
@@ -33,6 +41,34 @@ public record Jackson3Codecs(Supplier<JsonMapper> mapper, @Nullable ClassLoader 
             return type;
           }
         };
-    return JacksonCodec.of(reference, mapper.get());
+    return JacksonCodec.of(
+        reference,
+        JacksonSettings.isReadStrictly(type) ? withoutChangedValues(mapper.get()) : mapper.get());
+  }
+
+  /** A copy that refuses a value instead of changing it to fit its field. */
+  private JsonMapper withoutChangedValues(JsonMapper usual) {
+    JacksonSettings settings = new JacksonSettings(environment);
+    JsonMapper.Builder strict = usual.rebuild();
+    if (settings.isUnset(JacksonSettings.FLOAT_AS_INT)) {
+      strict.disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+    }
+    if (settings.isUnset(JacksonSettings.NUMBERS_FOR_ENUMS)
+        && !usual.serializationConfig().isEnabled(EnumFeature.WRITE_ENUMS_USING_INDEX)) {
+      strict.enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS);
+    }
+    if (settings.isUnset(JacksonSettings.SCALAR_COERCION)
+        && usual.isEnabled(MapperFeature.ALLOW_COERCION_OF_SCALARS)) {
+      strict
+          .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
+          .withCoercionConfigDefaults(Jackson3Codecs::acceptQuotedValues);
+    }
+    return strict.build();
+  }
+
+  private static void acceptQuotedValues(MutableCoercionConfig coercions) {
+    if (coercions.findAction(CoercionInputShape.String) == null) {
+      coercions.setCoercion(CoercionInputShape.String, CoercionAction.TryConvert);
+    }
   }
 }

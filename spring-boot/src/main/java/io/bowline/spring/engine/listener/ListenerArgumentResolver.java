@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
 import java.lang.reflect.Type;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -193,9 +195,26 @@ public final class ListenerArgumentResolver {
                 parameter.getGenericParameterType(), method.beanClass()));
     Function<Received, @Nullable Object> one =
         createPerMessageReader(parameter, takesBatches ? type.getGeneric() : type);
-    return takesBatches
-        ? (messages, connection) -> messages.stream().map(one).toList()
-        : (messages, connection) -> one.apply(messages.get(0));
+    if (!takesBatches) {
+      return (messages, connection) -> one.apply(messages.get(0));
+    }
+    // Any other class refuses an array by itself.
+    boolean takesAnyBody = Set.of(String.class, Object.class).contains(type.getGeneric().toClass());
+    return (messages, connection) -> {
+      if (takesAnyBody) {
+        messages.forEach(this::rejectListAsElement);
+      }
+      return messages.stream().map(one).toList();
+    };
+  }
+
+  private void rejectListAsElement(Received message) {
+    if (message.headers().getOrDefault(Codec.CONTENT_TYPE, "").startsWith("application/json")
+        && message.text().stripLeading().startsWith("[")) {
+      throw new Unprocessable(
+          "Message %s of %s holds a list, but the List of %s is a batch, with one element for each message. To get the list's elements, take a Java array. To get its JSON, take a List<Received>"
+              .formatted(message.id(), message.topic(), method));
+    }
   }
 
   private Function<Received, Map<String, Object>> derivedHeadersFor(MethodParameter parameter) {

@@ -91,8 +91,8 @@ public record ListenerProperties(
    * @param parkKey Whether a message that failed for good stops the later messages of its key. They
    *     follow it to the dead letters or, with a retry store, wait there with it. Default: false.
    * @param unknownTypes What happens to a message whose type no method takes. If it is not set, the
-   *     only method of a group still gets such a message, unless its class has a BowlineEvent
-   *     annotation. Default: dead-letter.
+   *     only method of a group still gets such a message from a sender that does not use Bowline,
+   *     unless its class has a BowlineEvent annotation. Default: dead-letter.
    * @param gapStore Whether the service's database keeps what was processed, so that losses are
    *     also detected across restarts. Default: true with an inbox.
    * @param attemptStore Whether a table in the DataSource counts attempts, so that a message that

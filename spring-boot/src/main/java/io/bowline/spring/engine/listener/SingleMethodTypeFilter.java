@@ -3,6 +3,7 @@ package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.LogSafeText;
+import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
 import java.lang.reflect.Modifier;
@@ -16,8 +17,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides which messages the only method of a group gets, if its annotation names no types.
- * Messages without a type always reach it. So do those of other types if its class is not declared
- * and {@code unknown-types} is not set, since released services rely on that. Thread-safe.
+ * Messages without a type always reach it. So do those that another client has given another type,
+ * if the method's class is not declared and {@code unknown-types} is not set: Spring's serializers
+ * name the sender's class, and ported listeners ignore that name. Thread-safe.
  */
 final class SingleMethodTypeFilter {
   private static final Logger log = LoggerFactory.getLogger(Listener.class);
@@ -93,7 +95,9 @@ final class SingleMethodTypeFilter {
       return false;
     }
     String shown = LogSafeText.truncateAndEscape(type, MAX_SHOWN_TYPE_LENGTH);
-    if (isDeclaredEvent || settings.hasUnknownTypesSetting()) {
+    if (isDeclaredEvent
+        || settings.hasUnknownTypesSetting()
+        || message.headers().containsKey(Message.TYPE)) {
       throw new Unprocessable(
           "Message %s of %s has the type '%s', but %s takes %s, whose types are %s. Add a method for it, which may be empty; for batches, take a List of a sealed interface of all types instead. Only if it is the same event under another name, add that name to %s"
               .formatted(

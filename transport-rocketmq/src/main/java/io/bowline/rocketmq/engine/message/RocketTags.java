@@ -3,6 +3,7 @@ package io.bowline.rocketmq.engine.message;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.message.engine.EarlierLetterHeaders;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.message.engine.StampCodec;
@@ -68,6 +69,16 @@ public final class RocketTags {
             .filter(raw -> raw.properties().containsKey(RocketMessageConverter.TAG_PROPERTY))
             .isPresent()
         && !message.copiesTagHeader();
+  }
+
+  /**
+   * Leaves a filter to the consumer if it names the type of a declared event, since the broker
+   * would drop each such event that has no tag.
+   */
+  public static TagFilter withTypesInConsumer(TagFilter filter) {
+    return filter.patterns().stream().anyMatch(DeclaredEvent::isKnownTypeName)
+        ? filter.inConsumer()
+        : filter;
   }
 
   /** Whether the broker applies a filter: its expressions have no wildcards. */
