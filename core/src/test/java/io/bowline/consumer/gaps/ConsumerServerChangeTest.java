@@ -15,10 +15,13 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.gap.LostCommitGuard;
 import io.bowline.gap.ChainState;
 import io.bowline.message.Received;
+import io.bowline.retry.Retry;
+import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.transport.Await;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;
 import io.bowline.transport.ScriptedSubscription;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -189,6 +192,30 @@ class ConsumerServerChangeTest {
     assertEquals(List.of("1", "2", "3"), member.accepted());
     assertEquals(List.of("1", "2", "3"), askedOfInbox);
     assertEquals(List.of(), log.with("failed over"));
+  }
+
+  /** No inbox can tell whether the row in the retry store has survived. */
+  @Test
+  void aMemberThatHasJustStoredAMessageJoinsAgain() throws InterruptedException {
+    fixture
+        .builder
+        .retry(Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1)))
+        .retryStore(new InMemoryRetryStore(), Duration.ZERO);
+    ScriptedSubscription member = startWithInbox();
+    Numbers.deliver(member, 1);
+    awaitAccepted(member, "1");
+    stepsAfterCommit.put(
+        "2",
+        () -> {
+          database.server = "replica";
+          store.answerAs("replica");
+          throw new IllegalStateException("not now");
+        });
+
+    Numbers.deliver(member, 2);
+
+    Await.until("it is decided", () -> member.isClosed() || member.accepted().size() == 2);
+    assertEquals(List.of("1"), member.accepted());
   }
 
   @Test

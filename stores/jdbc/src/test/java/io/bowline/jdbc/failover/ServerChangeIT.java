@@ -41,6 +41,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** An inbox and a gap store name their server, so that even a very short loss is noticed. */
@@ -135,10 +137,18 @@ final class ServerChangeIT {
   }
 
   /** A new {@code server_id} stands in for the replica, and a deletion for what that lacks. */
-  @Test
-  void mariaDbIsAskedForTheUnacknowledgedCommitsAndOnlyALossRepeatsACall() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void mariaDbIsAskedForTheUnacknowledgedCommitsAndOnlyALossRepeatsACall(boolean usesMysqlDriver) {
     try (BrokerServer server = LocalMariaDb.startNew()) {
-      DataSource database = TestDatabases.source(server);
+      String address = server.address();
+      DataSource database =
+          new UrlDataSource(
+              usesMysqlDriver
+                  ? address
+                      .replace("jdbc:mariadb:", "jdbc:mysql:")
+                      .replace("sslMode=disable", "sslMode=DISABLED")
+                  : address);
       JdbcSchema.of(database).create();
       JdbcTemplate tables = new JdbcTemplate(database);
       Runnable harmless = () -> tables.execute("set global server_id = @@server_id + 1");
