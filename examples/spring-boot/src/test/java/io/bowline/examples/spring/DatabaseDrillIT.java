@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -67,6 +68,10 @@ final class DatabaseDrillIT {
   private static final String UNTIL_NOW = " --until now";
 
   private static final Pattern GAP_ID = Pattern.compile("\\b[0-9a-f]{8}\\b");
+  private static final Pattern LANE_CHANGE =
+      Pattern.compile("lanes \\[.*] (assigned|revoked|lost)");
+  private static final String ANNAS_INVOICES =
+      "select order_number from invoice where customer = 'anna' order by id";
   private static final int LANES = 16;
   private static final int POOL_SIZE = 30;
 
@@ -92,7 +97,10 @@ final class DatabaseDrillIT {
     return shops.get(shops.size() - 1);
   }
 
-  /** The replica has the gap store's last save, and lacks the commit of Anna's second invoice. */
+  /**
+   * The replica has the gap store's last save, and lacks the commit of Anna's second invoice. Her
+   * third order waits behind that one.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"kafka", "rabbitmq", "rocketmq"})
   void theServiceRecoversAloneFromAShortFailover(String broker) throws Exception {
@@ -103,12 +111,17 @@ final class DatabaseDrillIT {
     LocalPostgresReplica replica = shop.startReplica();
     String primary = shop.database().address();
 
-    // Two locks choose the moment: the handler waits for the first, and its save for the second.
+    // Locks choose the moment: the handlers wait for their products, and the save for its lane.
     try (Connection product = DriverManager.getConnection(primary);
+        Connection nextProduct = DriverManager.getConnection(primary);
         Connection lanes = DriverManager.getConnection(primary)) {
-      lock(product, "product");
-      shop.order("anna");
-      awaitWaitersFor(shop, "product", 1);
+      hold(product, "select * from product where name = 'order-2' for update");
+      hold(nextProduct, "select * from product where name = 'order-3' for update");
+      shop.order("anna", "anna");
+      WatchedShop.awaitRows(
+          primary,
+          "select count(*) from pg_locks where locktype = 'transactionid' and not granted",
+          List.of("1"));
       lock(lanes, "bowline_gap_lane");
       String written = shop.sql().queryForObject("select pg_current_wal_flush_lsn()", String.class);
       WatchedShop.awaitRows(
@@ -123,13 +136,55 @@ final class DatabaseDrillIT {
 
     shop.awaitRecovery();
     assertTrue(Files.readString(shop.service().log()).contains("has restarted or failed over"));
+    assertEquals(List.of(1, 2, 3), shop.sql().queryForList(ANNAS_INVOICES, Integer.class));
     assertEquals(Set.of(), shop.prometheus().alerts("ALERTS{severity='page'}"));
   }
 
+  /** Anna's invoice and Ben's dead letter are not acknowledged yet when the database stops. */
+  @ParameterizedTest
+  @ValueSource(strings = {"kafka", "rabbitmq"})
+  void aHarmlessRestartCausesNoRebalanceAndNoSecondDeadLetter(String broker) throws Exception {
+    WatchedShop shop = startServers("restart", broker);
+    shop.openWithSender();
+    shop.order("anna", "ben");
+    shop.awaitBilled();
+    shop.sql().update("delete from product where name = 'order-4'");
+    shop.service().takeLog();
+    String address = shop.database().address();
+
+    try (Bowline bowline = Patience.connect(shop.broker().address());
+        Connection product = DriverManager.getConnection(address);
+        Connection lanes = DriverManager.getConnection(address)) {
+      LongSupplier deadLetters =
+          () -> bowline.admin().backlog("orders.dead", "billing.replay").messages();
+      lock(product, "product");
+      shop.expectNoInvoice(shop.order("anna", "ben").subList(1, 2));
+      awaitWaitersFor(shop, "product", 2);
+      lock(lanes, "bowline_gap_lane");
+      product.rollback();
+      WatchedShop.awaitRows(address, "select count(*) from invoice", List.of("3"));
+      Patience.until("Ben's order is a dead letter", () -> deadLetters.getAsLong() == 1);
+
+      shop.database().kill();
+      shop.database().start();
+      shop.order("anna", "ben");
+
+      shop.awaitBilled();
+      assertEquals(1, deadLetters.getAsLong());
+    }
+    assertEquals(
+        List.of(), shop.service().takeLog().stream().filter(LANE_CHANGE.asPredicate()).toList());
+  }
+
   private static void lock(Connection session, String table) throws SQLException {
+    hold(session, "lock table " + table);
+  }
+
+  /** Runs a statement, and leaves its transaction open. */
+  private static void hold(Connection session, String sql) throws SQLException {
     session.setAutoCommit(false);
     try (Statement statement = session.createStatement()) {
-      statement.execute("lock table " + table);
+      statement.execute(sql);
     }
   }
 
@@ -319,8 +374,7 @@ final class DatabaseDrillIT {
     recovery.startService();
     recovery.steps.run(LIST_GAPS, 0);
     shop.awaitRecovery();
-    String annasInvoices = "select order_number from invoice where customer = 'anna' order by id";
-    assertEquals(List.of(1, 2, 3, 4), shop.sql().queryForList(annasInvoices, Integer.class));
+    assertEquals(List.of(1, 2, 3, 4), shop.sql().queryForList(ANNAS_INVOICES, Integer.class));
   }
 
   /** Requests hold every connection of the pool, and the server keeps their transactions open. */
