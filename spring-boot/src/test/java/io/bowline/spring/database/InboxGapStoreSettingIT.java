@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.database;
 
+import org.springframework.boot.context.logging.LoggingApplicationListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.Bowline;
@@ -49,6 +50,8 @@ final class InboxGapStoreSettingIT {
     new JdbcTemplate(database).execute("drop table bowline_gap_lane");
     SpringApplication application = new SpringApplication(Service.class);
     application.setRegisterShutdownHook(false);
+    // Boot would reset the logging of the other tests in this process.
+    application.setListeners(application.getListeners().stream().filter(listener -> !(listener instanceof LoggingApplicationListener)).toList());
     ConfigurableApplicationContext context =
         application.run(
             "--spring.application.name=shop",
