@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.database;
 
-import org.springframework.boot.context.logging.LoggingApplicationListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.Bowline;
@@ -21,6 +20,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.context.logging.LoggingApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -51,7 +51,10 @@ final class InboxGapStoreSettingIT {
     SpringApplication application = new SpringApplication(Service.class);
     application.setRegisterShutdownHook(false);
     // Boot would reset the logging of the other tests in this process.
-    application.setListeners(application.getListeners().stream().filter(listener -> !(listener instanceof LoggingApplicationListener)).toList());
+    application.setListeners(
+        application.getListeners().stream()
+            .filter(listener -> !(listener instanceof LoggingApplicationListener))
+            .toList());
     ConfigurableApplicationContext context =
         application.run(
             "--spring.application.name=shop",

@@ -98,6 +98,7 @@ final class DatabaseSettingsIT {
     Map<String, Object> variables = new HashMap<>(Manual.databaseVariables(address));
     variables.put("SPRING_DATASOURCE_USERNAME", "shop");
     variables.put("SPRING_FLYWAY_USER", "migrator");
+    variables.put("BOWLINE_LISTENER_GAPSTORE", "true"); // the default only on a real broker
     variables.put("BROKER_ADDRESS", "memory://" + address.split(":", -1)[1]);
     variables.put("OPERATOR_PASSWORD", "on-call");
     StandardEnvironment environment = new StandardEnvironment();
