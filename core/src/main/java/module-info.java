@@ -58,6 +58,7 @@ module io.bowline.core {
       io.bowline.cli,
       io.bowline.jdbc,
       io.bowline.mongodb,
+      io.bowline.redis,
       io.bowline.spring;
   exports io.bowline.consumer.engine.framework to
       io.bowline.spring;

@@ -559,12 +559,11 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * Declares how long after its processing a message may be delivered again, for example because
-   * its acknowledgement was lost. Set it to the retention time of the topic. The consumer refuses
-   * to start with an inbox or a {@link #dedupe(DedupeStore)} store that {@linkplain Remembers
-   * remembers} messages for a shorter time, since a late duplicate would take effect twice. If an
-   * audit found a longer retention, it warns, and refuses only if that audit was enforced. The
-   * default is 7 days.
+   * Declares how long after its processing a message may arrive again, where the broker cannot know
+   * that, as when a sender repeats old messages. An inbox, a version guard or a {@link
+   * #dedupe(DedupeStore)} store then remembers messages at least that long. If an inbox or a dedupe
+   * store is set to {@linkplain Remembers remember} them for less, the consumer refuses to start.
+   * The default is 7 days.
    *
    * @throws IllegalArgumentException unless it is above 0
    */
@@ -953,6 +952,7 @@ public final class ConsumerBuilder {
   private ConsumerSettings buildSettings(HandlerStores handlerStores) {
     boolean checksNumbers = gapListener != null || gapStore != null || sentLog != null;
     TagFilter filter = checksNumbers ? tags.inConsumer() : tags;
+    boolean makesCopies = deadLetterTopic != null || shedding != null || retryStore != null;
     return new ConsumerSettings(
         new SubscriptionSpec(
             topic,
@@ -980,7 +980,7 @@ public final class ConsumerBuilder {
             attemptStore,
             dedupeStore,
             dedupeIdentity,
-            new RedeliveryWindow(redeliveredFor, replayedFor),
+            new RedeliveryWindow(redeliveredFor, makesCopies ? replayedFor : Duration.ZERO),
             stuckAfter),
         new DispositionSettings(retry, waitsOutOutages(), failureClasses, deadLetterTopic),
         new SettlementSettings(commitInterval == null && handlerStores.isInbox()),

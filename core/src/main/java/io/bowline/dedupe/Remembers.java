@@ -5,8 +5,8 @@ import java.time.Duration;
 
 /**
  * Remembers processed messages for a limited time, so that duplicates are not processed again. A
- * consumer does not start if messages may be delivered again after that time. Thread-safe; neither
- * method waits.
+ * consumer does not start if its settings say that messages may come again after that time, unless
+ * the store extends it by itself, as Bowline's do by default. Thread-safe; neither method waits.
  */
 public interface Remembers {
 

@@ -32,4 +32,13 @@ public interface GroupStarting {
   default boolean isPlacedByEnsure(SubscriptionSpec spec) {
     return false;
   }
+
+  /**
+   * Whether a topic keeps its messages whatever groups exist, so that a new group can read earlier
+   * ones. False for a broker that has only a queue for each group, which {@link #start} creates.
+   * Does not wait. The default is true.
+   */
+  default boolean keepsEarlierMessages() {
+    return true;
+  }
 }

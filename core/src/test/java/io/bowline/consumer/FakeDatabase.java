@@ -4,6 +4,7 @@ package io.bowline.consumer;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.store.DatabaseInspector;
 import io.bowline.engine.store.RequiredStore;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.Received;
@@ -27,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  * group, and has three stored retries for each. Thread-safe.
  */
 public final class FakeDatabase implements RequiredStore, PlacementStore, DatabaseInspector {
-  private static final Remembers RETENTION =
-      new HandlerStores.Retention(Duration.ofDays(30), "The inbox");
+  private static final Remembers RETENTION = StoreRetention.fixed(Duration.ofDays(30), "The inbox");
   private static final BrokerIdentity ANY_BROKER =
       new BrokerIdentity("any", Set.of("any:0"), new Cluster("", Set.of("any"), Set.of("1")));
 
@@ -47,13 +47,13 @@ public final class FakeDatabase implements RequiredStore, PlacementStore, Databa
     return new StoreHandler(HandlerStores.inbox(RETENTION, describe(false)), work);
   }
 
-  private HandlerStores.Database describe(boolean allowsRetryStore) {
+  public HandlerStores.Database describe(boolean allowsRetryStore) {
     return new HandlerStores.Database(
         this, this, HandlerStores.NO_PURGE, (topic, group) -> () -> {}, allowsRetryStore);
   }
 
   public StoreHandler versionGuard(Handler work) {
-    return new StoreHandler(HandlerStores.versionGuard(describe(false)), work);
+    return new StoreHandler(HandlerStores.versionGuard(RETENTION, describe(false)), work);
   }
 
   /** A handler whose messages belong to several databases. */

@@ -176,6 +176,6 @@ final class KafkaUseAuditIT {
         assertThrows(
             IllegalStateException.class, () -> bowline.consumer(two, group).start(new Once()));
     String said = String.valueOf(refused.getMessage());
-    assertTrue(said.contains("14 d from the broker (the topic's retention, as audited)"), said);
+    assertTrue(said.contains("14 d later (the topic's retention, as audited)"), said);
   }
 }

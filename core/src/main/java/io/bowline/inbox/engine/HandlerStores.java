@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * guard has one description, which all its handlers share. A consumer reads it at its start, or
  * learns it through {@link HandlerCallContext} if the user's code wraps the handler. Thread-safe.
  *
- * @param retention how long the ids of processed messages are remembered; null if they are not
+ * @param retention how long processed messages are remembered; null if they are not
  * @param database null unless the handler's transactions have exactly one
  * @param routing null unless the messages belong to several databases
  */
@@ -100,9 +100,6 @@ public record HandlerStores(
     }
   }
 
-  /** How long an inbox remembers, and its name in errors. */
-  public record Retention(Duration remembers, String memory) implements Remembers {}
-
   /**
    * How messages are divided among several databases. The functions must not throw.
    *
@@ -133,8 +130,13 @@ public record HandlerStores(
     return new HandlerStores(Kind.INBOX, retention, null, routing);
   }
 
-  public static HandlerStores versionGuard(Database database) {
-    return new HandlerStores(Kind.VERSION_GUARD, null, database, null);
+  public static HandlerStores versionGuard(Remembers retention, Database database) {
+    return new HandlerStores(Kind.VERSION_GUARD, retention, database, null);
+  }
+
+  /** The retention of a handler that repeats an effect once it has forgotten its id, or null. */
+  public @Nullable Remembers retentionOfIds() {
+    return isVersionGuard() ? null : retention;
   }
 
   public Optional<PlacementStore> placements() {

@@ -262,10 +262,10 @@ class ConsumerDedupeTest {
 
   @Test
   void aStoreThatForgetsTooSoonIsRefused() {
-    store.remembers = Duration.ofDays(7);
+    store.remembers = Duration.ofDays(6);
     IllegalStateException refused = assertThrows(IllegalStateException.class, this::start);
     String said = String.valueOf(refused.getMessage());
-    assertTrue(said.contains("memory remembers processed messages for 7 d, but"), said);
+    assertTrue(said.contains("memory remembers processed messages for 6 d, but"), said);
   }
 
   /** A producer refuses such a copy, which would otherwise be lost. */

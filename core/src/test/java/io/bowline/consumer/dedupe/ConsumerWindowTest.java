@@ -16,9 +16,12 @@ import io.bowline.consumer.AsyncHandler;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
+import io.bowline.consumer.FakeDatabase;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.dedupe.Remembers;
+import io.bowline.engine.store.StoreRetention;
+import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.Received;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.engine.Connected;
@@ -77,13 +80,14 @@ class ConsumerWindowTest {
     assertTrue(
         said.startsWith(
             "Consumer billing of orders is not started: the book remembers processed messages for 7"
-                + " d, but they may be delivered again up to 7 d 15 min "),
+                + " d, but they may be delivered again up to 8 d later"),
         said);
   }
 
   @Test
   void aHandlerOfAnyKindThatForgetsTooSoonIsNotStarted() {
     AtomicInteger joined = new AtomicInteger();
+    fixture.builder.redeliveredFor(Duration.ofDays(8));
     fixture.broker.subscribing(joined::incrementAndGet);
     refuses(() -> fixture.builder.start(new One()));
     refuses(() -> fixture.builder.startAsync(new Async()));
@@ -101,8 +105,8 @@ class ConsumerWindowTest {
   }
 
   @Test
-  void theUserCanSetTheRedeliveryWindow() throws InterruptedException {
-    fixture.builder.redeliveredFor(Duration.ofDays(6));
+  void aTimeThatCoversTheDeclaredOneIsObeyed() throws InterruptedException {
+    fixture.builder.redeliveredFor(WEEK);
     starts();
   }
 
@@ -117,16 +121,35 @@ class ConsumerWindowTest {
     builder.redeliveredFor(Duration.ofDays(6));
     try (LoggedLines logged = new LoggedLines("io.bowline.warnings.long-retention")) {
       builder.start(new One()).close();
-      String remedy = "bowline.inbox.remembers=9d and bowline.listener.redelivered-for=8d";
+      String remedy = "bowline.inbox.remembers";
       assertEquals(1, logged.with(remedy).size(), () -> logged.with("").toString());
     }
     broker.retentions().recordEnforcedAudit(kept(Duration.ofDays(8)));
     IllegalStateException refused =
         assertThrows(IllegalStateException.class, () -> builder.start(new One()));
     String said = String.valueOf(refused.getMessage());
-    assertTrue(said.contains("8 d from the broker (the topic's retention, as audited)"), said);
+    assertTrue(said.contains("8 d later (the topic's retention, as audited)"), said);
     broker.retentions().recordAudit(kept(TopicAudit.FOR_EVER));
     builder.start(new One()).close();
+  }
+
+  @Test
+  void aStoreThatFollowsItsTopicIsNeitherRefusedNorLogged() {
+    Connected broker = fixture.broker.connected();
+    broker.retentions().recordAudit(kept(Duration.ofDays(90)));
+    broker.retentions().recordEnforcedAudit(kept(Duration.ofDays(90)));
+    StoreRetention retention = StoreRetention.of(null, WEEK, "The inbox");
+    Handler inbox =
+        new FakeDatabase.StoreHandler(
+            HandlerStores.inbox(retention, new FakeDatabase().describe(true)), message -> {});
+    try (LoggedLines logged = new LoggedLines("io.bowline.warnings.long-retention")) {
+      new ConsumerBuilder(broker, "orders", "billing")
+          .redeliveredFor(Duration.ofDays(30))
+          .start(inbox)
+          .close();
+      assertEquals(List.of(), logged.with("The inbox"));
+    }
+    assertEquals(Duration.ofDays(31), retention.findExpiry().age());
   }
 
   private static TopicAudit kept(Duration retention) {
@@ -138,14 +161,14 @@ class ConsumerWindowTest {
     fixture.builder.redeliveredFor(Duration.ofDays(1)).replayedFor(Duration.ofDays(5));
     fixture.builder.deadLetters("dead");
     starts();
-    fixture.builder.replayedFor(Duration.ofDays(6));
+    fixture.builder.replayedFor(WEEK);
     refuses(() -> fixture.builder.start(new One()));
   }
 
   @Test
   void replaysOfWhatWasShedCountToo() {
     BacklogPolicy policy = BacklogPolicy.above(10);
-    fixture.builder.redeliveredFor(Duration.ofDays(1)).replayedFor(Duration.ofDays(6));
+    fixture.builder.redeliveredFor(Duration.ofDays(1)).replayedFor(WEEK);
     fixture.builder.shed(policy, message -> true, "dead");
     refuses(() -> fixture.builder.start(new One()));
   }

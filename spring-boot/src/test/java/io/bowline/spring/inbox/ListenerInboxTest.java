@@ -137,7 +137,8 @@ final class ListenerInboxTest {
   @Test
   void anInboxRemembersAsLongAsItsPropertySays() {
     Shop shop = shop(false, Storing.class).property("bowline.listener.redelivered-for", "30d");
-    assertRefused(shop, "remembers");
+    shop.run(context -> handle(shop, context, "by default"));
+    assertRefused(shop.property("bowline.inbox.remembers", "20d"), "remembers");
     shop.property("bowline.inbox.remembers", "45d").run(context -> handle(shop, context, "one"));
   }
 

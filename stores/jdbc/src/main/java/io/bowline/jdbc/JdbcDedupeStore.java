@@ -11,6 +11,7 @@ import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Purging;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.jdbc.engine.dedupe.DedupeRows;
 import io.bowline.jdbc.engine.dedupe.DedupeRows.DedupeRow;
 import io.bowline.jdbc.engine.lease.LeaseOwnerCodec;
@@ -28,16 +29,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Records processed messages in the table {@code bowline_dedupe} ({@link JdbcSchema}). Leases are
- * measured by the database's clock. Rows that are older than {@link #remembers()} are deleted in
- * the background while the store is in use, {@value #DROPPED_AT_ONCE} at a time. A store deletes
- * only rows of the groups that use it, so each group of each topic may have another time.
- * Thread-safe.
+ * measured by the database's clock. Rows that need no longer be {@linkplain #remembers(Duration)
+ * remembered} are deleted in the background while the store is in use, {@value #DROPPED_AT_ONCE} at
+ * a time. A store deletes only rows of the groups that use it, so each group of each topic may have
+ * another time. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if its {@link
  * JdbcStoreException#unknown()} is true for a claim, the claim may exist until its lease ends. If
@@ -45,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * 5 s.
  */
 @SuppressWarnings("exports") // risks and lag are for Bowline's own modules
-public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
+public final class JdbcDedupeStore implements DedupeStore, StoreRetention.Source, AtRisk, Purging {
   private static final Logger log = LoggerFactory.getLogger(JdbcDedupeStore.class);
 
   /** The default lease: 1 min. */
@@ -59,7 +62,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
 
   private final JdbcTransactionRunner transactions;
   private final Duration lease;
-  private final Duration retention;
+  private final StoreRetention retention;
 
   /**
    * The sweepers that delete expired rows, one for each topic and group that has used this store.
@@ -71,10 +74,12 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
 
   private record GroupOfTopic(String topic, String name) {}
 
-  private JdbcDedupeStore(JdbcTransactionRunner transactions, Duration lease, Duration retention) {
+  private JdbcDedupeStore(
+      JdbcTransactionRunner transactions, Duration lease, @Nullable Duration remembers) {
     this.transactions = transactions;
     this.lease = lease;
-    this.retention = retention;
+    this.retention =
+        StoreRetention.of(remembers, DEFAULT_REMEMBERS, "table " + DedupeRows.TABLE_NAME);
     this.abandonedAndLegacyRowSweeper = addSweeperToPurge(DedupeRows.abandonedAndLegacyRows());
   }
 
@@ -82,7 +87,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   public static JdbcDedupeStore in(DataSource database) {
     JdbcTransactionRunner transactions =
         new JdbcTransactionRunner(database, DedupeRows.REQUIRED_TABLE);
-    return new JdbcDedupeStore(transactions, DEFAULT_LEASE, DEFAULT_REMEMBERS);
+    return new JdbcDedupeStore(transactions, DEFAULT_LEASE, null);
   }
 
   /**
@@ -95,11 +100,14 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   @CheckReturnValue
   public JdbcDedupeStore lease(Duration leaseDuration) {
     return new JdbcDedupeStore(
-        transactions, Durations.requireAtLeastOneMilli("lease", leaseDuration), retention);
+        transactions,
+        Durations.requireAtLeastOneMilli("lease", leaseDuration),
+        retention.setByUser());
   }
 
   /**
-   * Returns a copy that remembers processed messages for this long. The default is 30 days.
+   * Returns a copy that remembers processed messages for this long. The default is 30 days, or
+   * longer while the topic keeps the message.
    *
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
@@ -116,12 +124,23 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
 
   @Override
   public Duration remembers() {
-    return retention;
+    return retention.remembers();
   }
 
   @Override
   public String memory() {
-    return "table " + DedupeRows.TABLE_NAME;
+    return retention.memory();
+  }
+
+  /**
+   * How long records are kept, for the consumers whose topics extend that.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public StoreRetention retention() {
+    return retention;
   }
 
   @Override
@@ -232,23 +251,24 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
           String owner = PurgeableRows.ownerKeyOf(group.topic, group.name);
           ExpiredRowSweeper sweep =
               addSweeperToPurge(DedupeRows.processedRowsOf(group.topic, group.name));
-          sweep.includeRowsOfOwner(owner);
-          abandonedAndLegacyRowSweeper.includeRowsOfOwner(owner);
+          sweep.includeRowsOfOwner(owner, group.topic);
+          abandonedAndLegacyRowSweeper.includeRowsOfOwner(owner, group.topic);
           return sweep;
         });
   }
 
   private ExpiredRowSweeper addSweeperToPurge(PurgeableRows rows) {
-    ExpiredRowSweeper sweep = new ExpiredRowSweeper(transactions, rows, retention, DROPPED_AT_ONCE);
+    ExpiredRowSweeper sweep =
+        new ExpiredRowSweeper(transactions, rows, retention, Duration.ZERO, DROPPED_AT_ONCE);
     purge.addTask(DedupeRows.TABLE_NAME, sweep);
     return sweep;
   }
 
   /**
-   * Deletes the messages that are older than this store {@link #remembers()}, {@value
-   * #DROPPED_AT_ONCE} in a transaction, and returns their number. It does so for the groups that
-   * have used this object, since others may remember for longer. Not necessary, since the store
-   * deletes them in the background too; use it to do so at a quiet time.
+   * Deletes the messages that this store need no longer {@linkplain #remembers(Duration) remember},
+   * {@value #DROPPED_AT_ONCE} in a transaction, and returns their number. It does so for the groups
+   * that have used this object, since others may remember for longer. Not necessary, since the
+   * store deletes them in the background too; use it to do so at a quiet time.
    */
   public int drop() {
     if (sweepersByGroup.isEmpty()) {
@@ -258,7 +278,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
           DedupeRows.TABLE_NAME);
       return 0;
     }
-    return deleteOlderThan(retention);
+    return deleteBy(ExpiredRowSweeper::deleteExpired);
   }
 
   /**
@@ -266,9 +286,13 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    * number.
    */
   int deleteOlderThan(Duration age) {
+    return deleteBy(sweeper -> sweeper.deleteOlderThan(age));
+  }
+
+  private int deleteBy(ToLongFunction<ExpiredRowSweeper> deletion) {
     return (int)
-        (abandonedAndLegacyRowSweeper.deleteOlderThan(age)
-            + sweepersByGroup.values().stream().mapToLong(own -> own.deleteOlderThan(age)).sum());
+        (deletion.applyAsLong(abandonedAndLegacyRowSweeper)
+            + sweepersByGroup.values().stream().mapToLong(deletion).sum());
   }
 
   /**

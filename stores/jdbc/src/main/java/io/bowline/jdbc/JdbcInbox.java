@@ -5,6 +5,7 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.engine.store.OneGroupPerTopicCheck;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.engine.inbox.InboxCommits;
@@ -61,8 +62,7 @@ public final class JdbcInbox implements AutoCloseable {
   private final InboxTransactionRunner transactionRunner;
   private final List<ExpiredRowSweeper> expiredRowSweepers;
   private final PurgeScheduler purge = new PurgeScheduler();
-  private final Duration retention;
-  private final boolean isRetentionSet;
+  private final StoreRetention retention;
   private final OneGroupPerTopicCheck servedGroups;
   private final HandlerStores stores;
 
@@ -75,12 +75,13 @@ public final class JdbcInbox implements AutoCloseable {
             DESCRIPTION_IN_ERRORS,
             settings.timeout,
             settings.transactionManager);
-    this.retention = settings.retention;
-    this.isRetentionSet = settings.isRetentionSet;
+    this.retention =
+        StoreRetention.of(
+            settings.retention, JdbcInboxBuilder.DEFAULT_REMEMBERS, DESCRIPTION_IN_ERRORS);
     this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, settings.group);
     this.stores =
         HandlerStores.inbox(
-            new HandlerStores.Retention(retention, DESCRIPTION_IN_ERRORS),
+            retention,
             new HandlerStores.Database(
                 transactionRunner,
                 new JdbcBrokerPlacementStore(settings.database),
@@ -94,7 +95,11 @@ public final class JdbcInbox implements AutoCloseable {
             .map(
                 aged ->
                     new ExpiredRowSweeper(
-                        purging, aged, minRowAgeForPurge(), ExpiredRowSweeper.DEFAULT_PAGE_SIZE))
+                        purging,
+                        aged,
+                        retention,
+                        PURGE_MARGIN_FOR_SLOW_HANDLERS,
+                        ExpiredRowSweeper.DEFAULT_PAGE_SIZE))
             .toList();
     expiredRowSweepers.forEach(sweep -> purge.addTask(InboxRows.TABLE_NAME, sweep));
     if (settings.purgeInterval != null) {
@@ -108,17 +113,13 @@ public final class JdbcInbox implements AutoCloseable {
     return deregistration;
   }
 
-  private Duration minRowAgeForPurge() {
-    return retention.plus(PURGE_MARGIN_FOR_SLOW_HANDLERS);
-  }
-
   /**
    * Lets the purge delete the rows of this topic. Rows of other topics stay, since the group may
    * have an inbox for them that remembers for longer.
    */
   private void addTopicToPurge(String topic) {
     String owner = RowKey.truncateName(topic);
-    expiredRowSweepers.forEach(sweep -> sweep.includeRowsOfOwner(owner));
+    expiredRowSweepers.forEach(sweep -> sweep.includeRowsOfOwner(owner, topic));
   }
 
   private static JdbcTransactionRunner newTransactions(JdbcInboxBuilder settings) {
@@ -166,18 +167,18 @@ public final class JdbcInbox implements AutoCloseable {
   }
 
   /**
-   * Deletes rows of the group that are older than it remembers, 1,000 in a transaction, and returns
-   * their number. This happens in the background too, unless {@link JdbcInboxBuilder#purgeByHand}
-   * is set. The group may have inboxes with other times for other topics, so only rows of the
-   * topics that this object has served are deleted. If it has served none, as in a job that only
-   * purges, this call deletes those of all topics.
+   * Deletes rows of the group that it need no longer {@linkplain JdbcInboxBuilder#remembers
+   * remember}, 1,000 in a transaction, and returns their number. This happens in the background
+   * too, unless {@link JdbcInboxBuilder#purgeByHand} is set. The group may have inboxes with other
+   * times for other topics, so only rows of the topics that this object has served are deleted. If
+   * it has served none, as in a job that only purges, this call deletes those of all topics.
    *
    * @throws IllegalStateException if it has served no topic and {@link JdbcInboxBuilder#remembers}
-   *     is not set
+   *     is not set, or if the broker does not say which messages it still has
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */
   public long purge() {
-    if (!isRetentionSet
+    if (retention.setByUser() == null
         && expiredRowSweepers.stream().anyMatch(ExpiredRowSweeper::hasNoOwnerToPurge)) {
       throw new IllegalStateException(
           "Nothing is purged: this inbox has served no topic, so it cannot know how long its group"
@@ -188,8 +189,9 @@ public final class JdbcInbox implements AutoCloseable {
         .mapToLong(
             sweep ->
                 sweep.hasNoOwnerToPurge()
-                    ? sweep.deleteForAllOwners(minRowAgeForPurge())
-                    : sweep.deleteOlderThan(minRowAgeForPurge()))
+                    ? sweep.deleteForAllOwners(
+                        retention.remembers().plus(PURGE_MARGIN_FOR_SLOW_HANDLERS))
+                    : sweep.deleteExpired())
         .sum();
   }
 

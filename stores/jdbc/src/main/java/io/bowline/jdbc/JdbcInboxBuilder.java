@@ -8,11 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Settings of a {@link JdbcInbox}, each with a safe default. Not thread-safe. */
 public final class JdbcInboxBuilder {
-  /**
-   * The default {@link #remembers}: 15 days. The broker may redeliver a message for 7 days, Kafka's
-   * default retention; it may be replayed from the dead letters for 7 more, and then wait behind
-   * others.
-   */
+  /** The shortest time for which messages are remembered without {@link #remembers}: 15 days. */
   public static final Duration DEFAULT_REMEMBERS = Duration.ofDays(15);
 
   /** The default {@link #timeout}: 30 s. */
@@ -26,8 +22,7 @@ public final class JdbcInboxBuilder {
 
   DataSource database;
   final String group;
-  Duration retention = DEFAULT_REMEMBERS;
-  boolean isRetentionSet;
+  @Nullable Duration retention;
   Duration timeout = DEFAULT_TIMEOUT;
   @Nullable Duration purgeInterval = DEFAULT_PURGE_EVERY;
   @Nullable ManagedTransactions transactionManager;
@@ -41,15 +36,13 @@ public final class JdbcInboxBuilder {
   }
 
   /**
-   * The shortest time for which processed messages are remembered. The default is 15 days. It must
-   * be longer than a message may be delivered again, which the consumer checks at its start. Older
-   * rows are deleted.
+   * Deletes the row of a processed message after this time, although a later duplicate then takes
+   * effect again. The default is 15 days, or longer while the topic keeps the message.
    *
    * @throws IllegalArgumentException unless it is above 0
    */
   public JdbcInboxBuilder remembers(Duration minRetention) {
     this.retention = requirePositiveAndCap("remembers", minRetention);
-    this.isRetentionSet = true;
     return this;
   }
 

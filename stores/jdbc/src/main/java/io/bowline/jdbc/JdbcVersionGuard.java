@@ -9,6 +9,7 @@ import io.bowline.engine.Durations;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.OneGroupPerTopicCheck;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
@@ -30,6 +31,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.engine.StampCodec;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -93,18 +95,23 @@ public final class JdbcVersionGuard {
     this.rule = settings.buildRule();
     this.rows = new VersionGuardKeyRows(group);
     this.transactions = new JdbcTransactionRunner(settings.database, VersionGuardKeyRows.TABLE);
-    this.processedMessageRecords = new VersionGuardMessageRows(group, settings.retention);
+    StoreRetention retention =
+        StoreRetention.of(
+            settings.retention, JdbcVersionGuardBuilder.DEFAULT_REMEMBERS, DESCRIPTION_IN_ERRORS);
+    this.processedMessageRecords = new VersionGuardMessageRows(group, retention.remembers());
     this.expiredRecordSweeper =
         new ExpiredRowSweeper(
             transactions,
             VersionGuardMessageRows.purgeableRows(group),
-            settings.retention,
+            retention,
+            Duration.ZERO,
             ExpiredRowSweeper.DEFAULT_PAGE_SIZE);
     this.purge = new PurgeScheduler().addTask(VersionGuardKeyRows.TABLE_NAME, expiredRecordSweeper);
     this.transactionRunner =
         new InboxTransactionRunner(transactions, DESCRIPTION_IN_ERRORS, settings.timeout, null);
     this.stores =
         HandlerStores.versionGuard(
+            retention,
             new HandlerStores.Database(
                 transactionRunner,
                 new JdbcBrokerPlacementStore(settings.database),
@@ -185,7 +192,7 @@ public final class JdbcVersionGuard {
     }
     claim.onCommitted();
     // For other topics the group may have a guard that remembers for longer.
-    expiredRecordSweeper.includeRowsOfOwner(RowKey.truncateName(message.topic()));
+    expiredRecordSweeper.includeRowsOfOwner(RowKey.truncateName(message.topic()), message.topic());
     purge.startPassIfDue();
     reportVerdictOrThrow(claim, LogSafeText.escape(RowKey.truncateName(message.id())));
   }

@@ -6,6 +6,7 @@ import io.bowline.jdbc.engine.version.VersionGuardPolicy.EpochMode;
 import java.time.Duration;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /** Settings of a {@link JdbcVersionGuard}, each with a safe default. Not thread-safe. */
 public final class JdbcVersionGuardBuilder {
@@ -15,7 +16,7 @@ public final class JdbcVersionGuardBuilder {
   /** The default {@link #timeout}: 30 s. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The default {@link #remembers}: 15 days, as for an inbox. */
+  /** The shortest time for which ids are kept without {@link #remembers}: 15 days. */
   public static final Duration DEFAULT_REMEMBERS = JdbcInboxBuilder.DEFAULT_REMEMBERS;
 
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
@@ -24,7 +25,7 @@ public final class JdbcVersionGuardBuilder {
   final DataSource database;
   final String group;
   Duration timeout = DEFAULT_TIMEOUT;
-  Duration retention = DEFAULT_REMEMBERS;
+  @Nullable Duration retention;
   boolean acceptsUnnumberedMessages;
   private Duration maxWaitForMissingNumber = DEFAULT_WAITS;
   private EpochMode epochMode = EpochMode.SEPARATE_COUNTERS;
@@ -89,9 +90,9 @@ public final class JdbcVersionGuardBuilder {
 
   /**
    * How long the ids of processed messages are kept, by the database's clock. The default is 15
-   * days. A duplicate that arrives later cannot be distinguished from a new message under a used
-   * number, and is {@code Unprocessable}; it is not processed again. Use the same time in all
-   * members.
+   * days, or longer while the topic keeps the message. A duplicate that arrives later cannot be
+   * distinguished from a new message under a used number, and is {@code Unprocessable}; it is not
+   * processed again. Use the same time in all members.
    *
    * @throws IllegalArgumentException unless it is at least 1 ms
    */

@@ -9,6 +9,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Names;
 import io.bowline.engine.store.OneGroupPerTopicCheck;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.Codec;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * that change a setting return a new object for the same records.
  */
 public final class MongoInbox {
-  /** The default {@link #remembers}: 15 days, which covers a week at the broker and a replay. */
+  /** The shortest time for which messages are remembered without {@link #remembers}: 15 days. */
   public static final Duration DEFAULT_REMEMBERS = Duration.ofDays(15);
 
   /** The default {@link #timeout}: 30 s. */
@@ -62,7 +63,7 @@ public final class MongoInbox {
 
   private final MongoStoreDatabase mongo;
   private final String group;
-  private final Duration retention;
+  private final StoreRetention retention;
   private final Duration timeout;
   private final @Nullable MongoTransactions transactionManager;
   private final MongoInboxTransactionRunner transactionRunner;
@@ -106,15 +107,17 @@ public final class MongoInbox {
   private MongoInbox(
       MongoStoreDatabase mongo,
       String group,
-      Duration retention,
+      @Nullable Duration remembers,
       Duration timeout,
       @Nullable MongoTransactions transactionManager) {
     this.mongo = mongo;
     this.group = group;
-    this.retention = retention;
+    this.retention = StoreRetention.of(remembers, DEFAULT_REMEMBERS, DESCRIPTION_IN_ERRORS);
     this.timeout = timeout;
     this.transactionManager = transactionManager;
-    InboxDocuments records = new InboxDocuments(mongo, group, retention.plus(MAX_HANDLER_TIME));
+    InboxDocuments records =
+        new InboxDocuments(
+            mongo, group, topic -> retention.findTimeToLive(topic).plus(MAX_HANDLER_TIME));
     this.transactionRunner =
         new MongoInboxTransactionRunner(
             mongo,
@@ -124,7 +127,7 @@ public final class MongoInbox {
                 : transactionManager);
     this.stores =
         HandlerStores.inbox(
-            new HandlerStores.Retention(retention, DESCRIPTION_IN_ERRORS),
+            retention,
             new HandlerStores.Database(
                 transactionRunner,
                 new MongoBrokerPlacementStore(mongo),
@@ -147,15 +150,15 @@ public final class MongoInbox {
     return new MongoInbox(
         new MongoStoreDatabase(client, database, MongoStoreCollection.INBOX),
         Names.required("group", group),
-        DEFAULT_REMEMBERS,
+        null,
         DEFAULT_TIMEOUT,
         null);
   }
 
   /**
-   * The shortest time for which processed messages are remembered. The default is 15 days. It must
-   * be longer than a message may be delivered again, which the consumer checks at its start. A
-   * change applies to messages that are processed after it.
+   * Deletes the record of a processed message after this time, although a later duplicate then
+   * takes effect again. The default is 15 days, or longer if the topic keeps messages for longer. A
+   * change of either applies to messages that are processed after it.
    *
    * @throws IllegalArgumentException unless it is above 0
    */
@@ -186,7 +189,8 @@ public final class MongoInbox {
       throw new IllegalArgumentException(
           "The timeout of an inbox is from 1 ms to an hour, but it was " + transactionTimeout);
     }
-    return new MongoInbox(mongo, group, retention, transactionTimeout, transactionManager);
+    return new MongoInbox(
+        mongo, group, retention.setByUser(), transactionTimeout, transactionManager);
   }
 
   /**
@@ -194,7 +198,8 @@ public final class MongoInbox {
    */
   @CheckReturnValue
   public MongoInbox transactions(MongoTransactions newManager) {
-    return new MongoInbox(mongo, group, retention, timeout, Objects.requireNonNull(newManager));
+    return new MongoInbox(
+        mongo, group, retention.setByUser(), timeout, Objects.requireNonNull(newManager));
   }
 
   /**
@@ -224,6 +229,8 @@ public final class MongoInbox {
         List<Received> messages, MongoInboxTransactionRunner.NewMessageHandler work)
         throws Exception {
       HandlerCallContext.registerStores(stores);
+      // Any request to the broker is made now, and not in the transaction.
+      messages.forEach(message -> retention.findTimeToLive(message.topic()));
       transactionRunner.processOnce(messages, work);
     }
 

@@ -8,10 +8,13 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.CheckReturnValue;
 import io.bowline.engine.Durations;
+import io.bowline.engine.Internal;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.message.engine.DerivedMessageId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores in Redis which messages were processed, with a key for each message, so that they spread
@@ -23,7 +26,8 @@ import java.util.UUID;
  * RedisStoreException} if Redis fails or does not answer within 5 s; a claim without an answer may
  * hold until its lease ends.
  */
-public final class RedisDedupeStore implements DedupeStore {
+@SuppressWarnings("exports") // the retention is for Bowline's own modules
+public final class RedisDedupeStore implements DedupeStore, StoreRetention.Source {
   /** The default lease: 1 min. */
   public static final Duration DEFAULT_LEASE = Duration.ofMinutes(1);
 
@@ -113,17 +117,17 @@ public final class RedisDedupeStore implements DedupeStore {
 
   private final RedisAccess redis;
   private final Duration lease;
-  private final Duration retention;
+  private final StoreRetention retention;
 
-  private RedisDedupeStore(RedisAccess redis, Duration lease, Duration retention) {
+  private RedisDedupeStore(RedisAccess redis, Duration lease, @Nullable Duration remembers) {
     this.redis = redis;
     this.lease = lease;
-    this.retention = retention;
+    this.retention = StoreRetention.of(remembers, DEFAULT_REMEMBERS, "the dedupe store in Redis");
   }
 
   /** Creates a store, without using Redis yet. The caller closes the connection. */
   public static RedisDedupeStore in(RedisAccess redis) {
-    return new RedisDedupeStore(redis, DEFAULT_LEASE, DEFAULT_REMEMBERS);
+    return new RedisDedupeStore(redis, DEFAULT_LEASE, null);
   }
 
   /**
@@ -136,12 +140,12 @@ public final class RedisDedupeStore implements DedupeStore {
   @CheckReturnValue
   public RedisDedupeStore lease(Duration leaseDuration) {
     return new RedisDedupeStore(
-        redis, Durations.requireAtLeastOneMilli("lease", leaseDuration), retention);
+        redis, Durations.requireAtLeastOneMilli("lease", leaseDuration), retention.setByUser());
   }
 
   /**
-   * Returns a copy that remembers processed messages for this long. The default is 30 days. A
-   * message needs about 240 bytes of Redis's memory.
+   * Returns a copy that remembers processed messages for this long. The default is 30 days, or
+   * longer while the topic keeps the message. A message needs about 240 bytes of Redis's memory.
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
@@ -158,23 +162,37 @@ public final class RedisDedupeStore implements DedupeStore {
 
   @Override
   public Duration remembers() {
-    return retention;
+    return retention.remembers();
   }
 
   @Override
   public String memory() {
-    return "the dedupe store in Redis";
+    return retention.memory();
+  }
+
+  /**
+   * How long records are kept, for the consumers whose topics extend that.
+   *
+   * @hidden for Bowline's engine
+   */
+  @Internal
+  @Override
+  public StoreRetention retention() {
+    return retention;
   }
 
   private List<Object> runScriptForClaim(String operation, LuaScript script, Claim claim) {
     DedupeKey message = claim.message();
+    // The age of an earlier version's key follows from the time that that version gave it.
+    Duration timeToLive =
+        script.equals(READ_LEGACY_RECORD) ? remembers() : retention.findTimeToLive(message.topic());
     return redis.runScript(
         operation + " " + message,
         script,
         List.of(RedisKeyNames.of("dedupe", message.topic(), message.group(), message.messageId())),
         claim.token(),
         lease.toMillis(),
-        retention.plus(lease).toMillis());
+        timeToLive.plus(lease).toMillis());
   }
 
   @Override

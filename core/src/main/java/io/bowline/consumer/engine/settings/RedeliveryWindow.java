@@ -2,29 +2,22 @@
 package io.bowline.consumer.engine.settings;
 
 import java.time.Duration;
-import java.util.Optional;
 
 /**
- * How long after it was processed a message may be delivered again.
+ * How long after it was processed a message may be delivered again, by the consumer's settings.
  *
  * @param redeliveredFor by the broker or its producer
- * @param replayedFor from the dead letters or the parking topic
- * @param isFromAudit whether the first value was read from the broker, not set by the user
+ * @param replayedFor from the dead letters, the parking topic or the retry store; zero without them
  */
-public record RedeliveryWindow(Duration redeliveredFor, Duration replayedFor, boolean isFromAudit) {
-  /** Creates a window from the times that the user has set. */
-  public RedeliveryWindow(Duration redeliveredFor, Duration replayedFor) {
-    this(redeliveredFor, replayedFor, false);
+public record RedeliveryWindow(Duration redeliveredFor, Duration replayedFor) {
+  /** Longer times count as this one, the longest that a store remembers: 10 years. */
+  private static final Duration MAX_DURATION = Duration.ofDays(3_650);
+
+  public Duration total() {
+    return cap(cap(redeliveredFor).plus(cap(replayedFor)));
   }
 
-  /**
-   * Returns a window with the retention of the topic, if that is known and longer than the user's
-   * value.
-   */
-  public RedeliveryWindow extendedToRetention(Optional<Duration> retention) {
-    return retention
-        .filter(kept -> kept.compareTo(redeliveredFor) > 0)
-        .map(kept -> new RedeliveryWindow(kept, replayedFor, true))
-        .orElse(this);
+  private static Duration cap(Duration time) {
+    return time.compareTo(MAX_DURATION) < 0 ? time : MAX_DURATION;
   }
 }

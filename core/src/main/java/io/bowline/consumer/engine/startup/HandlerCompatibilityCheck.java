@@ -10,10 +10,12 @@ import io.bowline.consumer.engine.settings.RedeliveryWindow;
 import io.bowline.consumer.engine.settings.ReplayRestriction;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.AtRisk;
+import io.bowline.engine.Durations;
 import io.bowline.engine.Purging;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.CommitWatch;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
@@ -21,6 +23,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.transport.engine.Connected;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,6 +56,7 @@ public final class HandlerCompatibilityCheck {
 
   private final Connected broker;
   private final ConsumerSettings settings;
+  private final RetainedMessageProbe retainedMessages;
 
   /**
    * For each inbox or version guard that this consumer has registered with, the action that
@@ -81,6 +85,12 @@ public final class HandlerCompatibilityCheck {
   public HandlerCompatibilityCheck(Connected broker, ConsumerSettings settings) {
     this.broker = broker;
     this.settings = settings;
+    this.retainedMessages =
+        new RetainedMessageProbe(
+            broker,
+            settings.topic(),
+            settings.group(),
+            settings.invocation().redeliveryWindow().total());
     HandlerStores handler = settings.invocation().handlerStores();
     Optional<String> refusal =
         findRefusalReason(handler)
@@ -94,7 +104,8 @@ public final class HandlerCompatibilityCheck {
       settings.arrival().gaps().storeChoice().checkAtStart();
       registerWith(handler, handler.database());
     }
-    warnOfAuditedRetention(handler.retention());
+    followTopic(settings.invocation().dedupeStore());
+    warnOfAuditedRetention(handler.retentionOfIds());
     warnOfAuditedRetention(settings.invocation().dedupeStore());
     RetryStoreSettings retrySettings = settings.diversion().retryStore();
     Stream.of(
@@ -109,6 +120,7 @@ public final class HandlerCompatibilityCheck {
 
   /** Registers the consumer with an inbox or a version guard. */
   private void registerWith(HandlerStores handler, HandlerStores.Database database) {
+    followTopic(handler.retention()); // before its purge learns of the topic
     deregistrations.put(
         database.consumers(),
         database.consumers().registerConsumer(settings.topic(), settings.group()));
@@ -153,14 +165,52 @@ public final class HandlerCompatibilityCheck {
   }
 
   private Optional<String> describeRefusedRetention(@Nullable Remembers retention) {
-    return retention == null
-        ? Optional.empty()
-        : describeTooShortRetention(retention, broker.retentions().isEnforced(settings.topic()));
+    if (retention == null || StoreRetention.followingTopicsOf(retention).isPresent()) {
+      return Optional.empty();
+    }
+    RedeliveryWindow window = settings.invocation().redeliveryWindow();
+    if (retention.remembers().compareTo(window.total()) < 0) {
+      return Optional.of(
+          describeTooShort(retention, window.total())
+              + " (redeliveredFor%s). Remove or increase the time that it remembers, or declare a shorter time"
+                  .formatted(window.replayedFor().isZero() ? "" : " and replayedFor"));
+    }
+    return describeLongerTopicRetention(retention)
+        .filter(any -> broker.retentions().isEnforced(settings.topic()));
+  }
+
+  private Optional<String> describeLongerTopicRetention(Remembers retention) {
+    return broker
+        .retentions()
+        .findRetention(settings.topic())
+        .filter(kept -> retention.remembers().compareTo(kept) < 0)
+        .map(
+            kept ->
+                describeTooShort(retention, kept)
+                    + " (the topic's retention, as audited). Remove or increase the time that it"
+                    + " remembers (for an inbox in Spring Boot bowline.inbox.remembers)");
+  }
+
+  private static String describeTooShort(Remembers retention, Duration needed) {
+    return "%s remembers processed messages for %s, but they may be delivered again up to %s later"
+        .formatted(
+            retention.memory(), Durations.format(retention.remembers()), Durations.format(needed));
+  }
+
+  /** Lets a store whose time the user has not set keep what this consumer may receive again. */
+  private void followTopic(@Nullable Remembers store) {
+    StoreRetention.followingTopicsOf(store)
+        .ifPresent(
+            retention ->
+                retention.follow(
+                    new StoreRetention.Reader(
+                        broker.config().address().toString(), settings.topic(), settings.group()),
+                    retainedMessages));
   }
 
   private Optional<String> describeUnusedIdHeader() {
     boolean isUsed =
-        settings.invocation().handlerStores().retention() != null
+        settings.invocation().handlerStores().retentionOfIds() != null
             || settings.invocation().dedupeStore() != null;
     return isUsed || settings.invocation().identity().idHeader() == null
         ? Optional.empty()
@@ -249,31 +299,14 @@ public final class HandlerCompatibilityCheck {
    * A refusal would stop the service just when an operator extends the retention to save a backlog.
    */
   private void warnOfAuditedRetention(@Nullable Remembers retention) {
-    if (retention != null && describeRefusedRetention(retention).isEmpty()) {
-      describeTooShortRetention(retention, true)
+    if (retention != null
+        && StoreRetention.followingTopicsOf(retention).isEmpty()
+        && describeRefusedRetention(retention).isEmpty()) {
+      describeLongerTopicRetention(retention)
           .filter(throttledLog::allows)
           .ifPresent(
               why -> retentionLog.warn("{} risks doubled effects: {}", describeConsumer(), why));
     }
-  }
-
-  private Optional<String> describeTooShortRetention(Remembers retention, boolean countsAudit) {
-    boolean hasReplayableCopies =
-        settings.disposition().deadLetterTopic() != null
-            || settings.diversion().shedding() != null
-            || settings.diversion().retryStore() != null;
-    RedeliveryWindow window =
-        settings
-            .invocation()
-            .redeliveryWindow()
-            .extendedToRetention(
-                broker.retentions().findRetention(settings.topic()).filter(any -> countsAudit));
-    return new RedeliveryWindowCheck(
-            settings.disposition().retry(),
-            settings.invocation().stuckAfter(),
-            window,
-            hasReplayableCopies)
-        .findRefusalReason(retention);
   }
 
   /**
@@ -300,7 +333,7 @@ public final class HandlerCompatibilityCheck {
     if (settings.invocation().handlerStores().routing() == null) {
       databaseListener.accept(database.store());
     }
-    warnOfAuditedRetention(nested.retention());
+    warnOfAuditedRetention(nested.retentionOfIds());
     findRefusalReason(nested)
         .filter(why -> throttledLog.allows("hidden"))
         .ifPresent(
@@ -413,6 +446,7 @@ public final class HandlerCompatibilityCheck {
    */
   public synchronized void close() {
     closed = true;
+    retainedMessages.onConsumerEnded();
     deregistrations.values().forEach(Runnable::run);
     deregistrations.clear();
   }

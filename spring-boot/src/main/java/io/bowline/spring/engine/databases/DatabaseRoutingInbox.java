@@ -6,10 +6,12 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.BoundedMap;
 import io.bowline.engine.LogSafeText;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.engine.store.StoredNameCheck;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
 import io.bowline.message.Received;
@@ -25,6 +27,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes each message of one listener to an inbox in the database that it belongs to. Thread-safe.
@@ -55,7 +58,7 @@ public final class DatabaseRoutingInbox implements Handler, HandlerStores.Source
   public record RoutingInboxSettings(
       BiFunction<DataSource, ManagedTransactions.Work, JdbcInbox> openInbox,
       InboxHandler listener,
-      Duration redeliveryWindow,
+      @Nullable Duration remembers,
       int maxConcurrentCallsPerDatabase) {}
 
   private record OpenInbox(JdbcInbox inbox, Handler handler, CallPermits permits) {}
@@ -103,8 +106,10 @@ public final class DatabaseRoutingInbox implements Handler, HandlerStores.Source
   @Override
   public HandlerStores stores() {
     return HandlerStores.routedInbox(
-        new HandlerStores.Retention(
-            settings.redeliveryWindow, "The inbox in table bowline_inbox of each database"),
+        StoreRetention.of(
+            settings.remembers,
+            JdbcInboxBuilder.DEFAULT_REMEMBERS,
+            "The inbox in table bowline_inbox of each database"),
         new HandlerStores.Routing(
             this::databaseNameOrEmpty, this::bulkheadOf, RoutedDatabaseRegistry.MAX_DATABASES));
   }

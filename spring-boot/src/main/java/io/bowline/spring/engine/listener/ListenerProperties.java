@@ -100,8 +100,8 @@ public record ListenerProperties(
    * @param leaveWithin Longest wait for running calls when a lane is given up. A shutdown waits at
    *     least as long. Default: 10s.
    * @param stuckAfter Duration of a call after which health is DOWN. Default: 5m.
-   * @param redeliveredFor How long after its processing a message may be delivered again. Set it to
-   *     the retention of the topic; the inbox must remember messages at least as long. Default: 7d.
+   * @param redeliveredFor How long after its processing a message may arrive again, where the
+   *     broker cannot know that. The inbox remembers messages at least as long. Default: 7d.
    * @param maxInMemory Most that is held in memory.
    */
   record Settings(

@@ -19,7 +19,7 @@ import org.springframework.transaction.TransactionManager;
 /** The inboxes and gap stores of listeners, in MongoDB. */
 public record MongoListenerStoreProvider(
     SpringMongoDatabase database,
-    Duration inboxRetention,
+    @Nullable Duration inboxRetention,
     Duration transactionTimeout,
     ListenerTransactionAttributeReader transactionAttributeReader)
     implements ListenerInboxFactory, ListenerStoreProvider {
@@ -46,8 +46,8 @@ public record MongoListenerStoreProvider(
             transactionAttributeReader
                 .attributesRequestedBy(listener, this::findTransactionAttributeConflict)
                 .timeoutSeconds());
-    return MongoInbox.in(database.client(), database.databaseName(), listener.group())
-        .remembers(inboxRetention)
+    MongoInbox inbox = MongoInbox.in(database.client(), database.databaseName(), listener.group());
+    return (inboxRetention == null ? inbox : inbox.remembers(inboxRetention))
         .transactions(
             database.inboxTransactions(Collections.max(List.of(allowed, transactionTimeout))));
   }

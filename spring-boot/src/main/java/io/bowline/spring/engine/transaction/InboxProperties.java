@@ -3,14 +3,15 @@ package io.bowline.spring.engine.transaction;
 
 import io.bowline.jdbc.JdbcInboxBuilder;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
  * The properties {@code bowline.inbox.*}.
  *
- * @param remembers How long the ids of processed messages are kept. It must be longer than the time
- *     in which a message may be delivered again.
+ * @param remembers How long the ids of processed messages are kept. By default that is 15 days, or
+ *     longer while the topic keeps the message.
  * @param timeout Longest time for a statement of a listener and, except on H2, between two of them.
  *     A listener that exceeds it fails. On MongoDB it limits the whole transaction, by default to
  *     60 s.
@@ -19,7 +20,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @ConfigurationProperties(value = "bowline.inbox", ignoreUnknownFields = false)
 public record InboxProperties(
-    @DefaultValue("15d") Duration remembers,
+    @Nullable Duration remembers,
     @DefaultValue("30s") Duration timeout,
     @DefaultValue("true") boolean purge,
     @DefaultValue("1m") Duration purgeEvery) {
@@ -31,7 +32,10 @@ public record InboxProperties(
    */
   public JdbcInboxBuilder applyTo(JdbcInboxBuilder inbox) {
     try {
-      inbox.remembers(remembers).timeout(timeout).purgeEvery(purgeEvery);
+      if (remembers != null) {
+        inbox.remembers(remembers);
+      }
+      inbox.timeout(timeout).purgeEvery(purgeEvery);
       return purge ? inbox : inbox.purgeByHand();
     } catch (IllegalArgumentException wrong) {
       throw new IllegalStateException(

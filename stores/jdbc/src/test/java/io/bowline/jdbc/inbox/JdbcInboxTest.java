@@ -345,8 +345,6 @@ final class JdbcInboxTest {
       assertEquals("The inbox in table bowline_inbox", memory.memory());
       HandlerStores stores = HandlerStores.of(handler);
       assertTrue(stores.isInbox() && stores.allowsRetryStore() && stores.placements().isPresent());
-      assertEquals(
-          new HandlerStores.Retention(memory.remembers(), memory.memory()), stores.retention());
     }
   }
 

@@ -19,6 +19,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore.Answer;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Absent;
 import io.bowline.gap.ChainState.Counts;
@@ -528,7 +529,7 @@ public final class ReleasedTablesWriter {
     @Override
     public HandlerStores stores() {
       return HandlerStores.routedInbox(
-          new HandlerStores.Retention(Duration.ofDays(30), "Each inbox"),
+          StoreRetention.fixed(Duration.ofDays(30), "Each inbox"),
           new HandlerStores.Routing(Received::text, message -> "", 1));
     }
   }

@@ -40,12 +40,13 @@ public final class InboxDocuments {
 
   private final MongoStoreDatabase mongo;
   private final String group;
-  private final Duration retention;
+  private final Function<String, Duration> timeToLiveOfTopic;
 
-  public InboxDocuments(MongoStoreDatabase mongo, String group, Duration retention) {
+  public InboxDocuments(
+      MongoStoreDatabase mongo, String group, Function<String, Duration> timeToLiveOfTopic) {
     this.mongo = mongo;
     this.group = group;
-    this.retention = retention;
+    this.timeToLiveOfTopic = timeToLiveOfTopic;
   }
 
   private record MessageWithIds(Received message, InboxDedupeIds ids) {}
@@ -167,7 +168,7 @@ public final class InboxDocuments {
                 "expiresAt",
                 new Document(
                     "$ifNull",
-                    List.of("$expiresAt", MongoStoreDatabase.serverTimePlusExpression(retention))));
+                    List.of("$expiresAt", MongoStoreDatabase.serverTimePlusExpression(timeToLiveOfTopic.apply(topic)))));
     if (HandlerCallContext.savesProgress()) {
       fields.append(PROGRESS_SAVED, MongoStoreDatabase.literal(true));
     }

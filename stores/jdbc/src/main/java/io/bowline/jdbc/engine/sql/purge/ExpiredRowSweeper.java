@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql.purge;
 
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.jdbc.engine.sql.purge.PurgeScheduler.StepResult;
 import io.bowline.jdbc.engine.sql.purge.PurgeableRows.ExpiredRow;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -41,9 +44,10 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
 
   private final JdbcTransactionRunner transactions;
   private final PurgeableRows rows;
-  private final Duration retention;
+  private final StoreRetention retention;
+  private final Duration margin;
   private final int pageSize;
-  private final Set<String> rowOwnersToPurge = ConcurrentHashMap.newKeySet();
+  private final Map<String, String> topicsByOwner = new ConcurrentHashMap<>();
   private final AtomicBoolean hasNewOwner = new AtomicBoolean();
 
   /** Up to this time no row is left to delete. Only {@link #runStep} uses it. */
@@ -76,6 +80,8 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
     }
   }
 
+  private record Selection(Duration minAge, Predicate<ExpiredRow> filter) {}
+
   private record SweepProgress(long positionMillis, StepResult step) {}
 
   /**
@@ -84,6 +90,22 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
    */
   public ExpiredRowSweeper(
       JdbcTransactionRunner transactions, PurgeableRows rows, Duration retention, int pageSize) {
+    this(
+        transactions, rows, StoreRetention.fixed(retention, rows.table()), Duration.ZERO, pageSize);
+  }
+
+  /**
+   * A sweeper for the records of processed messages.
+   *
+   * @param margin how much longer than the retention a row stays
+   */
+  public ExpiredRowSweeper(
+      JdbcTransactionRunner transactions,
+      PurgeableRows rows,
+      StoreRetention retention,
+      Duration margin,
+      int pageSize) {
+    this.margin = margin;
     this.transactions = transactions;
     this.rows = rows;
     this.retention = retention;
@@ -95,7 +117,12 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
    * owner}, such as a topic or a group.
    */
   public void includeRowsOfOwner(String owner) {
-    if (!rowOwnersToPurge.contains(owner) && rowOwnersToPurge.add(owner)) {
+    includeRowsOfOwner(owner, owner);
+  }
+
+  /** As {@link #includeRowsOfOwner(String)}, for rows that record the messages of a topic. */
+  public void includeRowsOfOwner(String owner, String topic) {
+    if (!topicsByOwner.containsKey(owner) && topicsByOwner.putIfAbsent(owner, topic) == null) {
       hasNewOwner.set(true);
     }
   }
@@ -105,11 +132,14 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
    * a group, and no owner was included yet.
    */
   public boolean hasNoOwnerToPurge() {
-    return rows.hasOwnerColumns() && rowOwnersToPurge.isEmpty();
+    return rows.hasOwnerColumns() && topicsByOwner.isEmpty();
   }
 
-  private boolean isRowOfIncludedOwner(ExpiredRow row) {
-    return !rows.hasOwnerColumns() || rowOwnersToPurge.contains(row.owner());
+  /** Selects the rows of these owners, without those of some topics. */
+  private Predicate<ExpiredRow> rowsOfOwners(Map<String, String> owners, Set<String> keptTopics) {
+    return row ->
+        !rows.hasOwnerColumns()
+            || (owners.containsKey(row.owner()) && !keptTopics.contains(owners.get(row.owner())));
   }
 
   @Override
@@ -122,9 +152,32 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
       sweptUpToMillis = BEFORE_ALL_ROWS_MILLIS;
       lastFullRescanNanos = System.nanoTime();
     }
-    SweepProgress progress = transactions.run(describeOperation(), this::deleteFirstUnlockedPage);
+    if (!retention.isExpiryKnown() && !hasRowAboveMinimumAge()) {
+      return StepResult.DONE;
+    }
+    Selection expired = selectExpiredRows();
+    SweepProgress progress =
+        transactions.run(describeOperation(), open -> deleteFirstUnlockedPage(open, expired));
     sweptUpToMillis = progress.positionMillis;
     return progress.step;
+  }
+
+  /** While there is no such row, the broker need not be asked. */
+  private boolean hasRowAboveMinimumAge() {
+    return transactions.run(
+        describeOperation(),
+        transaction -> {
+          long cutoff =
+              forceIndexesAndReadCutoffMillis(transaction, retention.remembers().plus(margin));
+          return !rows.readOldest(transaction, sweptUpToMillis, cutoff, 1).isEmpty();
+        });
+  }
+
+  private Selection selectExpiredRows() {
+    // An owner that is added after the broker was asked may need its rows for longer.
+    Map<String, String> owners = new HashMap<>(topicsByOwner);
+    StoreRetention.Expiry expiry = retention.findExpiry();
+    return new Selection(expiry.age().plus(margin), rowsOfOwners(owners, expiry.keptTopics()));
   }
 
   private String describeOperation() {
@@ -135,12 +188,13 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
    * Deletes the first page of expired rows that no other instance is deleting. The sweep does not
    * advance past another instance's page, since that transaction may fail.
    */
-  private SweepProgress deleteFirstUnlockedPage(Transaction transaction) throws SQLException {
-    long expiry = forceIndexesAndReadCutoffMillis(transaction, retention);
+  private SweepProgress deleteFirstUnlockedPage(Transaction transaction, Selection expired)
+      throws SQLException {
+    long expiry = forceIndexesAndReadCutoffMillis(transaction, expired.minAge);
     long passed = sweptUpToMillis;
     long after = sweptUpToMillis;
     for (int tried = 0; tried < MAX_PAGE_LOCK_ATTEMPTS; tried++) {
-      ExpiredPage page = readPage(transaction, after, expiry, this::isRowOfIncludedOwner);
+      ExpiredPage page = readPage(transaction, after, expiry, expired.filter);
       if (page.rowsToDelete.isEmpty() || rows.tryLockRow(transaction, page.rowsToDelete.get(0))) {
         SweepProgress done = deletePage(transaction, page, expiry);
         return tried == 0 ? done : new SweepProgress(passed, done.step);
@@ -159,7 +213,13 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
    * returns their number.
    */
   public long deleteOlderThan(Duration age) {
-    return deleteMatching(age, this::isRowOfIncludedOwner);
+    return deleteMatching(age, rowsOfOwners(topicsByOwner, Set.of()));
+  }
+
+  /** Like {@link #deleteOlderThan(Duration)}, for the rows that the background purge deletes. */
+  public long deleteExpired() {
+    Selection expired = selectExpiredRows();
+    return deleteMatching(expired.minAge, expired.filter);
   }
 
   /** Like {@link #deleteOlderThan(Duration)}, for the rows of every owner. */
