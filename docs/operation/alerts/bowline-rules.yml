@@ -483,8 +483,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "All instances of {{ $labels.group }}{{ $labels.outbox }} wait because of a change of the broker"
-          description: "Their store names another broker, or a move has not ended. Nothing is lost, and nothing is processed."
+          summary: "All instances of {{ $labels.group }}{{ $labels.outbox }} wait because of a change of the broker or the group"
+          description: "Their store names another broker, a move has not ended, or the group may be a renamed one. Nothing is lost, and nothing is processed."
           runbook: docs/operation/runbooks.md#bowlinebrokerchanged
       - alert: BowlinePurgeBehind
         expr: |-

@@ -34,6 +34,7 @@ import io.bowline.consumer.engine.startup.BlockingRetryWarning;
 import io.bowline.consumer.engine.startup.ConsumerStartLogger;
 import io.bowline.consumer.engine.startup.EarlierReleaseCheck;
 import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
+import io.bowline.consumer.engine.startup.RenamedGroupCheck;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.Internal;
@@ -111,6 +112,7 @@ public final class ConsumerBuilder {
   private TagFilter tags = TagFilter.ALL;
   private MessageFilter messageFilter = new MessageFilter(null);
   private @Nullable GroupStartPosition groupStart;
+  private boolean isStartChosen;
   private int concurrency = DEFAULT_CONCURRENCY;
   private @Nullable Boolean virtualThreads;
   private int maxMessagesInMemory = DEFAULT_MAX_MESSAGES;
@@ -199,6 +201,29 @@ public final class ConsumerBuilder {
   }
 
   /**
+   * Confirms that a new group starts with the oldest message. That is the default, but without this
+   * call, {@link #fromNewest} or {@link #from}, a new group with an inbox or a version guard waits
+   * if it may be another one renamed.
+   */
+  public ConsumerBuilder fromOldest() {
+    this.isStartChosen = true;
+    this.groupStart = null;
+    return this;
+  }
+
+  /**
+   * Declares that the start position so far is a default for many groups, and so does not show that
+   * this one is really new.
+   *
+   * @hidden for Spring listeners
+   */
+  @Internal
+  public ConsumerBuilder startPositionIsDefault() {
+    this.isStartChosen = false;
+    return this;
+  }
+
+  /**
    * Lets a new group skip the messages that exist when it first starts. The default is the oldest
    * message.
    *
@@ -209,6 +234,7 @@ public final class ConsumerBuilder {
    * with the oldest message. On RocketMQ this setting needs {@code namesrv} in the address.
    */
   public ConsumerBuilder fromNewest() {
+    this.isStartChosen = true;
     this.groupStart = new GroupStartPosition(Optional.empty());
     return this;
   }
@@ -220,6 +246,7 @@ public final class ConsumerBuilder {
    * on RabbitMQ, which keeps no earlier messages. The default is the oldest message.
    */
   public ConsumerBuilder from(Instant time) {
+    this.isStartChosen = true;
     this.groupStart = new GroupStartPosition(Optional.of(time));
     return this;
   }
@@ -878,15 +905,17 @@ public final class ConsumerBuilder {
     ConsumerSettings settings = buildSettings(handlerStores);
     HandlerCompatibilityCheck compatibility = new HandlerCompatibilityCheck(broker, settings);
     EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(settings);
+    RenamedGroupCheck renaming = new RenamedGroupCheck(broker, settings, isStartChosen);
     Runnable closeChecks =
         () -> {
+          renaming.close();
           earlierRelease.close();
           compatibility.close();
         };
     ReceiveEngine consumer;
     try {
       consumer =
-          new ConsumerAssembler(broker, settings, compatibility, earlierRelease)
+          new ConsumerAssembler(broker, settings, compatibility, earlierRelease, renaming)
               .createEngine(adapterFactory);
       consumer.start(closeChecks);
     } catch (RuntimeException | Error failure) {

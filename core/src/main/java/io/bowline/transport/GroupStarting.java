@@ -35,10 +35,18 @@ public interface GroupStarting {
 
   /**
    * Whether a topic keeps its messages whatever groups exist, so that a new group can read earlier
-   * ones. False for a broker that has only a queue for each group, which {@link #start} creates.
-   * Does not wait. The default is true.
+   * ones. False for a broker that has only a queue for each group. Does not wait. The default is
+   * true.
    */
   default boolean keepsEarlierMessages() {
     return true;
   }
+
+  /**
+   * Lets a broker that {@linkplain #keepsEarlierMessages keeps no earlier messages} keep those that
+   * are sent from now on, for a group that cannot subscribe yet. By default it does nothing.
+   *
+   * @throws TransportException as {@link #start}
+   */
+  default void keepMessagesFor(SubscriptionSpec spec) {}
 }

@@ -77,8 +77,9 @@ public @interface BowlineListener {
    * default is the name of the first queue, or without queues {@code
    * spring.kafka.consumer.group-id}.
    *
-   * <p>The name is stored data, like a table's: under a new one, messages are handled again, also
-   * with an inbox. To rename a listener, change its {@link #id}.
+   * <p>The name is stored data, like a table's: under a new one, messages are handled again, so a
+   * listener with an inbox waits until its own {@code from} is set. To rename a listener, change
+   * its {@link #id}.
    */
   String group() default "";
 

@@ -14,7 +14,6 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.DurableProducerBuilder;
-import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
@@ -177,21 +176,6 @@ final class ChangedServiceTest {
       Patience.until("it is sent", () -> producer.pending().rows() == 0);
     }
     assertEquals(1, InMemoryBroker.named(run).stored("orders").size());
-  }
-
-  @Test
-  void aRenamedGroupNamesOnlyTheGroupThatIsGone() {
-    try (JdbcInbox billing = JdbcInbox.in(database, "billing").open();
-        JdbcInbox shipping = JdbcInbox.in(database, "shipping").open();
-        JdbcInbox invoicing = JdbcInbox.in(database, "invoicing").open()) {
-      InboxHandler nothing = (order, connection) -> {};
-      real.consumer("orders", "billing").start(billing.handler(nothing)).close();
-      real.consumer("orders", "shipping").start(shipping.handler(nothing));
-      real.consumer("orders", "invoicing").start(invoicing.handler(nothing));
-
-      String warning = awaitWarnings("Group invoicing of orders is new").get(0);
-      assertTrue(warning.contains("lacks: [billing]"), warning);
-    }
   }
 
   @Test

@@ -63,6 +63,7 @@ import io.bowline.engine.machine.SteadyClock;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.move.engine.ConsumerBrokerChangeHold;
+import io.bowline.move.engine.NewGroupHold;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.transport.Backlog;
@@ -99,6 +100,7 @@ public final class ConsumerAssembler {
   private final CallLimits limits;
   private final HandlerCompatibilityCheck compatibility;
   private final EarlierReleaseCheck earlierRelease;
+  private final NewGroupHold newGroupHold;
   private IntSupplier busyResourceCount = () -> 1;
 
   /** The actions that close the parts created so far, the last one first, if the assembly fails. */
@@ -108,11 +110,13 @@ public final class ConsumerAssembler {
       Connected broker,
       ConsumerSettings settings,
       HandlerCompatibilityCheck compatibility,
-      EarlierReleaseCheck earlierRelease) {
+      EarlierReleaseCheck earlierRelease,
+      NewGroupHold newGroupHold) {
     this.broker = broker;
     this.settings = settings;
     this.compatibility = compatibility;
     this.earlierRelease = earlierRelease;
+    this.newGroupHold = newGroupHold;
     HandlerStores.Routing routing = settings.invocation().handlerStores().routing();
     this.limits =
         new CallLimits(
@@ -162,7 +166,7 @@ public final class ConsumerAssembler {
             disposition.failureClasses(),
             disposition.deadLetterTopic() != null,
             outages);
-    ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold(threads);
+    ConsumerBrokerChangeHold brokerChangeHold = createBrokerChangeHold();
     if (!broker.isInMemory()) {
       earlierRelease.checkUnreadRetries(threads);
     }
@@ -268,7 +272,7 @@ public final class ConsumerAssembler {
         outOfTurnResender);
   }
 
-  private ConsumerBrokerChangeHold createBrokerChangeHold(HandlerThreadPool threads) {
+  private ConsumerBrokerChangeHold createBrokerChangeHold() {
     RetryStoreSettings retrySettings = settings.diversion().retryStore();
     ConsumerSettings.SheddingSettings shedding = settings.diversion().shedding();
     Optional<PlacementStore> lanePlacements =
@@ -286,10 +290,7 @@ public final class ConsumerAssembler {
         lanePlacements,
         settings.invocation().handlerStores().placements(),
         deadLetterAndParkingTopics,
-        () ->
-            earlierRelease.checkNewGroup(
-                lanePlacements.or(settings.invocation().handlerStores()::placements).orElseThrow(),
-                threads));
+        newGroupHold);
   }
 
   private @Nullable RetryStoreAssembler createRetryStoreAssembler(SteadyClock clock) {

@@ -9,6 +9,7 @@ import io.bowline.move.engine.PlacementStore;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,29 @@ public record HandlerStores(
      * @throws IllegalStateException if it must not start
      */
     Runnable registerConsumer(String topic, String group);
+
+    /**
+     * Whether it has the record of a message, which a consumer in any process has processed. Waits
+     * for the database, and throws if that fails.
+     */
+    default boolean hasProcessedMessages() {
+      return false;
+    }
+
+    /** Adds the answer of {@link #hasProcessedMessages} to a registration. */
+    static ConsumerRegistry of(ConsumerRegistry registration, BooleanSupplier hasRecords) {
+      return new ConsumerRegistry() {
+        @Override
+        public Runnable registerConsumer(String topic, String group) {
+          return registration.registerConsumer(topic, group);
+        }
+
+        @Override
+        public boolean hasProcessedMessages() {
+          return hasRecords.getAsBoolean();
+        }
+      };
+    }
   }
 
   /**

@@ -9,6 +9,7 @@ import io.bowline.transport.engine.Connected;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,8 +17,8 @@ import org.slf4j.event.Level;
 
 /**
  * Decides whether a consumer may be a member of its group. It may not while its topic is on another
- * broker. During a move it leaves once it has nothing to do, because RabbitMQ counts all messages
- * of a group only while that has no member.
+ * broker, or while a {@link NewGroupHold} keeps it out. During a move it leaves once it has nothing
+ * to do, because RabbitMQ counts all messages of a group only while that has no member.
  *
  * <p>After the start, the store is asked on a thread of its own. If it fails, the last answer stays
  * valid. Confined to the polling thread, except {@link #reason} and {@link #isOnHold}.
@@ -58,8 +59,8 @@ public final class ConsumerBrokerChangeHold {
   private final SubscriptionSpec spec;
   private final SteadyClock clock;
   private final boolean hasRetryOrGapStore;
-  private final Runnable onNewGroup;
-  private volatile boolean hasReportedNewGroup;
+  private final NewGroupHold newGroupHold;
+  private volatile Optional<String> loggedReason = Optional.empty();
   private volatile boolean checkRunning;
   private volatile boolean groupReadsSeveralBrokers;
   private boolean sawClusterChange;
@@ -71,7 +72,6 @@ public final class ConsumerBrokerChangeHold {
    * @param laneStorePlacements the placements of a retry store or a named gap store, which can
    *     serve only one broker
    * @param inboxPlacements the placements of an inbox, which may serve several brokers on purpose
-   * @param onNewGroup runs once if the store had no record of the group; it must not wait
    */
   public ConsumerBrokerChangeHold(
       Connected broker,
@@ -79,8 +79,8 @@ public final class ConsumerBrokerChangeHold {
       Optional<PlacementStore> laneStorePlacements,
       Optional<PlacementStore> inboxPlacements,
       Set<String> deadLetterAndShedTopics,
-      Runnable onNewGroup) {
-    this.onNewGroup = onNewGroup;
+      NewGroupHold newGroupHold) {
+    this.newGroupHold = newGroupHold;
     TopicBrokerPlacement.GroupOrOutbox owner =
         TopicBrokerPlacement.GroupOrOutbox.group(spec.group(), spec.topic());
     // A consumer of the in-memory broker takes nothing from an inbox.
@@ -157,7 +157,7 @@ public final class ConsumerBrokerChangeHold {
     return groupReadsSeveralBrokers;
   }
 
-  /** Whether the consumer is out of its group because of a move or another broker. */
+  /** Whether the consumer is out of its group because of a move, a broker or a new name. */
   public boolean isOnHold() {
     HoldDecision now = lastHoldDecision;
     return now.action != MembershipAction.WORK && !now.equals(PLACEMENT_UNKNOWN);
@@ -166,20 +166,25 @@ public final class ConsumerBrokerChangeHold {
   private void refreshHoldDecision(TopicBrokerPlacementCheck check) {
     boolean usual = false;
     try {
+      AtomicReference<HoldDecision> withoutPlacement = new AtomicReference<>(NOT_HELD);
       HoldDecision next =
           check
-              .readOrRecordPlacement(spec.topic())
+              .readOrRecordPlacement(
+                  spec.topic(),
+                  store -> {
+                    withoutPlacement.set(decideForNewGroup(store));
+                    return withoutPlacement.get().equals(NOT_HELD);
+                  })
               .map(placed -> decideAction(check, placed))
-              .orElse(NOT_HELD);
-      if (next.reason.isPresent() && !next.reason.equals(lastHoldDecision.reason)) {
-        log.warn("Consumer {} of {}: {}", spec.group(), spec.topic(), next.reason.get());
+              .orElseGet(withoutPlacement::get);
+      if (withoutPlacement.get().equals(NOT_HELD) || !newGroupHold.mayEndSoon()) {
+        next.reason
+            .filter(any -> !next.reason.equals(loggedReason))
+            .ifPresent(why -> log.warn("Consumer {} of {}: {}", spec.group(), spec.topic(), why));
+        loggedReason = next.reason;
       }
       lastHoldDecision = next;
       usual = next.reason.isEmpty();
-      if (check.hasWrittenFirstRecord() && !hasReportedNewGroup) {
-        hasReportedNewGroup = true;
-        onNewGroup.run();
-      }
     } catch (RuntimeException failure) {
       onCheckFailed(check, failure);
     } finally {
@@ -204,6 +209,11 @@ public final class ConsumerBrokerChangeHold {
     if (unknown || lastHoldDecision.equals(PLACEMENT_UNKNOWN)) {
       lastHoldDecision = unknown ? PLACEMENT_UNKNOWN : NOT_HELD;
     }
+  }
+
+  private HoldDecision decideForNewGroup(PlacementStore store) {
+    Optional<String> reason = newGroupHold.findReason(store);
+    return reason.isEmpty() ? NOT_HELD : new HoldDecision(MembershipAction.LEAVE, reason);
   }
 
   private HoldDecision decideAction(

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +52,6 @@ final class TopicBrokerPlacementCheck {
   private volatile @Nullable ClusterChangeDetector clusterChangeDetector;
   private volatile boolean disabled;
   private volatile boolean hasStoreAnswered;
-  private volatile boolean hasWrittenFirstRecord;
 
   /**
    * Whether {@code acceptBrokerChange} still applies. It does only to the records that an instance
@@ -163,11 +163,6 @@ final class TopicBrokerPlacementCheck {
     return connectedIdentity != null || disabled;
   }
 
-  /** Whether this instance has recorded a topic that the store did not know for its owner. */
-  boolean hasWrittenFirstRecord() {
-    return hasWrittenFirstRecord;
-  }
-
   /** Whether the store has ever answered. */
   boolean hasStoreAnswered() {
     return hasStoreAnswered;
@@ -221,6 +216,12 @@ final class TopicBrokerPlacementCheck {
    * date; empty if the check is disabled.
    */
   Optional<TopicBrokerPlacement> readOrRecordPlacement(String topic) {
+    return readOrRecordPlacement(topic, any -> true);
+  }
+
+  /** As {@link #readOrRecordPlacement(String)}; empty too if a missing record is not allowed. */
+  Optional<TopicBrokerPlacement> readOrRecordPlacement(
+      String topic, Predicate<PlacementStore> allowsFirstRecord) {
     identifyBroker();
     for (BrokerIdentity here = connectedIdentity; here != null && !disabled; ) {
       TopicBrokerPlacement found =
@@ -241,6 +242,9 @@ final class TopicBrokerPlacementCheck {
       if (disabled || (found != null && !needsUpdate(found, here))) {
         return Optional.ofNullable(found);
       }
+      if (found == null && !allowsFirstRecord.test(store)) {
+        return Optional.empty();
+      }
       int lanes = broker.transport().countLanes(topic);
       BrokerIdentity other = found == null ? null : found.otherBrokerOfMove();
       TopicBrokerPlacement next =
@@ -255,9 +259,6 @@ final class TopicBrokerPlacementCheck {
               rollCallToRecord(found));
       try {
         if (next.equals(found) || store.compareAndSet(found, next)) {
-          if (found == null) {
-            hasWrittenFirstRecord = true;
-          }
           recordedTopics.add(topic);
           return Optional.of(next);
         }

@@ -2,7 +2,6 @@
 package io.bowline.consumer.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.LoggedLines;
 import io.bowline.consumer.ConsumerBuilder;
@@ -24,13 +23,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer warns if it ignores what an earlier release of its service has stored. */
 final class ConsumerEarlierReleaseTest {
-  /** No other test may use it, since the check knows all running consumers of the process. */
   private static final String TOPIC = "subscriptions";
 
   private final ScriptedTransport broker = new ScriptedTransport().topic(TOPIC, 1).identified();
@@ -81,17 +78,6 @@ final class ConsumerEarlierReleaseTest {
   private String awaitWarning(String text) {
     Await.until("a warning says " + text, () -> !warnings.with(text).isEmpty());
     return warnings.with(text).get(0);
-  }
-
-  @Test
-  void aGroupOfAnotherTopicIsNotTakenForTheFormerNameOfANewGroup() {
-    database.addGroup("billing", TOPIC);
-    database.addGroup("refunding", "refunds");
-
-    startService("invoicing", database.inbox(message -> {}));
-
-    String warning = awaitWarning("Group invoicing of subscriptions is new");
-    assertTrue(warning.contains("lacks: [billing]."), warning);
   }
 
   @ParameterizedTest(name = "after {0} min")

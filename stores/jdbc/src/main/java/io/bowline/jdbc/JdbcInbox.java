@@ -86,7 +86,7 @@ public final class JdbcInbox implements AutoCloseable {
                 transactionRunner,
                 new JdbcBrokerPlacementStore(settings.database),
                 purge,
-                this::registerConsumer,
+                HandlerStores.ConsumerRegistry.of(this::registerConsumer, this::hasRows),
                 /* allowsRetryStore= */ true,
                 new JdbcInboxGapStore(settings.database, settings.group)));
     JdbcTransactionRunner purging = newTransactions(settings);
@@ -105,6 +105,10 @@ public final class JdbcInbox implements AutoCloseable {
     if (settings.purgeInterval != null) {
       purge.scheduleEvery(settings.purgeInterval);
     }
+  }
+
+  private boolean hasRows() {
+    return expiredRowSweepers.stream().anyMatch(ExpiredRowSweeper::hasAnyRow);
   }
 
   private Runnable registerConsumer(String topic, String group) {

@@ -116,7 +116,9 @@ public final class JdbcVersionGuard {
                 transactionRunner,
                 new JdbcBrokerPlacementStore(settings.database),
                 purge,
-                new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group)::registerConsumer,
+                HandlerStores.ConsumerRegistry.of(
+                    new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group)::registerConsumer,
+                    expiredRecordSweeper::hasAnyRow),
                 /* allowsRetryStore= */ false));
   }
 

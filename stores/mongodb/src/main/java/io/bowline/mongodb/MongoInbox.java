@@ -132,7 +132,9 @@ public final class MongoInbox {
                 transactionRunner,
                 new MongoBrokerPlacementStore(mongo),
                 HandlerStores.NO_PURGE,
-                new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group)::registerConsumer,
+                HandlerStores.ConsumerRegistry.of(
+                    new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group)::registerConsumer,
+                    records::hasAny),
                 /* allowsRetryStore= */ false,
                 new MongoInboxGapStore(mongo, records)));
   }

@@ -29,8 +29,9 @@ public record GroupStartPosition(Optional<Instant> time) {
    * running group loses its positions, it must not skip messages.
    *
    * @param gapStore null without a gap store
+   * @return whether the group was new, and has got this position
    */
-  public void storeInitialPositions(
+  public boolean storeInitialPositions(
       Transport transport, SubscriptionSpec spec, @Nullable GapStore gapStore, Instant now) {
     if (time.filter(now.plus(MAX_CLOCK_SKEW)::isBefore).isPresent()) {
       throw new IllegalStateException(
@@ -43,7 +44,7 @@ public record GroupStartPosition(Optional<Instant> time) {
               + " is not new",
           spec.group(),
           spec.topic());
-      return;
+      return false;
     }
     String where = time.map(Instant::toString).orElse("the newest message");
     GroupStarting starting = TransportCapabilityLookup.groupStarting(transport);
@@ -53,7 +54,9 @@ public record GroupStartPosition(Optional<Instant> time) {
           spec.group(),
           spec.topic(),
           where);
-    } else if (starting.isPlacedByEnsure(spec)) {
+      return true;
+    }
+    if (starting.isPlacedByEnsure(spec)) {
       log.warn(
           "Group {} of {} does not start at {}: on this broker it receives every message since"
               + " ensure or bowline.topics first named it. Leave the group out there, or remove its"
@@ -69,6 +72,7 @@ public record GroupStartPosition(Optional<Instant> time) {
           spec.topic(),
           where);
     }
+    return false;
   }
 
   /**

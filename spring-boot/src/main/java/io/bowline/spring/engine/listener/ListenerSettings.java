@@ -285,9 +285,12 @@ public final class ListenerSettings {
   void applyTo(ConsumerBuilder builder, boolean topicAppearedAfterStart) {
     try {
       applyFailureHandling(builder);
-      if (!topicAppearedAfterStart) {
-        resolveSetting(one -> one.from())
-            .ifPresent(from -> applyStartPosition(builder, from.strip()));
+      resolveSetting(one -> one.from())
+          .ifPresent(
+              from ->
+                  applyStartPosition(builder, topicAppearedAfterStart ? "oldest" : from.strip()));
+      if (perListenerProperties == null || perListenerProperties.from() == null) {
+        builder.startPositionIsDefault();
       }
       builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
@@ -329,7 +332,9 @@ public final class ListenerSettings {
     try {
       if (from.equalsIgnoreCase("newest")) {
         builder.fromNewest();
-      } else if (!from.equalsIgnoreCase("oldest")) {
+      } else if (from.equalsIgnoreCase("oldest")) {
+        builder.fromOldest();
+      } else {
         builder.from(OffsetDateTime.parse(from).toInstant());
       }
     } catch (DateTimeParseException wrong) {

@@ -93,6 +93,14 @@ public final class InboxDocuments {
         .toList();
   }
 
+  /** Whether the group has a document. It may scan the collection. */
+  public boolean hasAny() {
+    return mongo.runOperation(
+        "Looking for a record of group " + group,
+        () ->
+            mongo.collection(MongoStoreCollection.INBOX).find(eq("group", group)).first() != null);
+  }
+
   /** Whether a committed transaction has recorded one of these messages. */
   boolean isAnyRecorded(List<Received> messages) {
     List<byte[]> keys =

@@ -162,6 +162,16 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
     return progress.step;
   }
 
+  /** Whether the index has a row of any owner and age. */
+  public boolean hasAnyRow() {
+    return transactions.run(
+        "Looking for a row of table " + rows.table(),
+        transaction -> {
+          long now = forceIndexesAndReadCutoffMillis(transaction, Duration.ZERO);
+          return !rows.readOldest(transaction, BEFORE_ALL_ROWS_MILLIS, now, 1).isEmpty();
+        });
+  }
+
   /** While there is no such row, the broker need not be asked. */
   private boolean hasRowAboveMinimumAge() {
     return transactions.run(
