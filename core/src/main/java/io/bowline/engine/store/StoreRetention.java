@@ -61,6 +61,8 @@ public final class StoreRetention implements Remembers {
   }
 
   /**
+   * The retention of a store, which follows its topics unless the user has set a time.
+   *
    * @param setByUser null if the user has set no time
    * @param memory the name of the store in errors
    */

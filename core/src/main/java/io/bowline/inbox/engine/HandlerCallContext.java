@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.inbox.engine;
 
+import io.bowline.message.Received;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,8 @@ public final class HandlerCallContext {
     @Nullable Class<?> fatalClassOf(Throwable failure);
 
     @Nullable String dedupeIdHeader();
+
+    boolean mayBeRedelivered(Received message);
 
     boolean wouldSkipAsDuplicate(
         String topic, String id, Map<String, String> headers, @Nullable String tag);
@@ -125,6 +128,12 @@ public final class HandlerCallContext {
   public static @Nullable String dedupeIdHeader() {
     CallingConsumer consumer = CURRENT_CONSUMER.get();
     return consumer == null ? null : consumer.dedupeIdHeader();
+  }
+
+  /** Whether the broker may have delivered this message of the call before; false outside one. */
+  public static boolean mayBeRedelivered(Received message) {
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    return consumer != null && consumer.mayBeRedelivered(message);
   }
 
   /**

@@ -4,7 +4,6 @@ package io.bowline.inbox.engine;
 import io.bowline.message.Received;
 import io.bowline.message.engine.CloudEventId;
 import io.bowline.message.engine.DedupeIdResolver;
-import io.bowline.message.engine.MissingIdWarning;
 import java.util.Optional;
 
 /**
@@ -15,11 +14,19 @@ import java.util.Optional;
  * @param ownId its id, or the value of the consumer's id header
  * @param formerId its {@linkplain Received#formerId former id}, which is only looked up
  * @param eventId the id that all publications of a CloudEvent share
+ * @param letter its {@linkplain FurtherIds#ofLetter ids as a dead letter}
+ * @param contentId its {@linkplain FurtherIds#ofContent hash}, if nothing else identifies it
  */
-public record InboxDedupeIds(String ownId, Optional<String> formerId, Optional<String> eventId) {
+public record InboxDedupeIds(
+    String ownId,
+    Optional<String> formerId,
+    Optional<String> eventId,
+    Optional<FurtherIds.Letter> letter,
+    Optional<String> contentId) {
   /** A single id, without a former id or that of an event. */
   public static InboxDedupeIds only(String id) {
-    return new InboxDedupeIds(id, Optional.empty(), Optional.empty());
+    return new InboxDedupeIds(
+        id, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /**
@@ -30,9 +37,11 @@ public record InboxDedupeIds(String ownId, Optional<String> formerId, Optional<S
     DedupeIdResolver resolver = new DedupeIdResolver(HandlerCallContext.dedupeIdHeader());
     String ownId = resolver.dedupeIdOf(message);
     Optional<String> eventId = CloudEventId.of(message).map(CloudEventId::deriveEventId);
-    if (eventId.isEmpty()) {
-      MissingIdWarning.checkId(message, ownId);
-    }
-    return new InboxDedupeIds(ownId, resolver.formerDedupeIdOf(message), eventId);
+    return new InboxDedupeIds(
+        ownId,
+        resolver.formerDedupeIdOf(message),
+        eventId,
+        FurtherIds.ofLetter(message, ownId),
+        eventId.isPresent() ? Optional.empty() : FurtherIds.ofContent(message, ownId));
   }
 }

@@ -6,6 +6,7 @@ import io.bowline.engine.machine.SteadyClock;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.engine.Connected;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -173,11 +174,11 @@ public final class ConsumerBrokerChangeHold {
                   spec.topic(),
                   store -> {
                     withoutPlacement.set(decideForNewGroup(store));
-                    return withoutPlacement.get().equals(NOT_HELD);
+                    return NOT_HELD.equals(withoutPlacement.get());
                   })
               .map(placed -> decideAction(check, placed))
-              .orElseGet(withoutPlacement::get);
-      if (withoutPlacement.get().equals(NOT_HELD) || !newGroupHold.mayEndSoon()) {
+              .orElseGet(() -> Objects.requireNonNull(withoutPlacement.get()));
+      if (NOT_HELD.equals(withoutPlacement.get()) || !newGroupHold.mayEndSoon()) {
         next.reason
             .filter(any -> !next.reason.equals(loggedReason))
             .ifPresent(why -> log.warn("Consumer {} of {}: {}", spec.group(), spec.topic(), why));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.invocation;
 
+import io.bowline.consumer.Unprocessable;
 import io.bowline.consumer.engine.failure.ClaimBusy;
 import io.bowline.consumer.engine.failure.DedupeFailed;
 import io.bowline.consumer.engine.health.DedupeMeters;
@@ -11,9 +12,9 @@ import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.inbox.engine.FurtherIds;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
-import io.bowline.message.engine.MissingIdWarning;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -81,6 +82,7 @@ public final class DedupeClaimTracker {
    *
    * @throws ClaimBusy if another member is processing it
    * @throws DedupeFailed if the store did not answer
+   * @throws Unprocessable if it is unknown whether it was processed
    */
   public boolean claimUnlessProcessed(InFlightMessage inFlight) {
     if (handledButUnrecordedMessages.contains(inFlight)) {
@@ -117,18 +119,71 @@ public final class DedupeClaimTracker {
         }
         releaseClaim(inFlight, mine.claim());
       }
-      Answer answer = claimId(message, identity.dedupeIdOf(message));
+      String ownId = identity.dedupeIdOf(message);
+      Answer answer = claimId(message, ownId);
+      if (answer instanceof Answer.Mine own) {
+        answer = claimContentIfWithoutId(inFlight, own);
+      } else if (answer instanceof Answer.Done) {
+        answer = claimLetterOfFurtherGroup(inFlight, ownId);
+      }
       if (answer instanceof Answer.Mine mine) {
         claimsByMessage.put(inFlight, mine.claim());
       }
       return answer;
+    } catch (Unprocessable inDoubt) {
+      throw inDoubt;
     } catch (RuntimeException | Error failure) { // the store may be user code
       throw DedupeFailed.claimFailure(failure);
     }
   }
 
+  /** Exchanges the claim of a message that has no id for one of its hash, unless that is done. */
+  private Answer claimContentIfWithoutId(InFlightMessage inFlight, Answer.Mine own) {
+    Received message = inFlight.message;
+    String contentId = FurtherIds.ofContent(message, identity.dedupeIdOf(message)).orElse(null);
+    if (contentId == null) {
+      return own;
+    }
+    claimsByMessage.put(inFlight, own.claim()); // if the store fails, the next call releases it
+    Answer ofContent = claimId(message, contentId);
+    if (ofContent instanceof Answer.Done && !inFlight.mayBeRedelivered()) {
+      return own;
+    }
+    releaseHeldClaim(inFlight);
+    if (ofContent instanceof Answer.Done) {
+      throw FurtherIds.refuseRedelivery(message);
+    }
+    return ofContent;
+  }
+
+  /** Claims a message whose own id is done, if it is a dead letter that may be another group's. */
+  private Answer claimLetterOfFurtherGroup(InFlightMessage inFlight, String ownId) {
+    FurtherIds.Letter letter = FurtherIds.ofLetter(inFlight.message, ownId).orElse(null);
+    if (letter == null) {
+      return new Answer.Done();
+    }
+    Answer ofMarker = claimId(inFlight.message, letter.marker());
+    if (ofMarker instanceof Answer.Mine unmarked) {
+      releaseClaim(inFlight, unmarked.claim());
+      return new Answer.Done();
+    }
+    return ofMarker instanceof Answer.Done ? claimId(inFlight.message, letter.ofGroup()) : ofMarker;
+  }
+
+  /** Records the ids of a processed message that its claim does not cover. */
+  private void recordUnclaimedIds(Received message, Claim claim) {
+    String ownId = identity.dedupeIdOf(message);
+    List<String> ids = new ArrayList<>();
+    FurtherIds.ofLetter(message, ownId)
+        .ifPresent(letter -> ids.addAll(List.of(letter.ofGroup(), letter.marker())));
+    ids.add(ownId);
+    ids.remove(claim.message().messageId());
+    for (String id : ids) {
+      store.done(new Claim(new DedupeKey(message.topic(), group, id), claim.token()));
+    }
+  }
+
   private Answer claimId(Received message, String id) {
-    MissingIdWarning.checkId(message, id);
     DedupeKey key = new DedupeKey(message.topic(), group, id);
     return Objects.requireNonNull(store.claim(key), "it answered nothing");
   }
@@ -150,6 +205,7 @@ public final class DedupeClaimTracker {
     handledButUnrecordedMessages.add(inFlight);
     boolean ours;
     try {
+      recordUnclaimedIds(inFlight.message, claim);
       ours = store.done(claim);
     } catch (RuntimeException | Error unknown) { // the store may be user code
       return DedupeFailed.completionFailure(unknown);

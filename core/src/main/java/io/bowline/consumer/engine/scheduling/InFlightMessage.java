@@ -203,6 +203,11 @@ public final class InFlightMessage {
     return message.atAttempt(attempts.lastAttemptNumber(delivery.attempt()));
   }
 
+  /** Whether the broker may have delivered it before, which a retry store does not record. */
+  public boolean mayBeRedelivered() {
+    return delivery.attempt() > 1 || !deliverySource.isBroker();
+  }
+
   /**
    * The message that was finished after this one. The link is removed, so that no message keeps
    * others in memory.

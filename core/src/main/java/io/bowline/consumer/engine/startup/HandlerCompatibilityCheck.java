@@ -14,8 +14,8 @@ import io.bowline.engine.Durations;
 import io.bowline.engine.Purging;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.RequiredStore;
-import io.bowline.inbox.engine.CommitWatch;
 import io.bowline.engine.store.StoreRetention;
+import io.bowline.inbox.engine.CommitWatch;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
@@ -424,6 +424,12 @@ public final class HandlerCompatibilityCheck {
       @Override
       public @Nullable String dedupeIdHeader() {
         return settings.invocation().identity().idHeader();
+      }
+
+      @Override
+      public boolean mayBeRedelivered(Received message) {
+        return call.messages().stream()
+            .anyMatch(one -> one.mayBeRedelivered() && one.message.id().equals(message.id()));
       }
 
       @Override

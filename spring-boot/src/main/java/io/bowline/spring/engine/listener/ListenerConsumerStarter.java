@@ -74,7 +74,6 @@ public record ListenerConsumerStarter(
           .flatMap(one -> one.methods().stream())
           .forEach(InboxMethodCheck::requireSafeInTransaction);
     }
-    startContext.deadLetterTopicCheck.registerAndWarn(listeners);
     poolCheck.registerListeners(listeners);
     listeners.stream()
         .filter(one -> one.settings().retryStore().isUsed())

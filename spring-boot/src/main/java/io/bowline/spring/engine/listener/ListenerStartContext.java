@@ -19,8 +19,6 @@ public final class ListenerStartContext {
   /** The groups of all listeners, running or not. */
   final Set<String> declaredGroups = ConcurrentHashMap.newKeySet();
 
-  final SharedDeadLetterTopicCheck deadLetterTopicCheck = new SharedDeadLetterTopicCheck();
-
   /** Whether the service has an outbox, a sent log, or a listener with a store. */
   volatile boolean usesStores;
 

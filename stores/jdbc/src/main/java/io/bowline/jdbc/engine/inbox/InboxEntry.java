@@ -20,19 +20,17 @@ final class InboxEntry {
   private static final int MAX_BASE_ID_CHARS = 210;
 
   final Received message;
+  final InboxDedupeIds ids;
 
   /** The row key for the first message with this base id. */
   final byte[] baseIdRowKey;
 
   private final String group;
   private final String id;
-  private final Optional<String> formerId;
-  private final Optional<String> cloudEventId;
   private final Optional<DerivedMessageId> derivedId;
 
   InboxEntry(Received message, String group, InboxDedupeIds ids) {
-    this.formerId = ids.formerId();
-    this.cloudEventId = ids.eventId();
+    this.ids = ids;
     this.message = message;
     this.id = ids.ownId();
     this.group = group;
@@ -45,12 +43,20 @@ final class InboxEntry {
    * message has no CloudEvent id. That entry is stored under its {@link #fullIdRowKey}.
    */
   Optional<InboxEntry> cloudEventEntry() {
-    return cloudEventId.map(shared -> new InboxEntry(message, group, InboxDedupeIds.only(shared)));
+    return ids.eventId().map(shared -> new InboxEntry(message, group, InboxDedupeIds.only(shared)));
   }
 
   /** Returns the entry for the message's former id, if it has one. */
   Optional<InboxEntry> formerIdEntry() {
-    return formerId.map(former -> new InboxEntry(message, group, InboxDedupeIds.only(former)));
+    return ids.formerId()
+        .map(former -> new InboxEntry(message, group, InboxDedupeIds.only(former)));
+  }
+
+  /** The entry whose row proves this message, since a letter shares its id with other groups'. */
+  InboxEntry withoutSharedId() {
+    return ids.letter()
+        .map(letter -> new InboxEntry(message, group, InboxDedupeIds.only(letter.ofGroup())))
+        .orElse(this);
   }
 
   private String baseId() {
@@ -78,7 +84,11 @@ final class InboxEntry {
 
   /** Whether the row of the base id is the only one that records this message. */
   boolean hasOnePlainId() {
-    return derivedId.isEmpty() && formerId.isEmpty() && cloudEventId.isEmpty();
+    return derivedId.isEmpty()
+        && ids.formerId().isEmpty()
+        && ids.eventId().isEmpty()
+        && ids.letter().isEmpty()
+        && ids.contentId().isEmpty();
   }
 
   boolean hasSameId(InboxEntry other) {

@@ -7,6 +7,7 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.FurtherIdRecorder;
 import io.bowline.inbox.engine.InboxDedupeIds;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch;
@@ -107,7 +108,45 @@ public final class InboxRows implements MessageRecorder {
       return List.copyOf(messages);
     }
     List<InboxEntry> fresh = recordAndReturnNewEntries(transaction, entries, inserted);
-    return recordCloudEventsAndSkipRepeated(transaction, skipKnownFormerIds(transaction, fresh));
+    Set<InboxEntry> unknown =
+        new HashSet<>(
+            recordCloudEventsAndSkipRepeated(transaction, skipKnownFormerIds(transaction, fresh)));
+    return new FurtherRows(transaction)
+        .recordAndReturnNewMessages(
+            entries.stream()
+                .map(
+                    one ->
+                        new FurtherIdRecorder.Candidate(
+                            one.message, one.ids, unknown.contains(one)))
+                .toList());
+  }
+
+  /** Each further id has a row under its {@link InboxEntry#fullIdRowKey}. */
+  private final class FurtherRows extends FurtherIdRecorder<SQLException> {
+    private final Transaction transaction;
+
+    FurtherRows(Transaction transaction) {
+      this.transaction = transaction;
+    }
+
+    private InboxEntry entryOf(Id id) {
+      return new InboxEntry(id.message(), group, InboxDedupeIds.only(id.value()));
+    }
+
+    @Override
+    protected List<Id> insertAbsent(List<Id> ids) throws SQLException {
+      Map<InboxEntry, Id> idsByEntry = new LinkedHashMap<>();
+      ids.forEach(id -> idsByEntry.put(entryOf(id), id));
+      List<InboxEntry> entries = List.copyOf(idsByEntry.keySet());
+      return insertAbsentEntries(transaction, entries, InboxEntry::fullIdRowKey).stream()
+          .map(idsByEntry::get)
+          .toList();
+    }
+
+    @Override
+    protected boolean isRecorded(Id id) throws SQLException {
+      return !readRowsBeforeHandler(transaction, List.of(entryOf(id).fullIdRowLocator())).isEmpty();
+    }
   }
 
   private List<InboxEntry> insertBaseRows(Transaction transaction, List<InboxEntry> entries)
@@ -199,7 +238,8 @@ public final class InboxRows implements MessageRecorder {
   }
 
   /** Whether each entry has its row. It starts no snapshot that a handler would inherit. */
-  boolean areAllRecorded(Transaction transaction, List<InboxEntry> entries) throws SQLException {
+  boolean areAllRecorded(Transaction transaction, List<InboxEntry> ofMessages) throws SQLException {
+    List<InboxEntry> entries = ofMessages.stream().map(InboxEntry::withoutSharedId).toList();
     Map<String, InboxRow> rows =
         readRowsBeforeHandler(
             transaction, entries.stream().map(InboxEntry::baseIdRowLocator).toList());
@@ -217,21 +257,15 @@ public final class InboxRows implements MessageRecorder {
   }
 
   /** Records the CloudEvents among new messages, and leaves out those that were recorded before. */
-  private List<Received> recordCloudEventsAndSkipRepeated(
+  private List<InboxEntry> recordCloudEventsAndSkipRepeated(
       Transaction transaction, List<InboxEntry> newEntries) throws SQLException {
-    List<InboxEntry> events = new ArrayList<>();
-    List<InboxEntry> deciding = new ArrayList<>(newEntries.size());
-    for (InboxEntry entry : newEntries) {
-      Optional<InboxEntry> event = entry.cloudEventEntry();
-      event.ifPresent(events::add);
-      deciding.add(event.orElse(entry));
-    }
-    if (!events.isEmpty()) {
-      Set<InboxEntry> repeated = new HashSet<>(events);
-      insertAbsentEntries(transaction, events, InboxEntry::fullIdRowKey).forEach(repeated::remove);
-      deciding.removeAll(repeated);
-    }
-    return deciding.stream().map(entry -> entry.message).toList();
+    Map<InboxEntry, InboxEntry> ownByEvent = new LinkedHashMap<>();
+    newEntries.forEach(
+        entry -> entry.cloudEventEntry().ifPresent(event -> ownByEvent.put(event, entry)));
+    insertAbsentEntries(transaction, List.copyOf(ownByEvent.keySet()), InboxEntry::fullIdRowKey)
+        .forEach(ownByEvent::remove);
+    Set<InboxEntry> repeated = new HashSet<>(ownByEvent.values());
+    return newEntries.stream().filter(entry -> !repeated.contains(entry)).toList();
   }
 
   /** Whether the existing row for the first message of a base id records this message. */
@@ -297,7 +331,7 @@ public final class InboxRows implements MessageRecorder {
 
   private boolean isFirstMessageRecorded(Transaction transaction, List<Received> messages)
       throws SQLException {
-    InboxEntry entry = toEntry(messages.get(0));
+    InboxEntry entry = toEntry(messages.get(0)).withoutSharedId();
     Map<String, InboxRow> rows = readRowsOf(transaction, List.of(entry));
     InboxRow first = rows.get(toHex(entry.baseIdRowKey));
     return (first != null && entry.matchesStoredId(first.messageId))

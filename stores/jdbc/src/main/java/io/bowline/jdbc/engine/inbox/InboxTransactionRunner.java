@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.consumer.Postponed;
+import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.Threads;
@@ -125,6 +126,10 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       if (failure == null) {
         conflicts.recordSuccess(messages, attempt - 1, System.nanoTime());
         return;
+      }
+      if (failure.phase() == TransactionPhase.BEFORE_HANDLER
+          && failure.thrown() instanceof Unprocessable refusedByInbox) {
+        throw refusedByInbox;
       }
       if (failure.phase() == TransactionPhase.COMMIT
           && failure.kind() == DatabaseFailureKind.CONNECTION_BROKEN) {

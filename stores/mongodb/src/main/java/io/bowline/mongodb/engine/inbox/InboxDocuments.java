@@ -14,6 +14,7 @@ import com.mongodb.client.model.UpdateOptions;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.inbox.engine.FurtherIdRecorder;
 import io.bowline.inbox.engine.InboxDedupeIds;
 import io.bowline.inbox.engine.InboxGapStore;
 import io.bowline.message.Received;
@@ -62,23 +63,52 @@ public final class InboxDocuments {
         messages.stream().map(one -> new MessageWithIds(one, InboxDedupeIds.of(one))).toList();
     List<MessageWithIds> fresh = insertMissing(session, entries, entry -> entry.ids.ownId());
     fresh = fresh.stream().filter(entry -> !isFormerIdRecorded(session, entry)).toList();
-    return recordEventIdsAndSkipRepeated(session, fresh).stream()
-        .map(MessageWithIds::message)
-        .toList();
+    Set<MessageWithIds> unknown = Collections.newSetFromMap(new IdentityHashMap<>());
+    unknown.addAll(recordEventIdsAndSkipRepeated(session, fresh));
+    return new FurtherDocuments(session)
+        .recordAndReturnNewMessages(
+            entries.stream()
+                .map(
+                    one ->
+                        new FurtherIdRecorder.Candidate(
+                            one.message, one.ids, unknown.contains(one)))
+                .toList());
+  }
+
+  private final class FurtherDocuments extends FurtherIdRecorder<RuntimeException> {
+    private final ClientSession session;
+
+    FurtherDocuments(ClientSession session) {
+      this.session = session;
+    }
+
+    @Override
+    protected List<Id> insertAbsent(List<Id> ids) {
+      List<MessageWithIds> entries =
+          ids.stream()
+              .map(id -> new MessageWithIds(id.message(), InboxDedupeIds.only(id.value())))
+              .toList();
+      return insertMissing(session, entries, entry -> entry.ids.ownId()).stream()
+          .map(entry -> new Id(entry.message, entry.ids.ownId()))
+          .toList();
+    }
+
+    @Override
+    protected boolean isRecorded(Id id) {
+      return hasDocument(session, id.message(), id.value());
+    }
   }
 
   private boolean isFormerIdRecorded(ClientSession session, MessageWithIds entry) {
-    return entry
-        .ids
-        .formerId()
-        .map(id -> eq(RowKeyDigest.of(entry.message.topic(), group, id)))
-        .map(
-            key ->
-                mongo
-                    .collectionForTransaction(MongoStoreCollection.INBOX)
-                    .find(session, key)
-                    .first())
-        .isPresent();
+    return entry.ids.formerId().filter(id -> hasDocument(session, entry.message, id)).isPresent();
+  }
+
+  private boolean hasDocument(ClientSession session, Received message, String id) {
+    return mongo
+            .collectionForTransaction(MongoStoreCollection.INBOX)
+            .find(session, eq(RowKeyDigest.of(message.topic(), group, id)))
+            .first()
+        != null;
   }
 
   /** Records the CloudEvents among the entries, and leaves out those that were recorded before. */
@@ -108,8 +138,12 @@ public final class InboxDocuments {
             .flatMap(
                 message -> {
                   InboxDedupeIds ids = InboxDedupeIds.of(message);
-                  return Stream.of(Optional.of(ids.ownId()), ids.formerId(), ids.eventId())
-                      .flatMap(Optional::stream)
+                  return ids.letter()
+                      .map(letter -> Stream.of(letter.ofGroup()))
+                      .orElseGet(
+                          () ->
+                              Stream.of(Optional.of(ids.ownId()), ids.formerId(), ids.eventId())
+                                  .flatMap(Optional::stream))
                       .map(id -> RowKeyDigest.of(message.topic(), group, id));
                 })
             .toList();

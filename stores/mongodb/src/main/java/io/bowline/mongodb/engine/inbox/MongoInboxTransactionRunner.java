@@ -4,6 +4,7 @@ package io.bowline.mongodb.engine.inbox;
 import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
 import io.bowline.consumer.Postponed;
+import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.Threads;
 import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
@@ -94,6 +95,9 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
         conflictDurations.remove(messages);
         return;
       } catch (Exception failure) {
+        if (attempt.isWritingInboxRecords && failure instanceof Unprocessable) {
+          throw failure;
+        }
         DatabaseFailureKind cause = MongoFailureClassifier.classify(failure);
         boolean lost = cause == DatabaseFailureKind.CONFLICT;
         presumedFresh =
