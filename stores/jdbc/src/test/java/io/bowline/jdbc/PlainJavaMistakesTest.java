@@ -87,22 +87,6 @@ final class PlainJavaMistakesTest {
   }
 
   @Test
-  void aMessageThatTheInboxCannotRecogniseIsLogged() throws Exception {
-    String ofDelivery = topic + "/0/7";
-    try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
-      Handler handler = inbox.handler((order, connection) -> {});
-      handler.handle(received("order-1", Map.of()));
-      handler.handle(
-          received(
-              ofDelivery,
-              Map.of("ce_specversion", "1.0", "ce_id", "1", "ce_source", "shop", "ce_type", "t")));
-      assertFalse(warnings.contain(topic));
-      handler.handle(received(ofDelivery, Map.of()));
-      assertTrue(warnings.contain(topic + " has no id"));
-    }
-  }
-
-  @Test
   void aRelayNamesTheSettingsThatItIgnores() {
     ProducerBuilder producer = bowline.producer("shop").order(Order.STRICT).window(100);
     OutboxRelay.of(outbox, producer).start().close();

@@ -115,9 +115,7 @@ public final class MongoInbox {
     this.retention = StoreRetention.of(remembers, DEFAULT_REMEMBERS, DESCRIPTION_IN_ERRORS);
     this.timeout = timeout;
     this.transactionManager = transactionManager;
-    InboxDocuments records =
-        new InboxDocuments(
-            mongo, group, topic -> retention.findTimeToLive(topic).plus(MAX_HANDLER_TIME));
+    InboxDocuments records = new InboxDocuments(mongo, group, retention, MAX_HANDLER_TIME);
     this.transactionRunner =
         new MongoInboxTransactionRunner(
             mongo,

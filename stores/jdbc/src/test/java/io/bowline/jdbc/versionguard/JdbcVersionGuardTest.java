@@ -92,7 +92,7 @@ final class JdbcVersionGuardTest {
     HandlerStores stores = HandlerStores.of(guard().open().handler((message, connection) -> {}));
     assertTrue(stores.isVersionGuard() && stores.placements().isPresent());
     assertFalse(stores.allowsRetryStore());
-    assertNull(stores.retention());
+    assertNull(stores.retentionOfIds());
   }
 
   /** Of the keys a, b and c in one lane, some twice, each up to eight places from its own. */

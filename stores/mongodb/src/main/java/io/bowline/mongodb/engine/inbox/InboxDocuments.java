@@ -13,8 +13,9 @@ import com.mongodb.client.model.UpdateOneModel;
 import com.mongodb.client.model.UpdateOptions;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.store.RowKeyDigest;
-import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.FurtherIdRecorder;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.InboxDedupeIds;
 import io.bowline.inbox.engine.InboxGapStore;
 import io.bowline.message.Received;
@@ -41,13 +42,20 @@ public final class InboxDocuments {
 
   private final MongoStoreDatabase mongo;
   private final String group;
-  private final Function<String, Duration> timeToLiveOfTopic;
+  private final StoreRetention retention;
+  private final Duration margin;
 
+  /**
+   * The documents of a group.
+   *
+   * @param margin how much longer than the retention a document stays
+   */
   public InboxDocuments(
-      MongoStoreDatabase mongo, String group, Function<String, Duration> timeToLiveOfTopic) {
+      MongoStoreDatabase mongo, String group, StoreRetention retention, Duration margin) {
     this.mongo = mongo;
     this.group = group;
-    this.timeToLiveOfTopic = timeToLiveOfTopic;
+    this.retention = retention;
+    this.margin = margin;
   }
 
   private record MessageWithIds(Received message, InboxDedupeIds ids) {}
@@ -152,9 +160,16 @@ public final class InboxDocuments {
 
   /**
    * Whether a member that saves no progress has recorded a message of a topic since a time. Only
-   * the time of expiry has an index, so that member must have remembered for as long as this one.
+   * the time of expiry has an index, so that member must have remembered for as long as this one,
+   * or for its minimum, as 1.10.0 does.
    */
   public boolean hasUnsavedMessages(String topic, Instant since) {
+    return Stream.of(retention.remembers(), retention.findTimeToLive(topic))
+        .distinct()
+        .anyMatch(remembered -> hasUnsavedMessages(topic, since, remembered.plus(margin)));
+  }
+
+  private boolean hasUnsavedMessages(String topic, Instant since, Duration timeToLive) {
     Instant now = Instant.ofEpochMilli(mongo.queryNowMillis());
     return mongo
             .collection(MongoStoreCollection.INBOX)
@@ -162,14 +177,15 @@ public final class InboxDocuments {
                 List.of(
                     Aggregates.match(
                         Filters.and(
-                            Filters.gte("expiresAt", since.plus(retention)),
-                            Filters.lte("expiresAt", now.plus(retention)))),
+                            Filters.gte("expiresAt", since.plus(timeToLive)),
+                            Filters.lte("expiresAt", now.plus(timeToLive)))),
                     Aggregates.sort(Sorts.descending("expiresAt")),
                     Aggregates.limit(InboxGapStore.MAX_SEARCHED_RECORDS),
                     Aggregates.match(
                         Filters.and(
                             eq("group", group),
                             eq("topic", topic),
+                            Filters.gte("doneAt", since),
                             Filters.ne(PROGRESS_SAVED, true))),
                     Aggregates.limit(1)))
             .first()
@@ -210,7 +226,10 @@ public final class InboxDocuments {
                 "expiresAt",
                 new Document(
                     "$ifNull",
-                    List.of("$expiresAt", MongoStoreDatabase.serverTimePlusExpression(timeToLiveOfTopic.apply(topic)))));
+                    List.of(
+                        "$expiresAt",
+                        MongoStoreDatabase.serverTimePlusExpression(
+                            retention.findTimeToLive(topic).plus(margin)))));
     if (HandlerCallContext.savesProgress()) {
       fields.append(PROGRESS_SAVED, MongoStoreDatabase.literal(true));
     }
