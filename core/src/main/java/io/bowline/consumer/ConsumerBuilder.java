@@ -201,9 +201,9 @@ public final class ConsumerBuilder {
   }
 
   /**
-   * Confirms that a new group starts with the oldest message. That is the default, but without this
-   * call, {@link #fromNewest} or {@link #from}, a new group with an inbox or a version guard waits
-   * if it may be another one renamed.
+   * Confirms that a new group starts with the oldest message. The default is the oldest message
+   * too. But without this call, {@link #fromNewest} or {@link #from}, a new group with an inbox or
+   * a version guard waits if it may be another one renamed.
    */
   public ConsumerBuilder fromOldest() {
     this.isStartChosen = true;

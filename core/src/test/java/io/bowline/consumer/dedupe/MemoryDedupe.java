@@ -33,7 +33,15 @@ public final class MemoryDedupe implements DedupeStore {
 
   volatile Runnable beforeRelease = () -> {};
 
+  /** Scripted messages have no id, so their hashes are claimed too. Those are not remembered. */
+  private static boolean isHash(DedupeKey message) {
+    return message.messageId().startsWith("content~");
+  }
+
   private void called(String what, DedupeKey message) {
+    if (isHash(message)) {
+      return;
+    }
     asked.incrementAndGet();
     if (fails.contains(what)) {
       throw new IllegalStateException("the store is away");
@@ -58,6 +66,9 @@ public final class MemoryDedupe implements DedupeStore {
 
   @Override
   public Answer claim(DedupeKey message) {
+    if (isHash(message)) {
+      return new Answer.Mine(new Claim(message, "hash"));
+    }
     called("claim", message);
     String mine = "token-" + tokens.incrementAndGet();
     String before = states.putIfAbsent(message.messageId(), mine);
@@ -80,6 +91,9 @@ public final class MemoryDedupe implements DedupeStore {
 
   @Override
   public void release(Claim claim) {
+    if (isHash(claim.message())) {
+      return;
+    }
     if (Thread.currentThread().isInterrupted()) {
       throw new IllegalStateException("the request was not sent");
     }

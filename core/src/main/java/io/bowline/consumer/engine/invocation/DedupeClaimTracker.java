@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +49,9 @@ public final class DedupeClaimTracker {
    * messages in memory have one.
    */
   private final Map<InFlightMessage, Claim> claimsByMessage = new ConcurrentHashMap<>();
+
+  /** For those of these messages that have no id, the claims of their hashes. */
+  private final Map<InFlightMessage, Claim> contentClaimsByMessage = new ConcurrentHashMap<>();
 
   /**
    * The claimed messages whose handlers have succeeded, but which the store has not yet recorded as
@@ -137,7 +141,7 @@ public final class DedupeClaimTracker {
     }
   }
 
-  /** Exchanges the claim of a message that has no id for one of its hash, unless that is done. */
+  /** Also claims the hash of a message that has no id, unless that is done. */
   private Answer claimContentIfWithoutId(InFlightMessage inFlight, Answer.Mine own) {
     Received message = inFlight.message;
     String contentId = FurtherIds.ofContent(message, identity.dedupeIdOf(message)).orElse(null);
@@ -146,6 +150,10 @@ public final class DedupeClaimTracker {
     }
     claimsByMessage.put(inFlight, own.claim()); // if the store fails, the next call releases it
     Answer ofContent = claimId(message, contentId);
+    if (ofContent instanceof Answer.Mine mine) {
+      contentClaimsByMessage.put(inFlight, mine.claim());
+      return own;
+    }
     if (ofContent instanceof Answer.Done && !inFlight.mayBeRedelivered()) {
       return own;
     }
@@ -170,17 +178,15 @@ public final class DedupeClaimTracker {
     return ofMarker instanceof Answer.Done ? claimId(inFlight.message, letter.ofGroup()) : ofMarker;
   }
 
-  /** Records the ids of a processed message that its claim does not cover. */
-  private void recordUnclaimedIds(Received message, Claim claim) {
-    String ownId = identity.dedupeIdOf(message);
-    List<String> ids = new ArrayList<>();
-    FurtherIds.ofLetter(message, ownId)
-        .ifPresent(letter -> ids.addAll(List.of(letter.ofGroup(), letter.marker())));
-    ids.add(ownId);
-    ids.remove(claim.message().messageId());
-    for (String id : ids) {
-      store.done(new Claim(new DedupeKey(message.topic(), group, id), claim.token()));
-    }
+  /** Records the ids of a processed message beside that of its claim. */
+  private void recordFurtherIds(InFlightMessage inFlight, Claim claim) {
+    Received message = inFlight.message;
+    Optional.ofNullable(contentClaimsByMessage.get(inFlight)).ifPresent(store::done);
+    FurtherIds.ofLetter(message, identity.dedupeIdOf(message)).stream()
+        .flatMap(letter -> Stream.of(letter.ofGroup(), letter.marker()))
+        .filter(id -> !id.equals(claim.message().messageId()))
+        .forEach(
+            id -> store.done(new Claim(new DedupeKey(message.topic(), group, id), claim.token())));
   }
 
   private Answer claimId(Received message, String id) {
@@ -205,13 +211,14 @@ public final class DedupeClaimTracker {
     handledButUnrecordedMessages.add(inFlight);
     boolean ours;
     try {
-      recordUnclaimedIds(inFlight.message, claim);
+      recordFurtherIds(inFlight, claim);
       ours = store.done(claim);
     } catch (RuntimeException | Error unknown) { // the store may be user code
       return DedupeFailed.completionFailure(unknown);
     }
     handledButUnrecordedMessages.remove(inFlight);
     claimsByMessage.remove(inFlight);
+    contentClaimsByMessage.remove(inFlight);
     if (!ours) {
       meters.possiblyProcessedTwice().increment();
       logPossibleDuplicate(inFlight);
@@ -230,10 +237,9 @@ public final class DedupeClaimTracker {
   }
 
   private void releaseHeldClaim(InFlightMessage inFlight) {
-    Claim claim = claimsByMessage.remove(inFlight);
-    if (claim != null) {
-      releaseClaim(inFlight, claim);
-    }
+    Stream.of(contentClaimsByMessage.remove(inFlight), claimsByMessage.remove(inFlight))
+        .flatMap(Stream::ofNullable)
+        .forEach(claim -> releaseClaim(inFlight, claim));
   }
 
   private void releaseClaim(InFlightMessage inFlight, Claim claim) {
@@ -261,11 +267,13 @@ public final class DedupeClaimTracker {
         (inFlight, claim) -> {
           if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
             handledButUnrecordedMessages.remove(inFlight);
+            contentClaimsByMessage.remove(inFlight);
             claimsByMessage.remove(inFlight, claim); // no handler here will continue with it
             return;
           }
           if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
             lasting.add(claim);
+            Optional.ofNullable(contentClaimsByMessage.get(inFlight)).ifPresent(lasting::add);
           }
         });
     claimsAtLastExtension = now;
