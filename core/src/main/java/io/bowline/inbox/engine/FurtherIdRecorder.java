@@ -29,10 +29,13 @@ public abstract class FurtherIdRecorder<X extends Exception> {
 
   protected abstract boolean isRecorded(Id id) throws X;
 
+  /** The exception that makes a message a dead letter at once. */
+  protected abstract RuntimeException unprocessable(String reason);
+
   /**
    * Returns the messages to handle, in their order. Must be called on the handler's thread.
    *
-   * @throws io.bowline.consumer.Unprocessable if it is unknown whether one has taken effect
+   * @throws RuntimeException {@link #unprocessable}, if it is unknown whether one has taken effect
    */
   public final List<Received> recordAndReturnNewMessages(List<Candidate> candidates) throws X {
     List<Id> ids = new ArrayList<>();
@@ -59,7 +62,7 @@ public abstract class FurtherIdRecorder<X extends Exception> {
         && content != null
         && !inserted.remove(new Id(one.message, content))
         && HandlerCallContext.mayBeRedelivered(one.message)) {
-      throw FurtherIds.refuseRedelivery(one.message);
+      throw unprocessable(FurtherIds.describeDoubt(one.message));
     }
     FurtherIds.Letter letter = one.ids.letter().orElse(null);
     if (letter == null) {

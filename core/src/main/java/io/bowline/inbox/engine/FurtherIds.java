@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.inbox.engine;
 
-import io.bowline.consumer.Unprocessable;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DerivedMessageId;
@@ -54,14 +53,13 @@ public final class FurtherIds {
             message.body()));
   }
 
-  /** For a redelivered message whose hash is recorded, which can be neither skipped nor handled. */
-  public static Unprocessable refuseRedelivery(Received message) {
-    return new Unprocessable(
-        ("A message of topic %s has no id and may have been delivered before, and an equal message"
-                + " has been processed. It is either that one or a second one, so it is not handled."
-                + " If its effect is missing, replay its dead letter, and otherwise discard it. To"
-                + " prevent this, let the sender set the property message-id, or name a unique"
-                + " header with idHeader (id-header in Spring)")
-            .formatted(message.topic()));
+  /** Why a redelivered message whose hash is recorded can be neither skipped nor handled. */
+  public static String describeDoubt(Received message) {
+    return ("A message of topic %s has no id and may have been delivered before, and an equal message"
+            + " has been processed. It is either that one or a second one, so it is not handled."
+            + " If its effect is missing, replay its dead letter, and otherwise discard it. To"
+            + " prevent this, let the sender set the property message-id, or name a unique"
+            + " header with idHeader (id-header in Spring)")
+        .formatted(message.topic());
   }
 }

@@ -2,6 +2,7 @@
 package io.bowline.transport.engine;
 
 import io.bowline.audit.TopicAudit;
+import io.bowline.transport.BrokerAdmin;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +18,11 @@ public final class Retentions {
 
   /** Creates an instance that knows no topic's retention yet. */
   public Retentions() {}
+
+  /** Asks the broker for a retention, and records nothing; empty if the broker does not say. */
+  public static Optional<Duration> fetch(BrokerAdmin admin, String topic) {
+    return admin.audit(topic).retention().value();
+  }
 
   /** Records the retention of an audited topic; the latest audit that could read it counts. */
   public void recordAudit(TopicAudit audit) {

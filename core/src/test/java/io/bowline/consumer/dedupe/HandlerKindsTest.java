@@ -77,7 +77,7 @@ final class HandlerKindsTest {
   private enum Question {
     COMMITS_LATE,
     EFFECTS_ONCE,
-    WARNS_OF_RENAMING,
+    HELD_IF_RENAMED,
     TAKES_ID_HEADER,
     SKIPS_OWN_ID,
     HOLDS_CONNECTION,
@@ -165,21 +165,12 @@ final class HandlerKindsTest {
 
   @ParameterizedTest
   @EnumSource
-  void aNewGroupWarnsIfItsFormerNameMayHaveProcessedItsMessages(Kind kind) {
+  void aNewGroupIsHeldIfItsFormerNameMayHaveProcessedItsMessages(Kind kind) {
     database.addGroup("former", TOPIC);
     withinService(builder).gapStore(gapStoreInDatabase());
-    ReliableConsumer consumer = start(kind);
-    try (consumer) {
-      // Checks run in order, so the warning of a later group follows any warning of this one.
-      ReliableConsumer later =
-          withinService(builderOf("later")).start(database.inbox(message -> {}));
-      try (later) {
-        Await.until("the later group warns", () -> hasLogged("Group later of invoices is new"));
-      }
-    }
+    start(kind).close();
 
-    assertEquals(
-        kind.answer(Question.WARNS_OF_RENAMING), hasLogged("Group billing of invoices is new"));
+    assertEquals(kind.answer(Question.HELD_IF_RENAMED), hasLogged("because the group is new"));
   }
 
   /** In a service that declares its groups, the check does not wait for them to start. */

@@ -159,7 +159,7 @@ public final class DedupeClaimTracker {
     }
     releaseHeldClaim(inFlight);
     if (ofContent instanceof Answer.Done) {
-      throw FurtherIds.refuseRedelivery(message);
+      throw new Unprocessable(FurtherIds.describeDoubt(message));
     }
     return ofContent;
   }

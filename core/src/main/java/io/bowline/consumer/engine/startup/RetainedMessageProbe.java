@@ -7,6 +7,7 @@ import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.GroupStarting;
 import io.bowline.transport.engine.Connected;
+import io.bowline.transport.engine.Retentions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -147,12 +148,7 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
   }
 
   private Optional<Duration> fetchConfiguredTime() {
-    return broker
-        .transport()
-        .admin()
-        .audit(topic)
-        .retention()
-        .value()
+    return Retentions.fetch(broker.transport().admin(), topic)
         .map(retention -> capAndAdd(retention, DELETION_DELAY.plus(MARGIN)));
   }
 

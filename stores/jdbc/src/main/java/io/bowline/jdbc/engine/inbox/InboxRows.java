@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.inbox;
 
 import static io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch.toHex;
 
+import io.bowline.consumer.Unprocessable;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
@@ -141,6 +142,11 @@ public final class InboxRows implements MessageRecorder {
       return insertAbsentEntries(transaction, entries, InboxEntry::fullIdRowKey).stream()
           .map(idsByEntry::get)
           .toList();
+    }
+
+    @Override
+    protected RuntimeException unprocessable(String reason) {
+      return new Unprocessable(reason);
     }
 
     @Override
@@ -343,7 +349,7 @@ public final class InboxRows implements MessageRecorder {
       throws SQLException {
     List<InboxEntry> entries =
         messages.stream()
-            .map(this::toEntry)
+            .map(message -> toEntry(message).withoutSharedId())
             .flatMap(own -> Stream.of(Optional.of(own), own.formerIdEntry(), own.cloudEventEntry()))
             .flatMap(Optional::stream)
             .toList();

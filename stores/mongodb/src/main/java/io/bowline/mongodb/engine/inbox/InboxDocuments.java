@@ -11,6 +11,7 @@ import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Sorts;
 import com.mongodb.client.model.UpdateOneModel;
 import com.mongodb.client.model.UpdateOptions;
+import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.engine.store.StoreRetention;
@@ -99,6 +100,11 @@ public final class InboxDocuments {
       return insertMissing(session, entries, entry -> entry.ids.ownId()).stream()
           .map(entry -> new Id(entry.message, entry.ids.ownId()))
           .toList();
+    }
+
+    @Override
+    protected RuntimeException unprocessable(String reason) {
+      return new Unprocessable(reason);
     }
 
     @Override
