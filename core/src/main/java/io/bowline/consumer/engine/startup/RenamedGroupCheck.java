@@ -5,6 +5,7 @@ import io.bowline.consumer.engine.framework.ServiceDescription;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.consumer.engine.settings.GroupStartPosition;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.move.engine.NewGroupHold;
 import io.bowline.move.engine.PlacementStore;
@@ -33,6 +34,7 @@ public final class RenamedGroupCheck implements NewGroupHold {
   private final Connected broker;
   private final ConsumerSettings settings;
   private final boolean isStartChosen;
+  private final SteadyClock clock;
   private final long quietUntilNanos;
   private final ThrottledLog throttledLog = new ThrottledLog(RenamedGroupCheck.class);
 
@@ -54,15 +56,15 @@ public final class RenamedGroupCheck implements NewGroupHold {
     this.broker = broker;
     this.settings = settings;
     this.isStartChosen = isStartChosen;
+    this.clock = broker.machine().clock();
     this.quietUntilNanos =
-        broker.machine().clock().nanos()
-            + (settings.service() == null ? START_OF_OTHER_GROUPS.toNanos() : 0);
+        clock.nanos() + (settings.service() == null ? START_OF_OTHER_GROUPS.toNanos() : 0);
     OF_RUNNING_CONSUMERS.add(this);
   }
 
   @Override
   public boolean mayEndSoon() {
-    return broker.machine().clock().nanos() - quietUntilNanos < 0;
+    return clock.nanos() - quietUntilNanos < 0;
   }
 
   @Override
@@ -154,7 +156,7 @@ public final class RenamedGroupCheck implements NewGroupHold {
   /** Whether the group now has the position that the user has asked for. */
   private boolean tryToStartAt(GroupStartPosition start) {
     return start.storeInitialPositions(
-            broker.transport(), settings.subscription(), null, broker.machine().clock().instant())
+            broker.transport(), settings.subscription(), null, clock.instant())
         || (start.time().isEmpty()
             && broker.transport().admin().backlog(settings.topic(), settings.group()).messages()
                 == 0);
