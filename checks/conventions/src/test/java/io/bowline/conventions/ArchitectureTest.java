@@ -185,7 +185,7 @@ final class ArchitectureTest {
           Map.entry("io.bowline.message", List.of()),
           Map.entry("io.bowline.retry", List.of()),
           Map.entry(TOOLS, List.of(MACHINE, "io.bowline.retry")),
-          Map.entry(STORE_CONTRACT, List.of()),
+          Map.entry(STORE_CONTRACT, List.of("io.bowline.dedupe")),
           Map.entry("io.bowline.id", List.of(MACHINE, "io.bowline.retry")),
           Map.entry("io.bowline.telemetry", List.of(MACHINE, MICROMETER, OPENTELEMETRY)),
           Map.entry(MACHINE, List.of(OPENTELEMETRY)),
