@@ -5,7 +5,6 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -89,13 +88,7 @@ public final class BlockIds implements MessageIds {
 
   BlockIds(BlockIdsBuilder settings) {
     store = settings.store;
-    if (settings.prefix == null) {
-      log.warn(
-          "Block ids have no prefix. If another sender of the topic uses another counter, different"
-              + " messages get the same id, and an inbox skips them. Set prefix(\"shop-\") with the"
-              + " name of this service, or prefix(\"\") if all senders share this counter");
-    }
-    prefix = Objects.requireNonNullElse(settings.prefix, "");
+    prefix = IdPrefixes.requireSet(settings.prefix, "Block ids", "all senders share this counter");
     blockSize = settings.blockSize;
     maxWait = settings.maxWait;
   }

@@ -28,6 +28,7 @@ public final class SnowflakeBuilder {
 
   private final @Nullable WorkerLeases store;
   private WorkerRange workers;
+  private @Nullable String prefix;
   private Clock clock = Clock.systemUTC();
   private Duration maxWait = DEFAULT_MAX_WAIT;
   private Duration lease = DEFAULT_LEASE;
@@ -36,6 +37,19 @@ public final class SnowflakeBuilder {
   SnowflakeBuilder(@Nullable WorkerLeases store, WorkerRange workers) {
     this.store = store;
     this.workers = workers;
+  }
+
+  /**
+   * The text before each number, to distinguish the ids of several services. It must be set,
+   * because two stores lease the same worker ids, and an inbox skips a message whose id it has
+   * seen. Pass an empty text if no two processes that send to the topic can have the same worker
+   * id.
+   *
+   * @throws IllegalArgumentException if it has more than 64 characters
+   */
+  public SnowflakeBuilder prefix(String prefix) {
+    this.prefix = IdPrefixes.requireShort(prefix);
+    return this;
   }
 
   /** The clock that gives ids their time. The default is the system's clock. */
@@ -120,16 +134,23 @@ public final class SnowflakeBuilder {
    * Creates the ids, and leases a worker id if configured.
    *
    * @throws IdsUnavailable if no worker id is free, or the store fails
+   * @throws IllegalStateException if no {@link #prefix} was set
    */
   public SnowflakeIds open() {
+    String chosen =
+        IdPrefixes.requireSet(
+            prefix,
+            "Snowflake ids",
+            "all senders lease from one store under one name, or have separate worker ids");
     IdClocks time = IdClocks.of(clock);
     if (store == null) {
-      return new SnowflakeIds(new WorkerIdSource.FixedWorkerId(workers.first()), time, maxWait);
+      return new SnowflakeIds(
+          new WorkerIdSource.FixedWorkerId(workers.first()), time, maxWait, chosen);
     }
     LeasedWorkerIdSource leased =
         new LeasedWorkerIdSource(
             store, new LeasedWorkerIdSource.Settings(workers, lease, coolDown, time));
     leased.open();
-    return new SnowflakeIds(leased, time, maxWait);
+    return new SnowflakeIds(leased, time, maxWait, chosen);
   }
 }

@@ -13,12 +13,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Generates Snowflake ids as decimal numbers: a sign bit of 0, 41 bits for the milliseconds since
- * {@link #EPOCH}, 10 bits for the worker id, and 12 bits that count within a millisecond.
- * Thread-safe.
+ * Generates Snowflake ids as decimal numbers with a prefix: a sign bit of 0, 41 bits for the
+ * milliseconds since {@link #EPOCH}, 10 bits for the worker id, and 12 bits that count within a
+ * millisecond. Thread-safe.
  *
  * <pre>{@code
- * try (SnowflakeIds ids = SnowflakeIds.leased(leases).open()) {
+ * try (SnowflakeIds ids = SnowflakeIds.leased(leases).prefix("shop-").open()) {
  *   ReliableProducer producer = bowline.producer("trade-service").ids(ids).open();
  * }
  * }</pre>
@@ -38,6 +38,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   /** The number of worker ids: 1,024. */
   public static final int WORKERS = SnowflakeBits.WORKER_ID_COUNT;
 
+  private static final int DIGITS = 19;
   private static final long CLOSED_TICK = Long.MAX_VALUE;
   private static final long NO_ID_AVAILABLE = -1;
 
@@ -52,9 +53,11 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   private final WorkerIdSource workerIdSource;
   private final IdClocks clocks;
   private final Duration maxWait;
+  private final String prefix;
   private final AtomicLong lastTimestampAndCount = new AtomicLong(SnowflakeBits.NO_TICK);
 
-  SnowflakeIds(WorkerIdSource workerIdSource, IdClocks clocks, Duration maxWait) {
+  SnowflakeIds(WorkerIdSource workerIdSource, IdClocks clocks, Duration maxWait, String prefix) {
+    this.prefix = prefix;
     this.workerIdSource = workerIdSource;
     this.clocks = clocks;
     this.maxWait = maxWait;
@@ -74,10 +77,9 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   }
 
   /**
-   * Configures ids with a worker id that a store leases to one process at a time. All senders of a
-   * topic must lease from one store under one name, or have separate {@linkplain
-   * SnowflakeBuilder#workers ranges}. Otherwise their ids can be equal, and an inbox skips
-   * messages.
+   * Configures ids with a worker id that a store leases to one process at a time. Senders with the
+   * same {@linkplain SnowflakeBuilder#prefix prefix} must lease from one store under one name, or
+   * have separate {@linkplain SnowflakeBuilder#workers ranges}.
    */
   public static SnowflakeBuilder leased(WorkerLeases store) {
     return new SnowflakeBuilder(store, WorkerRange.ALL);
@@ -102,7 +104,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
 
   private static long parseId(String id) {
     try {
-      return Long.parseLong(id);
+      return Long.parseLong(id.substring(Math.max(0, id.length() - DIGITS)));
     } catch (NumberFormatException another) {
       return -1;
     }
@@ -116,7 +118,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   @Override
   public String next(Duration timeout) {
     long id = tryGenerateId();
-    return Long.toString(id == NO_ID_AVAILABLE ? awaitNextId(timeout) : id);
+    return prefix + (id == NO_ID_AVAILABLE ? awaitNextId(timeout) : id);
   }
 
   /**

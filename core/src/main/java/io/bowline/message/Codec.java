@@ -53,7 +53,7 @@ public interface Codec<T> {
     return TextCodec.UTF_8_TEXT;
   }
 
-  /** The bytes as they are, {@code application/octet-stream}; the arrays are not copied. */
+  /** The bytes as they are, {@code application/octet-stream}. */
   static Codec<byte[]> bytes() {
     return BytesCodec.INSTANCE;
   }

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * A message to be sent: a topic, an optional key, headers and a body.
  *
  * <p>Immutable and thread-safe; each method that changes something returns a new message. Header
- * values and keys may be any Unicode text, empty included. The body array is not copied: do not
- * change it after handing it over.
+ * values and keys may be any Unicode text, empty included. Arrays are copied when they are set, so
+ * a sender may reuse its buffers.
  */
 public final class Message {
   /** The longest header name, in characters. */
@@ -102,7 +102,7 @@ public final class Message {
     }
     // An outbox stores the tag only as a header.
     raw.tag().ifPresent(tag -> headers.put(TAG, tag));
-    Message copy = new Message(address, headers, received.body(), raw);
+    Message copy = new Message(address, headers, received.bodyForCopy(), raw);
     return UNCOPIED_HEADERS.stream().anyMatch(received.headers()::containsKey)
         ? copy.withoutHeaders(UNCOPIED_HEADERS::contains)
         : copy;
@@ -280,13 +280,14 @@ public final class Message {
         topicIdAndKey, fewer, body, raw == null ? null : raw.withoutHeaders(isRemovedName));
   }
 
-  /** Sets the body; the array is not copied. */
+  /** Sets the body to a copy of the array. */
   @CheckReturnValue
   public Message body(byte[] body) {
     return new Message(
         topicIdAndKey,
         headers,
-        Objects.requireNonNull(body, "The body is null: use new byte[0] for a message without one"),
+        Objects.requireNonNull(body, "The body is null: use new byte[0] for a message without one")
+            .clone(),
         raw == null ? null : raw.withHasBody(true));
   }
 
@@ -362,7 +363,7 @@ public final class Message {
     return headers;
   }
 
-  /** The body itself, not a copy. */
+  /** The body itself, not a copy, so do not change it. */
   public byte[] body() {
     return body;
   }

@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A received message: its content, its position and the number of this attempt. Immutable and
- * thread-safe; the body array is not copied, so do not change it.
+ * A received message: its content, its position and the number of this attempt. Thread-safe. A
+ * handler may change the array of {@link #body()}, which no retry or dead letter then shows.
  */
 public final class Received {
   private static final List<String> TYPE_HEADERS =
@@ -39,6 +39,12 @@ public final class Received {
   private final Optional<Stamp> stamp;
   private final boolean stampGarbled;
   private final int attempt;
+
+  /** Whether a handler has this message, and so gets a copy of the body. */
+  private final boolean lendsBody;
+
+  /** The handler's copy, once it has asked for one. */
+  private volatile byte @Nullable [] lentBody;
 
   /**
    * The origin is created on its first use, since few handlers need it; a race creates an equal
@@ -108,6 +114,7 @@ public final class Received {
     this.body = body;
     this.receivedBody = body;
     this.attempt = 1;
+    this.lendsBody = false;
     String text = allHeaders.get(StampCodec.HEADER);
     this.stamp = text == null ? Optional.empty() : StampCodec.read(text);
     this.stampGarbled = text != null && stamp.isEmpty();
@@ -170,7 +177,8 @@ public final class Received {
     return new Received(source, key, headers, body);
   }
 
-  private Received(Received original, int attempt, byte[] body) {
+  private Received(Received original, int attempt, byte[] body, boolean lendsBody) {
+    this.lendsBody = lendsBody;
     this.brokerDetails = original.brokerDetails;
     this.origin = original.origin;
     this.id = original.id;
@@ -187,13 +195,33 @@ public final class Received {
   /** A copy of this message at this attempt. */
   @CheckReturnValue
   public Received atAttempt(int attempt) {
-    return attempt == this.attempt ? this : new Received(this, attempt, body);
+    return attempt == this.attempt ? this : new Received(this, attempt, body, lendsBody);
+  }
+
+  /**
+   * This message for one call of a handler, whose changes of the body stay in that call.
+   *
+   * @hidden for Bowline's consumer
+   */
+  @Internal
+  public Received forHandler(int attempt) {
+    return new Received(this, attempt, body, true);
+  }
+
+  /**
+   * Forgets what a handler has changed in the body, before its call is repeated.
+   *
+   * @hidden for Bowline's stores
+   */
+  @Internal
+  public void restoreBody() {
+    lentBody = null;
   }
 
   /** A copy of this message with another body, which is not copied, and the same {@link #id}. */
   @CheckReturnValue
   public Received withBody(byte[] body) {
-    return new Received(this, attempt, Objects.requireNonNull(body));
+    return new Received(this, attempt, Objects.requireNonNull(body), lendsBody);
   }
 
   /**
@@ -368,9 +396,23 @@ public final class Received {
         .flatMap(RawMessage.Header::bytes);
   }
 
-  /** The body; never null. */
+  /** The body; never null. Each call of a handler gets an array of its own. */
   public byte[] body() {
-    return body;
+    if (!lendsBody) {
+      return body;
+    }
+    byte[] lent = lentBody;
+    if (lent == null) {
+      lent = body.clone();
+      lentBody = lent;
+    }
+    return lent;
+  }
+
+  /** The body as {@link #body()} shows it now, in an array that no handler can change. */
+  byte[] bodyForCopy() {
+    byte[] lent = lentBody;
+    return lent == null ? body : lent.clone();
   }
 
   /**
@@ -396,7 +438,7 @@ public final class Received {
    * body(Codec.text())}.
    */
   public String text() {
-    return new String(body, UTF_8);
+    return new String(Objects.requireNonNullElse(lentBody, body), UTF_8);
   }
 
   /**

@@ -51,12 +51,12 @@ class BlockIdsTest {
     for (int i = 1; i <= 10; i++) {
       assertEquals("orders-" + i, ids.next());
     }
-    assertEquals("1", BlockIds.of(new Counter()).open().next());
+    assertEquals("1", BlockIds.of(new Counter()).prefix("").open().next());
   }
 
   @Test
   void theNextBlockIsReservedOnceHalfOfOneIsDrawn() {
-    BlockIds ids = BlockIds.of(counter).blockSize(10).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(10).open();
     for (int i = 0; i < 5; i++) {
       ids.next();
     }
@@ -67,7 +67,7 @@ class BlockIdsTest {
 
   @Test
   void callersDoNotWaitForTheStoreWhileABlockIsLeft() {
-    BlockIds ids = BlockIds.of(counter).blockSize(10).maxWait(SECOND).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(10).maxWait(SECOND).open();
     counter.answers.drainPermits();
     for (int i = 1; i <= 10; i++) {
       assertEquals("" + i, ids.next());
@@ -88,7 +88,7 @@ class BlockIdsTest {
 
   @Test
   void earlyCallerWaitsForTheBlock() {
-    BlockIds ids = BlockIds.of(counter).blockSize(1).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(1).open();
     counter.answers.drainPermits();
     assertEquals("1", ids.next());
     Thread late = new Thread(() -> counter.answers.release(100));
@@ -98,7 +98,7 @@ class BlockIdsTest {
 
   @Test
   void theCallersBoundHoldsIfItIsShorter() {
-    BlockIds ids = BlockIds.of(counter).blockSize(1).maxWait(Duration.ofDays(1)).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(1).maxWait(Duration.ofDays(1)).open();
     counter.answers.drainPermits();
     assertEquals("1", ids.next(Duration.ZERO));
     assertThrows(IdsUnavailable.class, () -> ids.next(Duration.ofMillis(1)));
@@ -108,7 +108,7 @@ class BlockIdsTest {
 
   @Test
   void aStoreThatFailsIsAskedAgainAndWhatIsLeftIsDrawnMeanwhile() {
-    BlockIds ids = BlockIds.of(counter).blockSize(4).maxWait(SECOND).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(4).maxWait(SECOND).open();
     RuntimeException down = new IllegalStateException("store is down");
     counter.failure = down;
     for (int i = 1; i <= 4; i++) {
@@ -123,7 +123,7 @@ class BlockIdsTest {
 
   @Test
   void aReservationThatFailedAheadIsRepeatedBeforeTheBlockIsUsedUp() {
-    BlockIds ids = BlockIds.of(counter).blockSize(1_000_000).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(1_000_000).open();
     counter.failure = new IllegalStateException("store is down");
     for (int i = 1; i <= 500_001; i++) {
       ids.next();
@@ -136,7 +136,7 @@ class BlockIdsTest {
 
   @Test
   void afterACounterWentBackNothingIsDrawn() {
-    BlockIds ids = BlockIds.of(counter).blockSize(10).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(10).open();
     counter.next.set(5);
     for (int i = 1; i <= 10; i++) {
       assertEquals("" + i, ids.next());
@@ -150,7 +150,8 @@ class BlockIdsTest {
 
   @Test
   void aStoreMayGiveFewerNumbersThanWereAskedFor() {
-    BlockIds ids = BlockIds.of(most -> new IdBlock(counter.reserve(2).first(), 2)).open();
+    BlockIds ids =
+        BlockIds.of(most -> new IdBlock(counter.reserve(2).first(), 2)).prefix("").open();
     for (int i = 1; i <= 7; i++) {
       assertEquals("" + i, ids.next());
     }
@@ -159,14 +160,14 @@ class BlockIdsTest {
   @Test
   void openingFailsIfTheStoreDoes() {
     counter.failure = new IllegalStateException("no such table");
-    BlockIdsBuilder builder = BlockIds.of(counter);
+    BlockIdsBuilder builder = BlockIds.of(counter).prefix("");
     String why = String.valueOf(assertThrows(IdsUnavailable.class, builder::open).getMessage());
     assertTrue(why.contains("1000 numbers") && why.contains("no such table"), why);
   }
 
   @Test
   void theThreadThatIsInterruptedWaitsNoLonger() {
-    BlockIds ids = BlockIds.of(counter).blockSize(1).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(1).open();
     counter.answers.drainPermits();
     ids.next();
     Thread.currentThread().interrupt();
@@ -178,7 +179,7 @@ class BlockIdsTest {
   @Test
   @Tag("full")
   void manyThreadsDrawNoIdTwiceAndLeaveNoneOut() {
-    BlockIds shared = BlockIds.of(counter).blockSize(100).open();
+    BlockIds shared = BlockIds.of(counter).prefix("").blockSize(100).open();
     Set<String> drawn = ConcurrentHashMap.newKeySet();
     IntStream.range(0, 100_000).parallel().forEach(i -> drawn.add(shared.next()));
     assertEquals(100_000, drawn.size());
@@ -187,7 +188,7 @@ class BlockIdsTest {
 
   @Test
   void idsOfOneThreadRise() {
-    BlockIds ids = BlockIds.of(counter).blockSize(7).open();
+    BlockIds ids = BlockIds.of(counter).prefix("").blockSize(7).open();
     long last = 0;
     for (int i = 0; i < 10_000; i++) {
       long next = Long.parseLong(ids.next());
@@ -198,7 +199,7 @@ class BlockIdsTest {
 
   @Test
   void settingsThatCannotBeAreRefused() {
-    BlockIdsBuilder builder = BlockIds.of(counter);
+    BlockIdsBuilder builder = BlockIds.of(counter).prefix("");
     assertThrows(IllegalArgumentException.class, () -> builder.blockSize(0));
     assertThrows(IllegalArgumentException.class, () -> builder.blockSize(1_000_001));
     assertThrows(IllegalArgumentException.class, () -> builder.prefix("x".repeat(65)));

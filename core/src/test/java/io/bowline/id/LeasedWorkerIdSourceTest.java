@@ -22,7 +22,7 @@ class LeasedWorkerIdSourceTest {
   private final SetTime storeClock = new SetTime();
   private final ModelLeases store = new ModelLeases(storeClock::millis);
   private final LeasedWorkerIdSource worker = worker(new WorkerRange(3, 4));
-  private final SnowflakeIds ids = new SnowflakeIds(worker, clock.time(), SECOND);
+  private final SnowflakeIds ids = new SnowflakeIds(worker, clock.time(), SECOND, "");
 
   private LeasedWorkerIdSource worker(WorkerRange range) {
     return new LeasedWorkerIdSource(
@@ -149,7 +149,7 @@ class LeasedWorkerIdSourceTest {
   void releasedLeaseHasTheLastUsedTime() {
     var kept = worker(new WorkerRange(3, 3));
     kept.open();
-    SnowflakeIds closing = new SnowflakeIds(kept, clock.time(), SECOND);
+    SnowflakeIds closing = new SnowflakeIds(kept, clock.time(), SECOND, "");
     advance(5_000);
     closing.next();
     advance(5_000);
@@ -161,7 +161,7 @@ class LeasedWorkerIdSourceTest {
   void unusedLeaseIsReleasedUnchanged() {
     var kept = worker(new WorkerRange(3, 3));
     kept.open();
-    new SnowflakeIds(kept, clock.time(), SECOND).close();
+    new SnowflakeIds(kept, clock.time(), SECOND, "").close();
     assertEquals(SetTime.START - 1, store.upTo(3));
   }
 
@@ -191,7 +191,7 @@ class LeasedWorkerIdSourceTest {
   @Test
   void theKeeperRenewsByItselfAndGivesBackAtTheEnd() {
     try (SnowflakeIds kept =
-        SnowflakeIds.leased(store).lease(Duration.ofMillis(300)).workers(9, 9).open()) {
+        SnowflakeIds.leased(store).prefix("").lease(Duration.ofMillis(300)).workers(9, 9).open()) {
       Await.until("it was renewed", () -> renewals() >= 3);
       assertEquals(OptionalInt.of(9), SnowflakeIds.workerOf(kept.next()));
     }
@@ -209,14 +209,14 @@ class LeasedWorkerIdSourceTest {
   @Test
   void openingFailsIfNoneIsToBeHad() {
     store.unreachable = true;
-    SnowflakeBuilder builder = SnowflakeIds.leased(store);
+    SnowflakeBuilder builder = SnowflakeIds.leased(store).prefix("");
     String why = String.valueOf(assertThrows(IdsUnavailable.class, builder::open).getMessage());
     assertTrue(why.contains("from 0 to 1023") && why.contains("store is down"), why);
   }
 
   @Test
   void settingsThatCannotBeAreRefused() {
-    SnowflakeBuilder builder = SnowflakeIds.leased(store);
+    SnowflakeBuilder builder = SnowflakeIds.leased(store).prefix("");
     assertThrows(IllegalArgumentException.class, () -> builder.lease(Duration.ofMillis(99)));
     assertThrows(IllegalArgumentException.class, () -> builder.coolDown(Duration.ofDays(2)));
     assertThrows(IllegalArgumentException.class, () -> builder.workers(5, 4));
@@ -225,7 +225,7 @@ class LeasedWorkerIdSourceTest {
 
   @Test
   void anInterruptedThreadStillWaitsUntilTheWorkerIdIsReleased() throws InterruptedException {
-    SnowflakeIds kept = SnowflakeIds.leased(store).workers(9, 9).open();
+    SnowflakeIds kept = SnowflakeIds.leased(store).prefix("").workers(9, 9).open();
     Thread closing =
         new Thread(
             () -> {

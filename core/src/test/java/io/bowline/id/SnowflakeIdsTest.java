@@ -24,7 +24,7 @@ class SnowflakeIdsTest {
   private final SnowflakeIds ids = ids(7);
 
   private SnowflakeIds ids(int worker) {
-    return new SnowflakeIds(new WorkerIdSource.FixedWorkerId(worker), clock.time(), SECOND);
+    return new SnowflakeIds(new WorkerIdSource.FixedWorkerId(worker), clock.time(), SECOND, "");
   }
 
   private static String refusal(SnowflakeIds refusing) {
@@ -155,7 +155,7 @@ class SnowflakeIdsTest {
 
   @Test
   void manyThreadsDrawNoIdTwice() {
-    try (SnowflakeIds shared = SnowflakeIds.worker(1_023).open()) {
+    try (SnowflakeIds shared = SnowflakeIds.worker(1_023).prefix("").open()) {
       Set<String> drawn = ConcurrentHashMap.newKeySet();
       IntStream.range(0, 100_000).parallel().forEach(i -> drawn.add(shared.next()));
       assertEquals(100_000, drawn.size());
@@ -166,7 +166,7 @@ class SnowflakeIdsTest {
   void settingsThatCannotBeAreRefused() {
     assertThrows(IllegalArgumentException.class, () -> SnowflakeIds.worker(-1));
     assertThrows(IllegalArgumentException.class, () -> SnowflakeIds.worker(1_024));
-    SnowflakeBuilder byHand = SnowflakeIds.worker(1);
+    SnowflakeBuilder byHand = SnowflakeIds.worker(1).prefix("");
     assertThrows(IllegalArgumentException.class, () -> byHand.maxWait(Duration.ofSeconds(-1)));
     assertThrows(IllegalArgumentException.class, () -> byHand.maxWait(Duration.ofDays(2)));
     assertThrows(IllegalArgumentException.class, () -> byHand.lease(SECOND));

@@ -102,7 +102,7 @@ class WorkerHistoriesTest {
                   new WorkerRange(0, 3), LENGTH, COOL_DOWN, clock.time()));
       worker.renewOrAcquireLease();
       processes.add(
-          new Member(clock, worker, new SnowflakeIds(worker, clock.time(), Duration.ZERO)));
+          new Member(clock, worker, new SnowflakeIds(worker, clock.time(), Duration.ZERO, "")));
     }
 
     private void end(Member one) {

@@ -121,7 +121,7 @@ public final class BowlineJdbcAutoConfiguration {
   @Lazy(false)
   RequiredTablesCheck bowlineRequiredTables(
       DataSource database, BowlineProperties settings, ApplicationContext context) {
-    warnIfScoped(database);
+    requireUnscoped(database);
     // ApplicationAvailability is created first so that it gets each event first. A readiness
     // that is published in reply then prevails.
     context.getBeanProvider(ApplicationAvailability.class).forEach(created -> {});
@@ -133,9 +133,9 @@ public final class BowlineJdbcAutoConfiguration {
   }
 
   /** Spring binds a transaction to the target of a scoped proxy, which a refresh replaces. */
-  private static void warnIfScoped(DataSource database) {
+  private static void requireUnscoped(DataSource database) {
     if (CallerTransactionGuard.unwrapSpringProxy(database) instanceof ScopedObject) {
-      log.warn(
+      throw new IllegalStateException(
           "The DataSource is a scoped proxy, as with @RefreshScope. After a refresh, the later"
               + " statements of an open transaction commit alone on the new pool, which can double"
               + " an effect or store a change without its message. Make a DelegatingDataSource"

@@ -37,10 +37,12 @@ public class IdBenchmark extends MicroBenchmark {
     ids =
         switch (kind) {
           case "uuid" -> UuidV7Ids.system();
-          case "snowflake" -> SnowflakeIds.worker(7).open();
-          case "snowflake-leased" -> SnowflakeIds.leased(new InMemoryWorkerLeases()).open();
+          case "snowflake" -> SnowflakeIds.worker(7).prefix("").open();
+          case "snowflake-leased" ->
+              SnowflakeIds.leased(new InMemoryWorkerLeases()).prefix("").open();
           default ->
               BlockIds.of(new InMemoryIdBlocks())
+                  .prefix("")
                   .blockSize(Integer.parseInt(kind.replace("blocks-", "")))
                   .open();
         };

@@ -9,6 +9,7 @@ import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.schema.SchemaScript;
 import io.bowline.jdbc.engine.sql.schema.TablesInOtherSchemas;
 import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import java.io.IOException;
@@ -164,6 +165,7 @@ public final class JdbcSchema {
           dialect.createIfMissing(statement, sql);
         }
         TablesInOtherSchemas.warnOfHiddenTables(connection, dialect);
+        dialect.settingsCheck().prepareDatabase(new Transaction(connection, dialect));
       } finally {
         connection.setAutoCommit(autoCommit);
       }

@@ -47,6 +47,7 @@ final class RedisIdsIT extends IdsAcrossProcesses {
     @Override
     public MessageIds open(String address, String name, Clock clock) {
       return SnowflakeIds.leased(RedisWorkerLeases.in(RedisAccess.connect(address), name))
+          .prefix("")
           .lease(Duration.ofSeconds(2))
           .coolDown(Duration.ofMillis(500))
           .workers(0, 15)
@@ -80,7 +81,10 @@ final class RedisIdsIT extends IdsAcrossProcesses {
 
     @Override
     public MessageIds open(String address, String name, Clock clock) {
-      return BlockIds.of(RedisIdBlocks.in(RedisAccess.connect(address), name)).blockSize(50).open();
+      return BlockIds.of(RedisIdBlocks.in(RedisAccess.connect(address), name))
+          .prefix("")
+          .blockSize(50)
+          .open();
     }
   }
 }

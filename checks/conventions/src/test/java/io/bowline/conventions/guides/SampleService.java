@@ -73,7 +73,7 @@ final class SampleService implements AutoCloseable {
 
   private ReliableProducer openWithSnowflakeIds() {
     WorkerLeases leases = JdbcWorkerLeases.in(dataSource, "shop");
-    SnowflakeIds ids = SnowflakeIds.leased(leases).workers(0, 255).open();
+    SnowflakeIds ids = SnowflakeIds.leased(leases).prefix("").workers(0, 255).open();
     ReliableProducer producer = bowline.producer("shop").ids(ids).open();
     closeAfterBowline.add(ids::close);
     return producer;

@@ -195,7 +195,7 @@ public final class InFlightMessage {
    * consumer have counted.
    */
   public Received messageForNextAttempt() {
-    return message.atAttempt(attempts.nextAttemptNumber(delivery.attempt()));
+    return message.forHandler(attempts.nextAttemptNumber(delivery.attempt()));
   }
 
   /** The message at the attempt that failed last. */

@@ -19,15 +19,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 
 /**
  * The format of a message in an outbox, version 1: topic, id; whether there is a key, and the key;
  * the number of headers, and the headers; the body. Each text and the body has its length in 4
  * bytes before it; text is UTF-8, and the byte order is big-endian.
  *
- * <p>Only a message with binary, null or repeated headers or without a body has further fields:
- * whether it has a body, the number of such headers, and their names and bytes; null has the length
- * -1.
+ * <p>Then follow whether the message has a body, the number of its binary, null or repeated
+ * headers, and their names and bytes; null has the length -1. The last 4 bytes are the CRC-32C of
+ * all before them. Older rows end after the body, or before the checksum.
  */
 public final class OutboxCodec {
   private static final int VERSION = 1;
@@ -46,7 +48,8 @@ public final class OutboxCodec {
             .map(given::binaryKey)
             .orElse(given);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(message.body().length + 256);
-    try (DataOutputStream out = new DataOutputStream(bytes)) {
+    CRC32C checksum = new CRC32C();
+    try (DataOutputStream out = new DataOutputStream(new CheckedOutputStream(bytes, checksum))) {
       out.writeByte(VERSION);
       writeWithLength(out, message.topic().getBytes(UTF_8));
       writeWithLength(out, message.id().orElseThrow().getBytes(UTF_8));
@@ -60,8 +63,11 @@ public final class OutboxCodec {
       writeWithLength(out, message.body());
       if (message.raw().isPresent()) {
         writeNonTextParts(out, message.raw().get(), message.headers().keySet());
+      } else {
+        out.writeBoolean(true);
+        out.writeInt(0);
       }
-      out.flush();
+      out.writeInt((int) checksum.getValue());
       return bytes.toByteArray();
     } catch (IOException e) {
       throw new UncheckedIOException("Writing to a byte array failed", e);
@@ -78,9 +84,6 @@ public final class OutboxCodec {
       }
     }
     beyondText.retainAll(headerNames);
-    if (beyondText.isEmpty() && raw.hasBody()) {
-      return;
-    }
     List<RawMessage.Header> kept =
         raw.headers().stream().filter(header -> beyondText.contains(header.name())).toList();
     out.writeBoolean(raw.hasBody());
@@ -104,7 +107,8 @@ public final class OutboxCodec {
   /**
    * Decodes a message.
    *
-   * @throws IllegalStateException if this version does not know the format
+   * @throws IllegalStateException if this version does not know the format, or the bytes are
+   *     damaged
    */
   public static Message decode(byte[] bytes) {
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
@@ -127,6 +131,9 @@ public final class OutboxCodec {
       }
       Message whole = message.headers(all).body(readWithLength(in));
       whole = in.available() > 0 ? readNonTextParts(whole, in) : whole;
+      if (in.available() > 0) {
+        requireChecksum(bytes, in);
+      }
       if (!keyed) {
         return whole;
       }
@@ -134,6 +141,15 @@ public final class OutboxCodec {
       return binary == null ? whole.key(key) : whole.binaryKey(binary);
     } catch (IOException e) {
       throw new IllegalStateException("A message in an outbox is incomplete", e);
+    }
+  }
+
+  private static void requireChecksum(byte[] bytes, DataInputStream rest) throws IOException {
+    CRC32C checksum = new CRC32C();
+    checksum.update(bytes, 0, bytes.length - rest.available());
+    if (rest.readInt() != (int) checksum.getValue()) {
+      throw new IllegalStateException(
+          "A message in an outbox was changed after it was stored, since its checksum is wrong");
     }
   }
 

@@ -34,15 +34,15 @@ final class IdTablesTest {
     assertEquals("orders-1", BlockIds.of(orders).prefix("orders-").open().next());
     assertEquals("orders-1001", BlockIds.of(orders).prefix("orders-").open().next());
     JdbcIdBlocks others = JdbcIdBlocks.counter(database, "others");
-    assertEquals("1", BlockIds.of(others).open().next());
+    assertEquals("1", BlockIds.of(others).prefix("").open().next());
   }
 
   @Test
   void aWorkerIdIsLentAndGivenBack() {
     JdbcSchema.of(database).create();
     JdbcWorkerLeases leases = JdbcWorkerLeases.in(database, "shop");
-    try (SnowflakeIds one = SnowflakeIds.leased(leases).open();
-        SnowflakeIds two = SnowflakeIds.leased(leases).open()) {
+    try (SnowflakeIds one = SnowflakeIds.leased(leases).prefix("").open();
+        SnowflakeIds two = SnowflakeIds.leased(leases).prefix("").open()) {
       assertNotEquals(SnowflakeIds.workerOf(one.next()), SnowflakeIds.workerOf(two.next()));
     }
   }
@@ -67,9 +67,9 @@ final class IdTablesTest {
 
   @Test
   void aMissingTableSaysWhatToRun() {
-    var leases = SnowflakeIds.leased(JdbcWorkerLeases.in(database, "shop"));
-    var counter = BlockIds.of(JdbcIdBlocks.counter(database, "shop"));
-    var rows = BlockIds.of(JdbcIdBlocks.autoIncrement(database));
+    var leases = SnowflakeIds.leased(JdbcWorkerLeases.in(database, "shop")).prefix("");
+    var counter = BlockIds.of(JdbcIdBlocks.counter(database, "shop")).prefix("");
+    var rows = BlockIds.of(JdbcIdBlocks.autoIncrement(database)).prefix("");
     for (String why :
         new String[] {
           String.valueOf(assertThrows(IdsUnavailable.class, leases::open).getMessage()),

@@ -78,6 +78,7 @@ final class JdbcIdsIT extends IdsAcrossProcesses {
     @Override
     public MessageIds open(String address, String name, Clock clock) {
       return SnowflakeIds.leased(JdbcWorkerLeases.in(new UrlDataSource(address), name))
+          .prefix("")
           .lease(Duration.ofSeconds(2))
           .coolDown(Duration.ofMillis(500))
           .workers(0, 15)
@@ -94,6 +95,7 @@ final class JdbcIdsIT extends IdsAcrossProcesses {
     @Override
     public MessageIds open(String address, String name, Clock clock) {
       return BlockIds.of(JdbcIdBlocks.counter(TestDatabases.pool(address, 2), name))
+          .prefix("")
           .blockSize(50)
           .open();
     }
@@ -125,6 +127,7 @@ final class JdbcIdsIT extends IdsAcrossProcesses {
     @Override
     public MessageIds open(String address, String name, Clock clock) {
       return BlockIds.of(JdbcIdBlocks.autoIncrement(TestDatabases.pool(address, 2)))
+          .prefix("")
           .blockSize(50)
           .open();
     }

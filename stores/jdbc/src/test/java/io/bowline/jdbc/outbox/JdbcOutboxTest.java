@@ -112,7 +112,8 @@ final class JdbcOutboxTest {
     Message message = Message.to("t").id("i").key("k").header("h", "v").text("b");
     String golden =
         "01000000017400000001690100000001" + "6b0000000100000001" + "68000000017600000001" + "62";
-    assertEquals(golden, HexFormat.of().formatHex(OutboxCodec.encode(message)));
+    String sinceVersion11 = "0100000000" + "f3e17352";
+    assertEquals(golden + sinceVersion11, HexFormat.of().formatHex(OutboxCodec.encode(message)));
     Message read = OutboxCodec.decode(HexFormat.of().parseHex(golden));
     assertEquals(message.toString(), read.toString());
     assertEquals(message.id(), read.id());

@@ -95,6 +95,7 @@ final class HandlerInvocation {
     } finally {
       inbox.runningHandlers().decrementAndGet();
       guardedConnection.invalidate();
+      newMessages.forEach(Received::restoreBody);
     }
   }
 

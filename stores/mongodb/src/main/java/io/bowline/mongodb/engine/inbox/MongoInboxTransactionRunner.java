@@ -225,6 +225,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
           work.process(newMessages, session);
         } finally {
           runningHandlers.decrementAndGet();
+          newMessages.forEach(Received::restoreBody);
         }
       }
       phase = TransactionPhase.COMMIT;

@@ -27,6 +27,9 @@ public abstract class SettingsCheck {
     return List.of();
   }
 
+  /** Changes what Bowline may change to make a database safe, when it creates the tables. */
+  public void prepareDatabase(StatementRunner session) throws SQLException {}
+
   /** Whether the account may read what the server knows about the properties of tables. */
   public boolean canReadCatalog(StatementRunner session) throws SQLException {
     return true;
