@@ -5,7 +5,6 @@ spring:
 operator.password: demo
 bowline:
   address: memory://shop
-  audit: "off"
 server.address: 127.0.0.1
 management.server.address: 127.0.0.1
 logging.level.io.bowline.examples: debug

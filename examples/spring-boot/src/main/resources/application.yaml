@@ -13,7 +13,6 @@ spring:
   jpa.open-in-view: false
 bowline:
   address: ${BROKER_ADDRESS}
-  audit: warn
   topics:
     - name: orders
       lanes: 16

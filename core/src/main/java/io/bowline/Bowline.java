@@ -26,6 +26,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
+import io.bowline.transport.engine.BackgroundAudit;
 import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.BrokerMeters;
 import io.bowline.transport.engine.BrokerState;
@@ -101,7 +102,13 @@ public final class Bowline implements AutoCloseable {
         prepare == null
             ? openTransport(config)
             : new LazyTransport(builder.address, () -> openAndPrepareTransport(prepare));
-    broker = new Connected(transport, config, this::addClient).telemetry(builder.telemetry);
+    broker =
+        new Connected(transport, config, this::addClient)
+            .telemetry(builder.telemetry)
+            .audit(
+                builder.hasChosenAudit
+                    ? BackgroundAudit.NONE
+                    : BackgroundAudit.of(builder.address, transport::admin));
   }
 
   private void addClient(AutoCloseable client) {
@@ -123,7 +130,8 @@ public final class Bowline implements AutoCloseable {
             lazyConnection.state(),
             lazyConnection.telemetry(),
             lazyConnection.machine(),
-            lazyConnection.retentions());
+            lazyConnection.retentions(),
+            lazyConnection.audit());
   }
 
   private Transport openAndPrepareTransport(Consumer<Bowline> prepare) {
@@ -324,6 +332,7 @@ public final class Bowline implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    broker.audit().close();
     List<AutoCloseable> all;
     synchronized (openClients) {
       all = new ArrayList<>(openClients);
@@ -365,6 +374,7 @@ public final class Bowline implements AutoCloseable {
     private Telemetry telemetry = Telemetry.NONE;
     private AuditMode auditMode = AuditMode.OFF;
     private List<Audited> auditedTopics = List.of();
+    private boolean hasChosenAudit;
     private boolean acceptBrokerChange;
     private @Nullable Supplier<Credentials> credentials;
 
@@ -445,7 +455,8 @@ public final class Bowline implements AutoCloseable {
 
     /**
      * Checks at {@link #connect} whether the broker's settings for these topics can lose messages.
-     * With ENFORCE, the topics must exist. The default is no audit.
+     * With ENFORCE, the topics must exist. The default is an audit of each topic in the background,
+     * at its first use, which only logs and leaves out a broker on loopback.
      *
      * @throws IllegalArgumentException if no topic is named, unless the mode is OFF
      */
@@ -465,6 +476,7 @@ public final class Bowline implements AutoCloseable {
         throw new IllegalArgumentException("An audit needs the names of the topics to look at");
       }
       this.auditMode = mode;
+      this.hasChosenAudit = true;
       this.auditedTopics = List.copyOf(topicUses);
       return this;
     }

@@ -5,16 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store or a transport that works, but may have a setting under which it can lose data. Consumers
- * and relays that use it are DEGRADED. Thread-safe.
+ * A store that works, but may have a setting under which it can lose data. Consumers and relays
+ * that use it are DEGRADED. Thread-safe.
  */
 // Public stores implement this, so programs compiled against a release may name its package.
 public interface AtRisk {
   /** The unsafe settings found so far, one sentence each. Makes no request to a server. */
   List<String> risks();
 
-  /** The risks of a store or a transport; none if it does not report any. */
-  static List<String> of(@Nullable Object storeOrTransport) {
-    return storeOrTransport instanceof AtRisk known ? known.risks() : List.of();
+  /** The risks of a store; none if it does not report any. */
+  static List<String> of(@Nullable Object store) {
+    return store instanceof AtRisk known ? known.risks() : List.of();
   }
 }

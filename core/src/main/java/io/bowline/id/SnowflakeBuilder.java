@@ -40,10 +40,10 @@ public final class SnowflakeBuilder {
   }
 
   /**
-   * The text before each number, to distinguish the ids of several services. It must be set,
-   * because two stores lease the same worker ids, and an inbox skips a message whose id it has
-   * seen. Pass an empty text if no two processes that send to the topic can have the same worker
-   * id.
+   * The text before each number, to distinguish the ids of several services. The default is to
+   * refuse {@link #open}, because two stores lease the same worker ids, and an inbox skips a
+   * message whose id it has seen. Pass an empty text if no two processes that send to the topic can
+   * have the same worker id.
    *
    * @throws IllegalArgumentException if it has more than 64 characters
    */

@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.spring.engine.access.BrokerAccessSettings;
 import io.bowline.spring.engine.access.SpringProject;
@@ -225,6 +226,9 @@ public final class BowlineAutoConfiguration {
             .connectTimeout(settings.connectTimeout())
             .confirmTimeout(settings.confirmTimeout())
             .acceptBrokerChange(beans.getBean(ConnectionProperties.class).acceptBrokerChange());
+    if (settings.audit() != null) {
+      builder.audit(AuditMode.OFF); // ServiceTopicAuditor does what was chosen
+    }
     Map<String, String> translated =
         new HashMap<>(beans.getBean(SpringPropertyTranslation.class).transportSettings());
     translated.keySet().removeAll(access.allProperties().keySet());

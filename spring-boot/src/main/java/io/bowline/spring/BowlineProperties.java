@@ -22,7 +22,8 @@ import org.springframework.core.env.Environment;
  * @param topics Topics that are created at the start if they are missing.
  * @param audit Whether the start checks the broker's settings for the service's topics. Settings
  *     that can lose messages are logged. With enforce, they end the start if bowline.topics lists
- *     the topic.
+ *     the topic. Default: each topic is audited in the background at its first use, unless the
+ *     broker is on loopback.
  * @param outbox The outbox of this service.
  * @param createTables Whether Bowline's tables are created at the start. With embedded, they are
  *     created only in an H2 database in memory.
@@ -35,7 +36,7 @@ public record BowlineProperties(
     @DefaultValue("10s") Duration connectTimeout,
     @DefaultValue("30s") Duration confirmTimeout,
     @DefaultValue List<Topic> topics,
-    @DefaultValue("off") AuditMode audit,
+    @Nullable AuditMode audit,
     @DefaultValue Outbox outbox,
     @DefaultValue("embedded") CreateTables createTables) {
 

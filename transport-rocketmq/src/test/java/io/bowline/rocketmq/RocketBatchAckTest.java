@@ -30,7 +30,8 @@ final class RocketBatchAckTest {
   private final FakeProxy fake = new FakeProxy();
   private final Transport transport =
       new RocketTransportProvider()
-          .open(Patience.config("rocketmq://127.0.0.1:" + fake.port() + "?receivers=1"));
+          .open(
+              Patience.config("rocketmq://127.0.0.1:" + fake.port() + "?namesrv=none&receivers=1"));
   private final Subscription member =
       transport.subscribe(new SubscriptionSpec("topic", "group", 10), Reading.ANY_LANE);
   private final List<Delivery> batch = new ArrayList<>();

@@ -58,4 +58,20 @@ final class RocketConnectTest {
 
     assertFalse(waited.compareTo(Duration.ofSeconds(1)) < 0, waited::toString);
   }
+
+  @Test
+  void aConsumerNeedsANameServerOrTheDecisionAgainstOne() throws IOException {
+    try (FakeProxy fake = new FakeProxy()) {
+      String address = "rocketmq://127.0.0.1:" + fake.port();
+      try (Bowline undecided = Patience.connect(address);
+          Bowline decided = Patience.connect(address + "?namesrv=none")) {
+        TransportException refused =
+            assertThrows(
+                TransportException.class,
+                () -> undecided.consumer("orders", "billing").start(message -> {}));
+        assertTrue(refused.toString().contains("namesrv=none"), refused::toString);
+        decided.consumer("orders", "billing").start(message -> {}).close();
+      }
+    }
+  }
 }

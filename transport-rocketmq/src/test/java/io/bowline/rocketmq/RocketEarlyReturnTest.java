@@ -64,7 +64,8 @@ final class RocketEarlyReturnTest {
   private static Transport connect(FakeProxy fake, String invisibleTime) {
     fake.limitsDeliveries(DELIVERY_LIMIT);
     String address =
-        "rocketmq://127.0.0.1:%s?receivers=1&invisible=%s".formatted(fake.port(), invisibleTime);
+        "rocketmq://127.0.0.1:%s?namesrv=none&receivers=1&invisible=%s"
+            .formatted(fake.port(), invisibleTime);
     return new RocketTransportProvider().open(Patience.config(address));
   }
 

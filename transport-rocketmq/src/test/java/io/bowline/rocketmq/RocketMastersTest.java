@@ -60,7 +60,8 @@ final class RocketMastersTest {
   private Transport open(String options) {
     return new RocketTransportProvider()
         .open(
-            Patience.config("rocketmq://127.0.0.1:" + fake.port() + options).events(new Events()));
+            Patience.config("rocketmq://127.0.0.1:" + fake.port() + "?namesrv=none" + options)
+                .events(new Events()));
   }
 
   private static boolean isConfirmed(Transport by, int lane) {
@@ -96,7 +97,7 @@ final class RocketMastersTest {
 
   @Test
   void lanesMoveWithAReportIfTheirMasterStaysAway() {
-    try (Transport transport = open("?master.wait=1ms")) {
+    try (Transport transport = open("&master.wait=1ms")) {
       assertEquals(LANES, confirmedLanes(transport));
       fake.hasMasters("broker-b");
       Patience.until(
@@ -121,7 +122,7 @@ final class RocketMastersTest {
   @Test
   void anIdleMasterDoesNotHoldUpTheOther() {
     fake.holdsReceivesOf("broker-b");
-    try (Transport transport = open("?await=20s");
+    try (Transport transport = open("&await=20s");
         Subscription member =
             transport.subscribe(new SubscriptionSpec("topic", "group", 1), Reading.ANY_LANE)) {
       Patience.until("the idle master is asked", () -> fake.heldReceives() > 0);

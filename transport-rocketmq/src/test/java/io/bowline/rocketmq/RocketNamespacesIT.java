@@ -3,14 +3,11 @@ package io.bowline.rocketmq;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.Bowline;
-import io.bowline.consumer.Health;
 import io.bowline.message.Message;
-import io.bowline.outbox.OutboxHealth;
-import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.memory.InMemoryOutboxStore;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import java.util.List;
@@ -19,6 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** Apache's proxy ignores namespaces, and a classic client makes them a part of the name. */
 final class RocketNamespacesIT {
@@ -31,20 +29,20 @@ final class RocketNamespacesIT {
   }
 
   @Test
-  void anIgnoredNamespaceDegradesConsumersAndRelaysThatStillWork() {
-    try (Bowline staging = connect("&namespace=staging")) {
-      TopicSpec spec = TopicSpec.of(topic).lanes(1).groups(topic + "-work");
-      staging.admin().ensure(spec);
-      Health health =
-          staging.consumer(spec, topic + "-work").start(got -> handled.add(got.text())).health();
-      assertEquals(Health.Status.DEGRADED, health.status());
-      SecuredRocket.assertSays(health.reasons().toString(), "ignores the option namespace=staging");
-      InMemoryOutboxStore outbox = new InMemoryOutboxStore("outbox");
-      OutboxRelay relay = OutboxRelay.of(outbox, staging.producer("shop")).start();
-      outbox.append(List.of(Message.to(topic).id("1").text("sent")));
-      Patience.until("the message is handled", () -> handled.contains("sent"));
-      assertEquals(OutboxHealth.Status.DEGRADED, relay.health().status());
-      SecuredRocket.assertSays(relay.health().reasons().toString(), "ignores the option namespace");
+  void anIgnoredNamespaceIsRefusedBeforeAnythingIsSentOrReceived() {
+    TopicSpec spec = TopicSpec.of(topic).lanes(1).groups(topic + "-work");
+    try (Bowline plain = connect("");
+        Bowline staging = connect("&namespace=staging")) {
+      plain.admin().ensure(spec);
+      Executable start = () -> staging.consumer(spec, topic + "-work").start(got -> {});
+      Executable send = () -> staging.producer("shop").open().send(Message.to(topic)).join();
+
+      for (Executable use : List.of(start, send)) {
+        SecuredRocket.assertSays(
+            assertThrows(RuntimeException.class, use).toString(),
+            "ignores the option namespace=staging");
+      }
+      assertEquals(0, plain.admin().backlog(topic, topic + "-work").messages());
     }
   }
 

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 /** The option namespace is judged by what the proxy does with it. */
 final class RocketNamespacesTest {
   @Test
-  void aNamespaceThatTheProxyRespectsDegradesNothing() throws IOException {
+  void aNamespaceThatTheProxyRespectsIsAccepted() throws IOException {
     try (FakeProxy fake = new FakeProxy()) {
       fake.hasOnlyNamespace("live");
       fake.holdsReceivesOf("broker-a");
       try (Bowline bowline =
-          Bowline.at("rocketmq://127.0.0.1:" + fake.port() + "?namespace=live")
+          Bowline.at("rocketmq://127.0.0.1:" + fake.port() + "?namesrv=none&namespace=live")
               .connectTimeout(Patience.connect())
               .connect()) {
         Health health = bowline.consumer("orders", "billing").start(message -> {}).health();

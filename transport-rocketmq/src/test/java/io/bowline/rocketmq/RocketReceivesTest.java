@@ -26,7 +26,9 @@ final class RocketReceivesTest {
     try (FakeProxy fake = new FakeProxy();
         Transport transport =
             new RocketTransportProvider()
-                .open(Patience.config("rocketmq://127.0.0.1:" + fake.port() + "?receivers=1"))) {
+                .open(
+                    Patience.config(
+                        "rocketmq://127.0.0.1:" + fake.port() + "?namesrv=none&receivers=1"))) {
       fake.answersReceives(code);
       try (Subscription member =
           transport.subscribe(new SubscriptionSpec("topic", "group", 10), Reading.ANY_LANE)) {
@@ -44,7 +46,9 @@ final class RocketReceivesTest {
     try (FakeProxy fake = new FakeProxy();
         Transport transport =
             new RocketTransportProvider()
-                .open(Patience.config("rocketmq://127.0.0.1:" + fake.port() + "?receivers=1"))) {
+                .open(
+                    Patience.config(
+                        "rocketmq://127.0.0.1:" + fake.port() + "?namesrv=none&receivers=1"))) {
       fake.answersReceives(Code.INTERNAL_SERVER_ERROR);
       try (Subscription member =
           transport.subscribe(new SubscriptionSpec("topic", "group", 10), Reading.ANY_LANE)) {

@@ -38,7 +38,7 @@ final class RocketRetentionIT {
     try (LocalRocket broker = LocalRocket.startNew(small);
         Operator operator = new Operator(broker.address());
         Transport transport = open(broker.address());
-        Transport proxyOnly = open(broker.address().replaceAll("[?].*", ""))) {
+        Transport proxyOnly = open(broker.address().replaceAll("[?].*", "?namesrv=none"))) {
       transport.admin().ensure(TopicSpec.of(TOPIC).groups("with", "without"));
       transport.admin().ensure(TopicSpec.of(QUIET).groups("with"));
       long deleted = sendAndExpire(operator);

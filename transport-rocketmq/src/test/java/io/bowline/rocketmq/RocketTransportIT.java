@@ -74,7 +74,7 @@ final class RocketTransportIT {
   }
 
   private static Transport openWithoutNameServer() {
-    String address = "rocketmq://" + String.join(",", ADDRESS.hosts(8081));
+    String address = "rocketmq://" + String.join(",", ADDRESS.hosts(8081)) + "?namesrv=none";
     TransportConfig config = Patience.config(address);
     return new RocketTransportProvider().open(config);
   }

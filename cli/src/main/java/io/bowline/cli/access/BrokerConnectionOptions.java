@@ -2,6 +2,7 @@
 package io.bowline.cli.access;
 
 import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.TextFileReader;
 import io.bowline.cli.terminal.Unreachable;
@@ -117,7 +118,10 @@ public final class BrokerConnectionOptions {
 
   private Bowline.Builder newBowlineBuilder() {
     Bowline.Builder builder =
-        Bowline.at(addressWithPassword()).connectTimeout(timeout()).confirmTimeout(timeout());
+        Bowline.at(addressWithPassword())
+            .audit(AuditMode.OFF)
+            .connectTimeout(timeout())
+            .confirmTimeout(timeout());
     readClientProperties().forEach(builder::property);
     return builder;
   }

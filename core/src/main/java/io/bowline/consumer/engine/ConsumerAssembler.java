@@ -56,7 +56,6 @@ import io.bowline.consumer.engine.settings.ConsumerSettings.InvocationSettings;
 import io.bowline.consumer.engine.startup.EarlierReleaseCheck;
 import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.dedupe.DedupeStore;
-import io.bowline.engine.AtRisk;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.machine.SteadyClock;
@@ -421,7 +420,6 @@ public final class ConsumerAssembler {
           List<String> reasons = new ArrayList<>(describeLostConnections());
           reasons.addAll(membership.healthReasons());
           reasons.addAll(compatibility.healthRisks());
-          reasons.addAll(AtRisk.of(broker.transport()));
           if (outages != null) {
             reasons.addAll(outages.healthReasons());
           }

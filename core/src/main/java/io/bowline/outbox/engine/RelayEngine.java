@@ -422,7 +422,6 @@ public final class RelayEngine implements AutoCloseable {
     backlogCounter.healthProblem().ifPresent(stalled::add);
     leases.healthProblem().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
-    stalled.addAll(AtRisk.of(transport));
     brokerReachability.reasonToYieldLanes().ifPresent(why -> stalled.add(0, why));
     brokerChangeHold.reason().ifPresent(why -> stalled.add(0, why));
     if (leases.isStarting()) {

@@ -19,6 +19,7 @@ import java.util.function.Consumer;
  * @param telemetry the registries for metrics and observations
  * @param machine clocks, random numbers and threads
  * @param retentions how long topics keep messages, as far as audits have read it
+ * @param audit checks the topics that producers and consumers use
  */
 public record Connected(
     Transport transport,
@@ -27,7 +28,8 @@ public record Connected(
     BrokerState state,
     Telemetry telemetry,
     Machine machine,
-    Retentions retentions) {
+    Retentions retentions,
+    BackgroundAudit audit) {
 
   /**
    * A connection without telemetry. The state is the one that the config reports events to, or a
@@ -41,17 +43,23 @@ public record Connected(
         config.events() instanceof BrokerState state ? state : new BrokerState(),
         Telemetry.NONE,
         Machine.REAL,
-        new Retentions());
+        new Retentions(),
+        BackgroundAudit.NONE);
   }
 
   /** A copy with these registries. */
   public Connected telemetry(Telemetry telemetry) {
-    return new Connected(transport, config, opened, state, telemetry, machine, retentions);
+    return new Connected(transport, config, opened, state, telemetry, machine, retentions, audit);
   }
 
   /** A copy with these clocks, random numbers and threads. */
   public Connected machine(Machine machine) {
-    return new Connected(transport, config, opened, state, telemetry, machine, retentions);
+    return new Connected(transport, config, opened, state, telemetry, machine, retentions, audit);
+  }
+
+  /** A copy with this audit. */
+  public Connected audit(BackgroundAudit audit) {
+    return new Connected(transport, config, opened, state, telemetry, machine, retentions, audit);
   }
 
   /** The kind of broker, as metrics and traces name it: {@code kafka}. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport.engine;
 
-import io.bowline.engine.AtRisk;
 import io.bowline.engine.Threads;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerAdmin;
@@ -15,7 +14,6 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -26,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * A transport that is opened by the first call that may wait for the broker. Calls at the same time
  * share one attempt and its failure, so none waits longer than one attempt. Thread-safe.
  */
-public final class LazyTransport implements Transport, AtRisk {
+public final class LazyTransport implements Transport {
   private final BrokerAddress address;
   private final Supplier<Transport> opener;
   private volatile @Nullable Transport delegate;
@@ -183,11 +181,6 @@ public final class LazyTransport implements Transport, AtRisk {
     return delegate == null && type == Growable.class
         ? Optional.empty()
         : awaitTransport().capability(type);
-  }
-
-  @Override
-  public List<String> risks() {
-    return AtRisk.of(delegate);
   }
 
   @Override

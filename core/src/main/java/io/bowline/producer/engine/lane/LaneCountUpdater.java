@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
+import io.bowline.audit.Audited;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.machine.Machine;
@@ -12,6 +13,7 @@ import io.bowline.transport.Growth;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BackgroundAudit;
 import io.bowline.transport.engine.Connected;
 import io.bowline.transport.engine.TopicGrowthMarkerWriter;
 import java.time.Duration;
@@ -44,6 +46,7 @@ final class LaneCountUpdater {
 
   private final Transport transport;
   private final ToIntFunction<String> laneLookup;
+  private final BackgroundAudit audit;
   private final Machine machine;
   private final SteadyClock clock;
   private final Duration confirmTimeout;
@@ -82,6 +85,7 @@ final class LaneCountUpdater {
 
   LaneCountUpdater(Connected broker, ProducerSettings settings, SendCompleter<LaneSend> outcomes) {
     this.transport = broker.transport();
+    this.audit = broker.audit();
     this.machine = broker.machine();
     this.clock = machine.clock();
     this.confirmTimeout = settings.confirmTimeout();
@@ -102,6 +106,7 @@ final class LaneCountUpdater {
           Verdict.NOT_STORED,
           "topic " + topic.name + " has " + count + " lanes, by what the broker says");
     }
+    audit.request(Audited.topic(topic.name));
     Growable broker = transport.capability(Growable.class).orElse(null);
     if (broker == null) {
       topic.resumeWithLaneCount(count);

@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.lifecycle;
 
 import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
 import io.bowline.audit.Audited;
 import io.bowline.spring.BowlineProperties;
 import io.bowline.spring.BowlineProperties.Topic;
@@ -18,6 +19,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -56,7 +58,8 @@ public final class ServiceTopicCreator {
       boolean usesExistingRabbitQueues) {
     this.settings = settings;
     this.properties = properties;
-    this.auditor = new ServiceTopicAuditor(settings.audit());
+    this.auditor =
+        new ServiceTopicAuditor(Objects.requireNonNullElse(settings.audit(), AuditMode.OFF));
     this.brokerIsInMemory = brokerIsInMemory;
     this.usesExistingRabbitQueues = usesExistingRabbitQueues;
     settings

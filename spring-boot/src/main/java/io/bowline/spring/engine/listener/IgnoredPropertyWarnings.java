@@ -92,7 +92,8 @@ public final class IgnoredPropertyWarnings {
   public static void warnOfUnusedTopicsOrAudit(
       BowlineProperties settings, BrokerConnection connection) {
     boolean hasTopics = !settings.topics().isEmpty();
-    if (!connection.hasAddress() && (hasTopics || settings.audit() != AuditMode.OFF)) {
+    if (!connection.hasAddress()
+        && (hasTopics || (settings.audit() != null && settings.audit() != AuditMode.OFF))) {
       log.warn(
           "{} is not used, since there is no broker. {}",
           hasTopics ? "bowline.topics" : "bowline.audit",

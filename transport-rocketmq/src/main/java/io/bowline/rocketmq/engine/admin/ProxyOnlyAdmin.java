@@ -22,20 +22,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The admin without the address of a name server: topics and groups are created elsewhere.
  * Thread-safe.
  */
 final class ProxyOnlyAdmin implements RocketTopicAdmin {
-  private static final Logger log = LoggerFactory.getLogger(ProxyOnlyAdmin.class);
 
   private final RocketSettings settings;
-  private final Set<String> warnedSubscriptions = ConcurrentHashMap.newKeySet();
 
   ProxyOnlyAdmin(RocketSettings settings) {
     this.settings = settings;
@@ -48,16 +43,6 @@ final class ProxyOnlyAdmin implements RocketTopicAdmin {
 
   @Override
   public Predicate<String> prepareGroup(String topic, String group) {
-    if (warnedSubscriptions.add(topic + "@" + group)) {
-      log.warn(
-          "Whether group {} exists, is in order and starts with the oldest message of topic {}"
-              + " cannot be verified: order and gap detection need an orderly group and a FIFO"
-              + " topic, and a proxy starts a new group near the end of a topic. Messages that wait"
-              + " in retry topics, of classic consumers or from before the group was ordered, are"
-              + " not delivered. Configure a name server (namesrv=host:9876) for both",
-          group,
-          topic);
-    }
     return master -> true;
   }
 

@@ -3,9 +3,6 @@ package io.bowline.rocketmq.engine.connect;
 
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds out whether the option {@code namespace} has an effect. Apache's proxies ignore it, while
@@ -13,59 +10,43 @@ import org.slf4j.LoggerFactory;
  * not exist. Thread-safe.
  */
 public final class NamespaceCheck {
-  private static final Logger log = LoggerFactory.getLogger(NamespaceCheck.class);
   private static final String NONEXISTENT_NAMESPACE = "bowline-no-such-namespace";
 
   private final RocketClient client;
   private final RocketSettings settings;
-  private volatile boolean checked;
-  private volatile List<String> ignoredNamespaceWarnings = List.of();
+  private volatile boolean isAccepted;
 
   public NamespaceCheck(RocketClient client) {
     this.client = client;
     settings = client.settings();
-    checked = settings.namespace().isEmpty();
+    isAccepted = settings.namespace().isEmpty();
   }
 
   /**
-   * Tests with an existing topic whether the proxy ignores namespaces, unless that is already
-   * known. Never throws.
+   * Tests with an existing topic that the proxy respects namespaces, unless that is already known.
+   *
+   * @throws TransportException REFUSED if it ignores them, or whatever the question ends with
    */
-  public void checkWithTopic(String existingTopic) {
-    if (checked) {
-      return;
-    }
-    try {
-      if (client.topicExists(existingTopic, NONEXISTENT_NAMESPACE)) {
-        reportNamespaceIgnored();
-      }
-      checked = true;
-    } catch (TransportException e) {
-      if (e.verdict() == Verdict.REFUSED) {
-        checked = true;
-      }
-      log.warn(
-          "Whether the option namespace={} separates anything cannot be verified; Apache's proxies"
-              + " ignore it. {}",
-          settings.namespace(),
-          e.getMessage());
-    }
-  }
-
-  private synchronized void reportNamespaceIgnored() {
-    if (ignoredNamespaceWarnings.isEmpty()) {
-      String risk =
-          ("RocketMQ at %s ignores the option namespace=%s, so services of all namespaces share"
+  public void requireRespected(String existingTopic) {
+    if (!isAccepted && findsTopicInAnyNamespace(existingTopic)) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          ("RocketMQ at %s ignores the option namespace=%s, so services of all namespaces would share"
                   + " the same topics and groups, and take each other's messages. Remove the"
                   + " option, and separate them by the names of their topics and groups")
-              .formatted(settings.endpoints(), settings.namespace());
-      ignoredNamespaceWarnings = List.of(risk);
-      log.warn("{}", risk);
+              .formatted(settings.endpoints(), settings.namespace()));
     }
+    isAccepted = true;
   }
 
-  /** One warning if the option {@code namespace} is known to have no effect; otherwise empty. */
-  public List<String> ignoredNamespaceWarnings() {
-    return ignoredNamespaceWarnings;
+  private boolean findsTopicInAnyNamespace(String existingTopic) {
+    try {
+      return client.topicExists(existingTopic, NONEXISTENT_NAMESPACE);
+    } catch (TransportException failure) {
+      if (failure.verdict() != Verdict.REFUSED) {
+        throw failure;
+      }
+      return false; // the same question was allowed in the client's own namespace
+    }
   }
 }

@@ -32,6 +32,7 @@ public final class RocketSettings {
 
   private static final int SEND_DEADLINE_IN_CONFIRM_TIMEOUTS = 10;
   private static final Duration MAX_INVISIBLE_TIME = Duration.ofHours(12);
+  private static final Duration UNLIMITED_WAIT = Duration.ofNanos(Long.MAX_VALUE);
   private static final List<String> LOOPBACK_HOSTS =
       List.of("127.0.0.1", "localhost", "[::1]", "::1");
 
@@ -47,7 +48,7 @@ public final class RocketSettings {
           Map.entry("invisible", "30s"),
           Map.entry("await", "5s"),
           Map.entry("receivers", "4"),
-          Map.entry("master.wait", "10m"),
+          Map.entry("master.wait", ""),
           Map.entry("ssl", "auto"),
           Map.entry("ssl.verify", "true"),
           Map.entry("ssl.trust.store", ""),
@@ -72,7 +73,10 @@ public final class RocketSettings {
     maxOpenReceivesPerMaster = intOption("receivers", 64);
     invisibleTime = durationOption("invisible", MAX_INVISIBLE_TIME);
     longPollTimeout = durationOption("await", Duration.ofSeconds(20));
-    maxWaitForAbsentMaster = durationOption("master.wait", Duration.ofDays(365));
+    maxWaitForAbsentMaster =
+        textOption("master.wait").isEmpty()
+            ? UNLIMITED_WAIT
+            : durationOption("master.wait", Duration.ofDays(365));
     endpoints = String.join(";", config.address().hosts(DEFAULT_PORT));
     sslEnabled = shouldUseTls();
     verifiesCertificates = sslEnabled && choiceOption("ssl.verify", "true", "false").equals("true");
@@ -125,7 +129,32 @@ public final class RocketSettings {
 
   /** The name servers as {@code host:port;host:port}, if configured; the admin needs them. */
   public Optional<String> nameServers() {
-    return textOption("namesrv").map(servers -> servers.replace(',', ';'));
+    return textOption("namesrv")
+        .filter(servers -> !servers.equals("none"))
+        .map(servers -> servers.replace(',', ';'));
+  }
+
+  /**
+   * Refuses a consumer whose user has not decided about the name server.
+   *
+   * @throws TransportException REFUSED if the option {@code namesrv} is not set
+   */
+  public void requireNameServerChoice(String topic, String group) {
+    if (textOption("namesrv").isEmpty()) {
+      throw invalidOptionFailure(
+          ("Group %s of topic %s needs the option namesrv, since the proxy at %s alone lets a new group skip"
+                  + " the stored messages, and delivers no earlier retries. Add namesrv=host:9876 to the"
+                  + " address. If you cannot reach a name server, create an orderly group before"
+                  + " anything is sent, and add namesrv=none")
+              .formatted(group, topic, endpoints));
+    }
+  }
+
+  /** How long lanes wait for an absent master, as a phrase of a message. */
+  public String describeMasterWait() {
+    return maxWaitForAbsentMaster.equals(UNLIMITED_WAIT)
+        ? "until they are back or given up"
+        : "for up to " + Durations.format(maxWaitForAbsentMaster) + " (master.wait)";
   }
 
   /** The cluster in which topics are created; only needed if there are several. */

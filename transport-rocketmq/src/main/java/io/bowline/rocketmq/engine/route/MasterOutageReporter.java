@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.route;
 
-import io.bowline.engine.Durations;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.transport.TransportException;
@@ -54,12 +53,9 @@ final class MasterOutageReporter {
           topic,
           reportEndNanosByTopic.getOrDefault(topic, now),
           ("the masters %s of topic %s are absent or read-only. To keep their order, lanes wait for"
-                  + " them up to %s (master.wait); a message sent just as they left may be out of"
+                  + " them %s; a message sent just as they left may be out of"
                   + " order")
-              .formatted(
-                  next.awaitedMasters(),
-                  topic,
-                  Durations.format(settings.maxWaitForAbsentMaster())));
+              .formatted(next.awaitedMasters(), topic, settings.describeMasterWait()));
     } else if (now - reportEndNanosByTopic.getOrDefault(topic, now) >= 0) {
       endProblemReport(topic);
     }

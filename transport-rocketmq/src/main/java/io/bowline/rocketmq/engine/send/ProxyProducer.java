@@ -5,7 +5,6 @@ import apache.rocketmq.v2.ClientType;
 import apache.rocketmq.v2.Publishing;
 import apache.rocketmq.v2.SendMessageResponse;
 import apache.rocketmq.v2.Settings;
-import io.bowline.engine.Durations;
 import io.bowline.rocketmq.engine.connect.GrpcMessageConverter;
 import io.bowline.rocketmq.engine.connect.ProxyAddress;
 import io.bowline.rocketmq.engine.connect.ProxyRpcClient;
@@ -108,10 +107,8 @@ public final class ProxyProducer {
       String why =
           placement.awaitedMasters().isEmpty()
               ? "its queue is not writable at present"
-              : "to keep its order, it waits for the masters %s, for up to %s (master.wait)"
-                  .formatted(
-                      placement.awaitedMasters(),
-                      Durations.format(settings.maxWaitForAbsentMaster()));
+              : "to keep its order, it waits for the masters %s %s"
+                  .formatted(placement.awaitedMasters(), settings.describeMasterWait());
       return new TransportException(
           Verdict.NOT_STORED,
           "Nothing was sent to lane %d of topic %s: %s".formatted(lane, message.getTopic(), why));

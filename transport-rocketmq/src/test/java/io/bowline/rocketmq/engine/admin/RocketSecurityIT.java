@@ -293,7 +293,8 @@ final class RocketSecurityIT {
 
   private static Transport openAtProxy(String user) {
     String proxyOnly = server.address().substring(0, server.address().indexOf('?'));
-    return openAt(proxyOnly, user + ":" + PASSWORD + "@", Map.of("ssl", "false"));
+    return openAt(
+        proxyOnly, user + ":" + PASSWORD + "@", Map.of("ssl", "false", "namesrv", "none"));
   }
 
   private boolean isConfirmed(Transport by) {

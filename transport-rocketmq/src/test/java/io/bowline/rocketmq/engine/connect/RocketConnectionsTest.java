@@ -64,7 +64,7 @@ final class RocketConnectionsTest {
   }
 
   private static Transport open(TransportConfig config) {
-    return new RocketTransportProvider().open(config);
+    return new RocketTransportProvider().open(config.properties(Map.of("namesrv", "none")));
   }
 
   private static boolean isConfirmed(Transport by) {
