@@ -38,7 +38,6 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -66,8 +65,10 @@ final class JdbcInsideJpaIT {
     throw new UnsupportedOperationException("The application fails");
   }
 
-  private static void rollBack(PlatformTransactionManager manager) {
-    manager.rollback(manager.getTransaction(null));
+  private static void rollBackAfter(PlatformTransactionManager manager, Runnable work) {
+    var transaction = manager.getTransaction(null);
+    work.run();
+    manager.rollback(transaction);
   }
 
   @ParameterizedTest(name = "immediate: {0}")
@@ -91,7 +92,10 @@ final class JdbcInsideJpaIT {
                 assertThatThrownBy(
                         () -> commitSteps(jpa, order, innerOrder, lockOrUnlock, this::fail))
                     .isInstanceOf(UnsupportedOperationException.class);
-                assertThatThrownBy(() -> commitSteps(jpa, order, () -> rollBack(jdbc)))
+                assertThatThrownBy(
+                        () ->
+                            commitSteps(
+                                jpa, order, () -> rollBackAfter(jdbc, service.entities::flush)))
                     .hasMessageContaining("JpaTransactionManager");
                 commitSteps(jpa, order, innerOrder, lockOrUnlock, order);
               }
@@ -111,7 +115,7 @@ final class JdbcInsideJpaIT {
           job.setName("job-" + UUID.randomUUID());
           LongConsumer work =
               id -> {
-                rollBack(service.ofLibrary);
+                rollBackAfter(service.ofLibrary, () -> {});
                 commit(service.ofLibrary, () -> service.insert(id));
                 service.persist(id + 1);
                 service.append(KEY, id + 1);
@@ -136,7 +140,7 @@ final class JdbcInsideJpaIT {
   }
 
   @Test
-  void itsOwnAppendMakesItJoinOnlyIfThereAreEntities() {
+  void itsOwnAppendMakesItJoinOnlyIfEntitiesHaveChanges() {
     run(
         service -> {
           for (var jpa : List.of(service.jpaBean, service.createHibernateManager())) {
@@ -162,9 +166,16 @@ final class JdbcInsideJpaIT {
                           () -> commit(service.ofLibrary, bySql),
                           this::fail))
               .isInstanceOf(UnsupportedOperationException.class);
+          Runnable read = () -> service.entities.find(Parcel.class, 2L);
+          Runnable record =
+              () ->
+                  commitSteps(
+                      service.ofLibrary, () -> service.insert(3), () -> service.append(KEY, 3));
+          assertThatThrownBy(() -> commitSteps(service.jpaBean, read, record, this::fail))
+              .isInstanceOf(UnsupportedOperationException.class);
 
-          assertEquals(List.of(2L), service.stored());
-          assertEquals(List.of(2L), service.awaitSent());
+          assertEquals(List.of(2L, 3L), service.stored());
+          assertEquals(List.of(2L, 3L), service.awaitSent());
         });
   }
 
@@ -443,25 +454,29 @@ final class JdbcInsideJpaIT {
   }
 
   @Test
-  void anEarlierRollbackFailsAnAppendOnlyIfItWasOnTheSameConnection() {
+  void itsRollbackUndoesOnlyItsOwnStatementsUnlessJpaHasRunOne() {
     run(
         service -> {
-          var separate =
-              new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-          Consumer<PlatformTransactionManager> placeOrder =
-              inner ->
-                  commit(
-                      service.jpaBean,
-                      () -> {
-                        service.insert(1);
-                        inner.rollback(inner.getTransaction(separate));
-                        service.append(KEY, 1);
-                      });
-          for (var jdbc : List.of(service.jdbcBean, service.ofLibrary)) {
-            assertThatThrownBy(() -> placeOrder.accept(jdbc))
-                .hasMessageContaining("rolled back the connection");
-          }
-          placeOrder.accept(service.jpaBean);
+          Runnable undone = () -> rollBackAfter(service.ofLibrary, () -> service.insert(9));
+          Runnable undoneWithEntity =
+              () -> rollBackAfter(service.ofLibrary, service.entities::flush);
+
+          assertThatThrownBy(
+                  () ->
+                      commitSteps(
+                          service.jpaBean,
+                          () -> service.insert(1),
+                          () -> service.persist(2),
+                          undoneWithEntity,
+                          () -> service.append(KEY, 1)))
+              .hasMessageContaining("rolled back the connection");
+          commitSteps(
+              service.jpaBean,
+              () -> service.insert(1),
+              undone,
+              () -> service.append(KEY, 1),
+              undone);
+
           assertEquals(List.of(1L), service.stored());
           assertEquals(List.of(1L), service.awaitSent());
         });

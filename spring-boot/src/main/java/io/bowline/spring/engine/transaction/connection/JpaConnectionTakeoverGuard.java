@@ -25,7 +25,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Makes JDBC managers join a JPA transaction that has written to an outbox or an inbox. Left alone,
  * such a manager takes over JPA's connection, and ends the transaction there while JPA still has
- * changes in memory. Once it has to join, its commit is left to JPA, and its rollback fails the JPA
+ * changes in memory. Once it has to join, its commit is left to JPA. Its rollback undoes only its
+ * own statements if those have touched neither JPA nor an outbox, and otherwise fails the JPA
  * transaction.
  *
  * <p>Only the holder of the connection sees a manager that is no bean, so this class replaces JPA's
@@ -69,8 +70,12 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   /** Why the transaction must not commit, with the stack of the code that caused it. */
   private @Nullable IllegalStateException refusal;
 
-  /** What joined transactions get; null until one of them has used the connection. */
-  private @Nullable Connection connectionWithoutCommit;
+  /** What JDBC transactions get that have joined, or have a savepoint; null until one does. */
+  private @Nullable Connection borrowedConnection;
+
+  private boolean hasJoined;
+  private boolean watchesJpa;
+  private boolean isCheckingEntities;
 
   private JpaConnectionTakeoverGuard(
       ConnectionHolder jpaHolder, Predicate<TransactionSynchronization> callbackAdopter) {
@@ -125,11 +130,10 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     }
   }
 
-  /**
-   * Without entities a JDBC transaction can commit its own writes, since no change is in memory.
-   */
+  /** A JDBC transaction can commit its own writes while JPA has no change in memory. */
   public void recordWrite() {
-    if (jdbcTransaction != null && isTransactionActive() && !hasEntities()) {
+    forbidRollbackToBegin();
+    if (jdbcTransaction != null && isTransactionActive() && !hasUnwrittenChanges()) {
       jdbcTransaction.hasWritten = true;
     } else {
       applyEvent(Event.WRITE);
@@ -152,7 +156,7 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
 
   public void recordEndOfJpa(boolean committed) {
     applyEvent(Event.END_OF_JPA);
-    if (!committed && connectionWithoutCommit != null) {
+    if (!committed && hasJoined) {
       THROTTLED_LOG.warnFor(
           transactionName,
           "JPA transaction {} failed, and with it the work of a JDBC transaction manager that had"
@@ -172,6 +176,42 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     return !SpringTransactionConnections.HAS_JPA || JpaSessions.hasEntities();
   }
 
+  /** The check can call the entities' listeners, which may use the connection. */
+  private boolean hasUnwrittenChanges() {
+    if (!SpringTransactionConnections.HAS_JPA || isCheckingEntities) {
+      return true;
+    }
+    isCheckingEntities = true;
+    try {
+      return JpaSessions.hasUnwrittenChanges();
+    } finally {
+      isCheckingEntities = false;
+    }
+  }
+
+  /** JPA or an outbox has used the connection, and would not know that its work was undone. */
+  private void forbidRollbackToBegin() {
+    if (jdbcTransaction != null) {
+      jdbcTransaction.begin = null;
+    }
+  }
+
+  /** Marks the begin of a JDBC transaction; null if no earlier statement is known to need that. */
+  private @Nullable Savepoint trySetSavepoint() {
+    if (!SpringTransactionConnections.HAS_JPA
+        || super.getConnection() instanceof ConnectionProxy
+        || !mayHaveRunStatements()) {
+      return null;
+    }
+    watchesJpa = watchesJpa || JpaSessions.watchStatements(this::forbidRollbackToBegin);
+    try {
+      return watchesJpa ? createSavepoint() : null;
+    } catch (SQLException refused) {
+      log.debug("The begin of a JDBC transaction cannot be marked", refused);
+      return null;
+    }
+  }
+
   /** Fails if a JDBC manager might have separated changes from their messages. */
   public void requireNoRefusal() {
     if (refusal != null) {
@@ -187,9 +227,14 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
       applyEvent(Event.END_OF_JPA);
     }
     if (takenOver && phase != TakeoverPhase.ENDED) {
+      Savepoint begin = trySetSavepoint();
       jdbcTransaction =
           new JdbcTransaction(
-              phase != TakeoverPhase.NOTHING_WRITTEN || hasEntities() || mayHaveRunStatements());
+              begin != null
+                  || phase != TakeoverPhase.NOTHING_WRITTEN
+                  || hasEntities()
+                  || mayHaveRunStatements(),
+              begin);
     }
     super.setSynchronizedWithTransaction(takenOver);
   }
@@ -217,19 +262,50 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
       TransactionSynchronizationManager.registerSynchronization(jdbcTransaction);
     }
     noticeNewEntities();
-    if (jdbcTransaction == null || !phase.mustJdbcJoin()) {
+    if (jdbcTransaction == null || (!phase.mustJdbcJoin() && jdbcTransaction.begin == null)) {
       return super.getConnection();
     }
-    if (connectionWithoutCommit == null) {
+    if (phase.mustJdbcJoin() && !hasJoined) {
+      hasJoined = true;
       logFirstJoin();
-      connectionWithoutCommit =
-          ConnectionWithoutCommit.wrap(super.getConnection(), this::postponeCallbacks);
     }
-    return connectionWithoutCommit;
+    if (borrowedConnection == null) {
+      borrowedConnection = BorrowedJpaConnection.wrap(super.getConnection(), new Lending());
+    }
+    return borrowedConnection;
+  }
+
+  private final class Lending implements BorrowedJpaConnection.Lender {
+    @Override
+    public boolean isJoined() {
+      return phase.mustJdbcJoin();
+    }
+
+    @Override
+    public void onJoinedCommit() {
+      postponeCallbacks();
+    }
+
+    @Override
+    public boolean tryRollbackToBegin() {
+      if (jdbcTransaction == null || jdbcTransaction.begin == null) {
+        return false;
+      }
+      try {
+        jpaHolder.getConnection().rollback(jdbcTransaction.begin);
+        jdbcTransaction.hasUndoneOnlyItself = true;
+        return true;
+      } catch (SQLException endedByDeadlock) {
+        return false;
+      }
+    }
   }
 
   private void noticeNewEntities() {
-    if (jdbcTransaction != null && jdbcTransaction.hasWritten && hasEntities()) {
+    if (jdbcTransaction != null
+        && jdbcTransaction.hasWritten
+        && !phase.mustJdbcJoin()
+        && hasUnwrittenChanges()) {
       applyEvent(Event.ENTITIES_AFTER_JDBC_WRITE);
     }
   }
@@ -239,7 +315,7 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
         && TRANSACTIONS_WITH_REPORTED_JOIN.add(transactionName)) {
       log.warn(
           "A JDBC transaction manager has to join JPA transaction {}, which uses an outbox or an"
-              + " inbox. If either rolls back, both do."
+              + " inbox. If JPA rolls back, both do."
               + ADVICE
               + ". Logged once for each name of a transaction",
           transactionName,
@@ -301,7 +377,13 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     private boolean hasWritten;
     private boolean hasEnded;
 
-    JdbcTransaction(boolean followsOtherWork) {
+    /** The savepoint at its begin; null if a rollback must end the whole transaction. */
+    private @Nullable Savepoint begin;
+
+    private boolean hasUndoneOnlyItself;
+
+    JdbcTransaction(boolean followsOtherWork, @Nullable Savepoint begin) {
+      this.begin = begin;
       this.followsOtherWork = followsOtherWork;
     }
 
@@ -313,7 +395,9 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     @Override
     public void savepointRollback(Object savepoint) {
       if (hasEntities()) {
-        noticeNewEntities();
+        if (hasWritten) {
+          applyEvent(Event.ENTITIES_AFTER_JDBC_WRITE);
+        }
         applyEvent(Event.ROLLBACK);
       }
     }
@@ -326,7 +410,10 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     @Override
     public void afterCompletion(int status) {
       hasEnded = true;
-      if (status != STATUS_COMMITTED) {
+      if (status != STATUS_COMMITTED && !hasUndoneOnlyItself) {
+        if (hasWritten && hasEntities()) {
+          applyEvent(Event.ENTITIES_AFTER_JDBC_WRITE); // a flush may have been undone
+        }
         applyEvent(followsOtherWork ? Event.ROLLBACK_OF_EARLIER_WORK : Event.ROLLBACK);
       }
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.hibernate.LockMode;
 import org.hibernate.Session;
+import org.hibernate.SessionEventListener;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -57,6 +58,19 @@ public final class JpaSessions {
         .anyMatch(entities -> !HAS_HIBERNATE || HibernateSessions.hasEntities(entities));
   }
 
+  /** Whether a session has changes in memory; assumed for providers but Hibernate. */
+  static boolean hasUnwrittenChanges() {
+    return currentEntityManagers().stream()
+        .anyMatch(entities -> !HAS_HIBERNATE || HibernateSessions.hasUnwrittenChanges(entities));
+  }
+
+  /** Has the sessions report each statement that they prepare; false if one cannot. */
+  static boolean watchStatements(Runnable listener) {
+    return HAS_HIBERNATE
+        && currentEntityManagers().stream()
+            .allMatch(entities -> HibernateSessions.watchStatements(entities, listener));
+  }
+
   /** Whether the thread has sessions, and all of them have committed or rolled back. */
   static boolean haveTransactionsEnded() {
     List<EntityManager> sessions = currentEntityManagers();
@@ -83,6 +97,30 @@ public final class JpaSessions {
     static boolean hasEntities(EntityManager entities) {
       return !(entities.getDelegate() instanceof Session session)
           || session.getStatistics().getEntityCount() > 0;
+    }
+
+    static boolean hasUnwrittenChanges(EntityManager entities) {
+      try {
+        return !(entities.getDelegate() instanceof SessionImplementor session)
+            || session.getPersistenceContext().isFlushing()
+            || session.isDirty();
+      } catch (RuntimeException notFlushableYet) {
+        return true;
+      }
+    }
+
+    static boolean watchStatements(EntityManager entities, Runnable listener) {
+      if (!(entities.getDelegate() instanceof Session session)) {
+        return false;
+      }
+      session.addEventListeners(
+          new SessionEventListener() {
+            @Override
+            public void jdbcPrepareStatementStart() {
+              listener.run();
+            }
+          });
+      return true;
     }
 
     /**

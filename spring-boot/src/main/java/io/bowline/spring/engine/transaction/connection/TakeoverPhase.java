@@ -22,10 +22,10 @@ enum TakeoverPhase {
   ENDED;
 
   enum Event {
-    /** The JPA transaction writes, or a JDBC transaction does while JPA has entities. */
+    /** The JPA transaction writes, or a JDBC transaction does while JPA has changes in memory. */
     WRITE,
 
-    /** JPA has got entities since the open JDBC transaction wrote. */
+    /** JPA has changes that may belong to a write of the open JDBC transaction. */
     ENTITIES_AFTER_JDBC_WRITE,
 
     /** A JDBC transaction writes on a second connection, and no entity can belong to that write. */
