@@ -116,13 +116,16 @@ public final class MisnamedFieldCheck {
         ? isLost
         : withoutStyle(name).equals(withoutStyle(missing.jsonName))) {
       return Optional.of(
-          "in another spelling. Give sender and receiver the same naming strategy, or add @JsonAlias");
+          "in another spelling. Give sender and receiver the same naming strategy, or add"
+              + " @JsonAlias");
     }
     Class<?> type = missing.field.getType();
     boolean fits = type == boolean.class ? data instanceof Boolean : data instanceof Number;
     return checksPrimitives && isLost && type.isPrimitive() && fits
         ? Optional.of(
-            "perhaps under another name, since it lacks that primitive and has an unknown property of its kind. If the field was renamed, add @JsonAlias; if it may be missing, give it a type that can be null")
+            "perhaps under another name, since it lacks that primitive and has an unknown property"
+                + " of its kind. If the field was renamed, add @JsonAlias; if it may be missing,"
+                + " give it a type that can be null")
         : Optional.empty();
   }
 

@@ -71,7 +71,8 @@ final class MongoInboxGapStore implements InboxGapStore {
       return failure.getCode() == UNAUTHORIZED_CODE
           ? Optional.of(
               toRefusal(
-                  "Grant the user the actions find, insert, update, remove and listIndexes on the collections bowline_gap_lane and bowline_gap_chain of "
+                  "Grant the user the actions find, insert, update, remove and listIndexes on the"
+                      + " collections bowline_gap_lane and bowline_gap_chain of "
                       + mongo,
                   failure))
           : Optional.empty();

@@ -117,7 +117,8 @@ final class LongRetentionIT {
       Handler wrapped = counting(inbox);
       handleTwo(consumer(), message -> wrapped.handle(message));
       sql.update(
-          "update bowline_inbox set done_at = done_at - ? * case when message_id like '%~%' then 40 else 50 end",
+          "update bowline_inbox set done_at = done_at - ? * case when message_id like '%~%' then 40"
+              + " else 50 end",
           DAY_MILLIS);
       Patience.until("the older row is deleted", () -> readInbox().size() < 2);
       assertEquals(1, readInbox().size());

@@ -38,7 +38,7 @@ final class InboxMethodCheck {
     if (retry.isPresent() && retriesWithoutRollback(method)) {
       throw method.declarationError(
           ("it has an inbox and @%s, which would repeat it inside the inbox's transaction, and so"
-                  + " double its changes. Remove the annotation, since Bowline rolls back and retries")
+               + " double its changes. Remove the annotation, since Bowline rolls back and retries")
               .formatted(retry.get().getType().getSimpleName()));
     }
   }

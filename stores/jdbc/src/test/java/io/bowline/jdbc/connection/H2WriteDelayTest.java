@@ -80,7 +80,8 @@ final class H2WriteDelayTest {
   @Test
   void anAccountThatMayNotEndItIsRefusedUntilAnAdministratorHas() throws SQLException {
     run(
-        "set write_delay 500; create user shop password 'secret'; grant all on schema public to shop");
+        "set write_delay 500; create user shop password 'secret'; grant all on schema public to"
+            + " shop");
     DataSource limited = new UrlDataSource(address + ";USER=shop;PASSWORD=secret");
 
     Exception refusal =

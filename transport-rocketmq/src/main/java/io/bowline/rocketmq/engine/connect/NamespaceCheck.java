@@ -31,9 +31,9 @@ public final class NamespaceCheck {
     if (!isAccepted && findsTopicInAnyNamespace(existingTopic)) {
       throw new TransportException(
           Verdict.REFUSED,
-          ("RocketMQ at %s ignores the option namespace=%s, so services of all namespaces would share"
-                  + " the same topics and groups, and take each other's messages. Remove the"
-                  + " option, and separate them by the names of their topics and groups")
+          ("RocketMQ at %s ignores the option namespace=%s, so services of all namespaces would"
+               + " share the same topics and groups, and take each other's messages. Remove the"
+               + " option, and separate them by the names of their topics and groups")
               .formatted(settings.endpoints(), settings.namespace()));
     }
     isAccepted = true;

@@ -142,10 +142,10 @@ public final class RocketSettings {
   public void requireNameServerChoice(String topic, String group) {
     if (textOption("namesrv").isEmpty()) {
       throw invalidOptionFailure(
-          ("Group %s of topic %s needs the option namesrv, since the proxy at %s alone lets a new group skip"
-                  + " the stored messages, and delivers no earlier retries. Add namesrv=host:9876 to the"
-                  + " address. If you cannot reach a name server, create an orderly group before"
-                  + " anything is sent, and add namesrv=none")
+          ("Group %s of topic %s needs the option namesrv, since the proxy at %s alone lets a new"
+               + " group skip the stored messages, and delivers no earlier retries. Add"
+               + " namesrv=host:9876 to the address. If you cannot reach a name server, create an"
+               + " orderly group before anything is sent, and add namesrv=none")
               .formatted(group, topic, endpoints));
     }
   }

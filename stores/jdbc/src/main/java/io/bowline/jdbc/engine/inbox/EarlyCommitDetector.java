@@ -45,7 +45,8 @@ final class EarlyCommitDetector {
             + ": the handler failed after its transaction had been committed, as by DDL such as"
             + " CREATE or TRUNCATE, or by a second transaction manager. Its changes up to then are"
             + " stored, and a retry would repeat them. Check them, and remove that commit from the"
-            + " handler. Then replay the dead letter; without a dead-letter topic, restart the service";
+            + " handler. Then replay the dead letter; without a dead-letter topic, restart the"
+            + " service";
   }
 
   /**

@@ -185,8 +185,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     } else if (conflicts.tryPostpone(messages, now)) {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
-                  + " s. If that is frequent, key the messages by the contested row, or lock it first."
-                  + " If the message is outdated, throw Unprocessable: %s")
+               + " s. If that is frequent, key the messages by the contested row, or lock it first."
+               + " If the message is outdated, throw Unprocessable: %s")
               .formatted(
                   inbox.descriptionInErrors(),
                   TransactionConflictTracker.MAX_POSTPONEMENT.toSeconds(),
@@ -225,8 +225,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     SQLTimeoutException timeoutError =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
-                    + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
-                    + " timeout")
+                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                 + " timeout")
                 .formatted(
                     inbox.descriptionInErrors(),
                     ProcessingTask.describeMessages(task.messages()),
