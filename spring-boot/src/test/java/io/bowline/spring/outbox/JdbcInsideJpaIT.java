@@ -398,7 +398,7 @@ final class JdbcInsideJpaIT {
                           service.jpaBean,
                           () -> service.persist(1),
                           () -> commit(other, () -> service.append(KEY, 1)),
-                          () -> service.ofLibrary.rollback(service.ofLibrary.getTransaction(null))))
+                          () -> rollBackAfter(service.ofLibrary, service.entities::flush)))
               .hasStackTraceContaining("JpaTransactionManager");
           assertEquals(List.of(), service.stored());
         });

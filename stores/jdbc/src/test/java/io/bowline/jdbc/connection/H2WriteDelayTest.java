@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class H2WriteDelayTest {
   private final String address;
   private final DataSource database;
-  @AutoClose private final Connection session;
+  @AutoClose private Connection session;
 
   H2WriteDelayTest(@TempDir Path folder) throws SQLException {
     address = "jdbc:h2:file:" + folder.resolve("shop");
@@ -48,13 +48,25 @@ final class H2WriteDelayTest {
 
   private int writeDelay() throws SQLException {
     return query(
-        "select setting_value from information_schema.settings where setting_name = 'WRITE_DELAY'");
+        "select max(setting_value) from information_schema.settings where setting_name ="
+            + " 'WRITE_DELAY'");
   }
 
   @Test
   void theSchemaAndAStoreEndTheDelay() throws SQLException {
     assertEquals(0, writeDelay());
     run("set write_delay 500");
+
+    assertEquals(0, JdbcOutbox.in(database, "shop").pending().rows());
+
+    assertEquals(0, writeDelay());
+  }
+
+  @Test
+  void aStoreEndsItAgainAfterTheFileWasClosed() throws SQLException {
+    session.close();
+    session = database.getConnection();
+    assertEquals(500, writeDelay());
 
     assertEquals(0, JdbcOutbox.in(database, "shop").pending().rows());
 
