@@ -62,9 +62,9 @@ final class SetupCheck {
     if (emptyIfNoTable(() -> JdbcGapStore.in(receiver).read(topic, group).isEmpty())) {
       throw new IllegalStateException(
           ("The gap store has nothing for topic %s and group %s: check the names and STORE. If they"
-               + " are right, the consumer logs at its start why it has none. Give it one in the"
-               + " database of its inbox, in Spring by bowline.listener.gap-store=true. A group"
-               + " that reads an existing queue of RabbitMQ saves no numbers. %s")
+                  + " are right, the consumer logs at its start why it has none. Give it one in the"
+                  + " database of its inbox, in Spring by bowline.listener.gap-store=true. A group"
+                  + " that reads an existing queue of RabbitMQ saves no numbers. %s")
               .formatted(topic, group, OTHER_WAY));
     }
   }

@@ -56,10 +56,10 @@ public final class FurtherIds {
   /** Why a redelivered message whose hash is recorded can be neither skipped nor handled. */
   public static String describeDoubt(Received message) {
     return ("A message of topic %s has no id and may have been delivered before, and an equal"
-                + " message has been processed. It is either that one or a second one, so it is not"
-                + " handled. If its effect is missing, replay its dead letter, and otherwise"
-                + " discard it. To prevent this, let the sender set the property message-id, or"
-                + " name a unique header with idHeader (id-header in Spring)")
+            + " message has been processed. It is either that one or a second one, so it is not"
+            + " handled. If its effect is missing, replay its dead letter, and otherwise"
+            + " discard it. To prevent this, let the sender set the property message-id, or"
+            + " name a unique header with idHeader (id-header in Spring)")
         .formatted(message.topic());
   }
 }

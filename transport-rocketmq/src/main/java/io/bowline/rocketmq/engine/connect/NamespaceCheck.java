@@ -32,8 +32,8 @@ public final class NamespaceCheck {
       throw new TransportException(
           Verdict.REFUSED,
           ("RocketMQ at %s ignores the option namespace=%s, so services of all namespaces would"
-               + " share the same topics and groups, and take each other's messages. Remove the"
-               + " option, and separate them by the names of their topics and groups")
+                  + " share the same topics and groups, and take each other's messages. Remove the"
+                  + " option, and separate them by the names of their topics and groups")
               .formatted(settings.endpoints(), settings.namespace()));
     }
     isAccepted = true;
