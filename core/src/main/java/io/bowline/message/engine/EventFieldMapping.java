@@ -25,12 +25,14 @@ import org.slf4j.LoggerFactory;
  * @param excludedMembers the fields and methods that the application has excluded from the mapping
  * @param readProperties the names in JSON that the mapper reads; empty if other code, such as a
  *     custom deserializer, decides that
+ * @param customProperties the names in JSON whose values the application's own code may read
  */
 public record EventFieldMapping(
     Class<?> type,
     Map<String, String> writtenProperties,
     Set<String> excludedMembers,
-    Optional<Set<String>> readProperties) {
+    Optional<Set<String>> readProperties,
+    Set<String> customProperties) {
   private static final Logger log = LoggerFactory.getLogger(EventFieldMapping.class);
 
   /** Stands for properties whose names the class does not list, such as unwrapped ones. */

@@ -6,13 +6,16 @@ import io.bowline.message.Undecodable;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,13 +30,26 @@ public final class MisnamedFieldCheck {
   private final boolean requiresPrimitives;
   private final Map<Class<?>, ReadClass> classes = new ConcurrentHashMap<>();
 
-  /** A class whose properties the mapper sets one by one; for any other, the lists are empty. */
+  /**
+   * A class whose properties the mapper sets one by one; for any other, all is empty.
+   *
+   * @param knownNames the properties that the mapper reads or is told to ignore
+   * @param aliases the properties that are read, but are not the name of a field
+   * @param ownNames what the class itself reads or writes, such as a computed sum, in lower case
+   */
   private record ReadClass(
-      List<ReadField> fields, Set<String> readNames, Set<String> ignoredNames) {
-    static final ReadClass OPAQUE = new ReadClass(List.of(), Set.of(), Set.of());
+      List<ReadField> fields, Set<String> knownNames, Set<String> aliases, Set<String> ownNames) {
+    static final ReadClass OPAQUE = new ReadClass(List.of(), Set.of(), Set.of(), Set.of());
   }
 
-  private record ReadField(Field field, String jsonName) {}
+  /**
+   * A field that the mapper sets.
+   *
+   * @param writtenNames the properties under which the class sends it, which may differ
+   * @param isCustom whether the application's own code may read its value
+   */
+  private record ReadField(
+      Field field, String jsonName, List<String> writtenNames, boolean isCustom) {}
 
   /**
    * Creates the check for one mapper.
@@ -90,43 +106,76 @@ public final class MisnamedFieldCheck {
     ReadClass type = classes.computeIfAbsent(value.getClass(), this::introspect);
     for (ReadField field : type.fields) {
       Object sent = json.get(field.jsonName);
-      if (sent instanceof Map || sent instanceof List) {
+      if ((sent instanceof Map || sent instanceof List) && !field.isCustom) {
         compare(message, read(field.field, value), sent, checksPrimitives);
       } else if (!json.containsKey(field.jsonName)) {
         boolean isUnset = JsonBodyCheck.isUnset(value, field.field);
-        json.forEach(
-            (name, data) -> {
-              if (data != null
-                  && !type.readNames.contains(name)
-                  && !type.ignoredNames.contains(name)) {
-                findProblem(field, isUnset, name.toString(), data, checksPrimitives)
-                    .ifPresent(problem -> refuse(message, value, field, problem));
-              }
-            });
+        if (hasOtherSpelling(type, field, isUnset, json)) {
+          refuse(
+              message,
+              value,
+              field,
+              "in another spelling. Give sender and receiver the same naming strategy, or add"
+                  + " @JsonAlias");
+        }
+        if (checksPrimitives && isUnset && mayHaveRenamedPrimitive(type, field, json)) {
+          refuse(
+              message,
+              value,
+              field,
+              "perhaps under another name, since it lacks that primitive and has an unknown"
+                  + " property of its kind. If the field was renamed, add @JsonAlias; if it may be"
+                  + " missing, give it a type that can be null");
+        }
       }
     }
   }
 
-  /** Judges an unknown property of a body that lacks a field. */
-  private static Optional<String> findProblem(
-      ReadField missing, boolean isUnset, String name, Object data, boolean checksPrimitives) {
-    boolean isLost = isUnset && !isEmpty(data);
+  private static boolean hasOtherSpelling(
+      ReadClass type, ReadField missing, boolean isUnset, Map<?, ?> json) {
     // A mapper may be set to ignore case.
-    if (name.equalsIgnoreCase(missing.jsonName)
-        ? isLost
-        : withoutStyle(name).equals(withoutStyle(missing.jsonName))) {
-      return Optional.of(
-          "in another spelling. Give sender and receiver the same naming strategy, or add"
-              + " @JsonAlias");
-    }
-    Class<?> type = missing.field.getType();
-    boolean fits = type == boolean.class ? data instanceof Boolean : data instanceof Number;
-    return checksPrimitives && isLost && type.isPrimitive() && fits
-        ? Optional.of(
-            "perhaps under another name, since it lacks that primitive and has an unknown property"
-                + " of its kind. If the field was renamed, add @JsonAlias; if it may be missing,"
-                + " give it a type that can be null")
-        : Optional.empty();
+    return hasUnknownProperty(
+        type,
+        json,
+        (name, data) ->
+            name.equalsIgnoreCase(missing.jsonName)
+                ? isUnset && !isEmpty(data)
+                : withoutStyle(name).equals(withoutStyle(missing.jsonName)));
+  }
+
+  private static boolean mayHaveRenamedPrimitive(
+      ReadClass type, ReadField missing, Map<?, ?> json) {
+    Class<?> held = missing.field.getType();
+    Class<?> kind = held == boolean.class ? Boolean.class : Number.class;
+    return held.isPrimitive()
+        && !maySayZero(type, missing, json)
+        && hasUnknownProperty(
+            type,
+            json,
+            (name, data) ->
+                kind.isInstance(data)
+                    && !isEmpty(data)
+                    && (missing.writtenNames.contains(name)
+                        || !type.ownNames.contains(toLowerCase(name))));
+  }
+
+  /** Whether the body has 0 or false under a name that may be this field's. */
+  private static boolean maySayZero(ReadClass type, ReadField missing, Map<?, ?> json) {
+    return json.entrySet().stream()
+        .filter(one -> one.getValue() != null && isEmpty(one.getValue()))
+        .map(one -> one.getKey().toString())
+        .anyMatch(
+            name ->
+                name.equalsIgnoreCase(missing.jsonName)
+                    || missing.writtenNames.contains(name)
+                    || type.aliases.contains(name));
+  }
+
+  private static boolean hasUnknownProperty(
+      ReadClass type, Map<?, ?> json, BiPredicate<String, Object> matches) {
+    return json.entrySet().stream()
+        .filter(one -> one.getValue() != null && !type.knownNames.contains(one.getKey()))
+        .anyMatch(one -> matches.test(one.getKey().toString(), one.getValue()));
   }
 
   /** Names nothing of the body. */
@@ -143,8 +192,15 @@ public final class MisnamedFieldCheck {
         : List.of(false, "", List.of(), Map.of()).contains(data);
   }
 
+  /**
+   * A leading underscore is no style: it marks metadata, such as {@code _type} or {@code _links}.
+   */
   private static String withoutStyle(String name) {
-    return name.replace("_", "").replace("-", "").toLowerCase(Locale.ROOT);
+    return (name.startsWith("_") ? "_" : "") + toLowerCase(name.replace("_", "").replace("-", ""));
+  }
+
+  private static String toLowerCase(String name) {
+    return name.toLowerCase(Locale.ROOT);
   }
 
   private static @Nullable Object read(Field field, Object owner) {
@@ -171,11 +227,24 @@ public final class MisnamedFieldCheck {
     }
     List<ReadField> fields = new ArrayList<>();
     for (Field field : EventFieldMapping.fieldsOf(type).filter(Field::trySetAccessible).toList()) {
-      Stream.concat(mapping.jsonNamesOf(field.getName()).stream(), Stream.of(field.getName()))
+      List<String> written = mapping.jsonNamesOf(field.getName());
+      Stream.concat(written.stream(), Stream.of(field.getName()))
           .filter(names::contains)
           .findFirst()
-          .ifPresent(name -> fields.add(new ReadField(field, name)));
+          .map(
+              name ->
+                  new ReadField(field, name, written, mapping.customProperties().contains(name)))
+          .ifPresent(fields::add);
     }
-    return new ReadClass(fields, names, mapping.excludedMembers());
+    Set<String> aliases = new HashSet<>(names);
+    fields.forEach(field -> aliases.remove(field.jsonName));
+    return new ReadClass(
+        fields,
+        Stream.concat(names.stream(), mapping.excludedMembers().stream())
+            .collect(Collectors.toSet()),
+        aliases,
+        Stream.concat(names.stream(), mapping.writtenProperties().keySet().stream())
+            .map(MisnamedFieldCheck::toLowerCase)
+            .collect(Collectors.toSet()));
   }
 }

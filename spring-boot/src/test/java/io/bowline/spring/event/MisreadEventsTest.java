@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.codec.jackson.JacksonCodec;
 import io.bowline.message.BowlineEvent;
@@ -19,6 +20,7 @@ import io.bowline.spring.Billing;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.engine.codec.Jackson2Codec;
 import io.bowline.spring.engine.codec.Jackson3Codecs;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.json.JsonMapper;
 
 /** A listener gets what was sent, or the message is refused, whichever codec reads it. */
@@ -54,6 +61,10 @@ final class MisreadEventsTest {
     public @Nullable Boolean gift;
     public @Nullable Size size;
     public List<Line> lines = List.of();
+
+    public int getLineCount() {
+      return lines.size();
+    }
   }
 
   private List<Codec<?>> springCodecs() {
@@ -67,8 +78,12 @@ final class MisreadEventsTest {
   }
 
   private static Priced read(Codec<?> codec, String json) {
+    return (Priced) codec.decode(toMessage(json));
+  }
+
+  private static Received toMessage(String json) {
     Received.Origin origin = new Received.Origin("orders", 0, "0", "0");
-    return (Priced) codec.decode(Received.of(origin, null, Map.of(), json.getBytes(UTF_8)));
+    return Received.of(origin, null, Map.of(), json.getBytes(UTF_8));
   }
 
   @ParameterizedTest
@@ -104,6 +119,10 @@ final class MisreadEventsTest {
           {"cents": 9, "discountCents": 5, "discount_cents": 5}     | 9
           {"cents": 9, "discount_cents": null}                      | 9
           {"price": 9, "weight": 3}                                 | 9
+          {"price": 0, "weight": 3}                                 | 0
+          {"Cents": 0, "weight": 3}                                 | 0
+          {"lines": [{}], "lineCount": 1}                           | 0
+          {"cents": 9, "_size": 2}                                  | 9
           {"cents": "9"}                                            | 9
           {"discountCents": 5, "note": "zeros are left out"}        | 0
           """)
@@ -111,6 +130,48 @@ final class MisreadEventsTest {
     for (Codec<?> codec : allCodecs()) {
       assertEquals(cents, read(codec, json).cents, codec::toString);
     }
+  }
+
+  @Test
+  void aMapperThatIgnoresCaseReadsABodyThatLeavesOutZeros() {
+    JsonMapper anyCase =
+        JacksonCodec.mapper()
+            .rebuild()
+            .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)
+            .build();
+
+    assertEquals(2, read(JacksonCodec.of(Priced.class, anyCase), "{\"Parcels\": 2}").parcels);
+  }
+
+  record Order(
+      @JsonDeserialize(using = LineReader.class)
+          @com.fasterxml.jackson.databind.annotation.JsonDeserialize(using = OlderLineReader.class)
+          Line line) {}
+
+  static class LineReader extends ValueDeserializer<Line> {
+    @Override
+    public Line deserialize(JsonParser parser, DeserializationContext context) {
+      return new Line(context.readTree(parser).get("unit_cents").asLong());
+    }
+  }
+
+  static class OlderLineReader extends JsonDeserializer<Line> {
+    @Override
+    public Line deserialize(
+        com.fasterxml.jackson.core.JsonParser parser,
+        com.fasterxml.jackson.databind.DeserializationContext context)
+        throws IOException {
+      return new Line(context.readTree(parser).get("unit_cents").asLong());
+    }
+  }
+
+  @Test
+  void aPropertyWithADeserializerOfItsOwnMayHaveAnySpelling() {
+    Received message = toMessage("{\"line\": {\"unit_cents\": 50}}");
+    Order sent = new Order(new Line(50L));
+
+    assertEquals(sent, JacksonCodec.of(Order.class).decode(message));
+    assertEquals(sent, new Jackson2Codec(jackson2, Order.class, environment).decode(message));
   }
 
   @Test

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationFeature;
@@ -19,6 +20,7 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.introspect.AnnotatedMember;
@@ -94,7 +96,16 @@ final class EventDataLossCheck extends ValueSerializerModifier {
     if (bean.findAnyGetter() != null) {
       written.put(EventFieldMapping.ANY_PROPERTY, bean.findAnyGetter().getName());
     }
-    return new EventFieldMapping(type, written, excludedMembers(bean), readProperties(bean));
+    return new EventFieldMapping(
+        type, written, excludedMembers(bean), readProperties(bean), customProperties(bean));
+  }
+
+  private static Set<String> customProperties(BeanDescription bean) {
+    return bean.findProperties().stream()
+        .filter(
+            one -> one.couldSerialize() && one.getAccessor().hasAnnotation(JsonDeserialize.class))
+        .map(BeanPropertyDefinition::getName)
+        .collect(Collectors.toSet());
   }
 
   private Set<String> excludedMembers(BeanDescription bean) {

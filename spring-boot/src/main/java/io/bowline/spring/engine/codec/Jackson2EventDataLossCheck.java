@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
 import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Asks Jackson which fields it writes and reads, and applies the rules for events. Thread-safe. */
 final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
@@ -79,7 +81,16 @@ final class Jackson2EventDataLossCheck extends BeanSerializerModifier {
     if (bean.findAnyGetter() != null) {
       written.put(EventFieldMapping.ANY_PROPERTY, bean.findAnyGetter().getName());
     }
-    return new EventFieldMapping(type, written, excludedMembers(bean), readProperties(bean));
+    return new EventFieldMapping(
+        type, written, excludedMembers(bean), readProperties(bean), customProperties(bean));
+  }
+
+  private static Set<String> customProperties(BeanDescription bean) {
+    return bean.findProperties().stream()
+        .filter(
+            one -> one.couldSerialize() && one.getAccessor().hasAnnotation(JsonDeserialize.class))
+        .map(BeanPropertyDefinition::getName)
+        .collect(Collectors.toSet());
   }
 
   private Set<String> excludedMembers(BeanDescription bean) {
