@@ -44,6 +44,12 @@ public abstract class FurtherIdRecorder<X extends Exception> {
       if (one.isNew) {
         one.ids.letter().ifPresent(letter -> ids.add(new Id(one.message, letter.marker())));
         one.ids.contentId().ifPresent(content -> ids.add(new Id(one.message, content)));
+        // If the hash is known, the redelivery is refused, and this is rolled back.
+        one.ids
+            .contentId()
+            .filter(any -> HandlerCallContext.historyOf(one.message) == DeliveryHistory.REPEATED)
+            .ifPresent(
+                content -> ids.add(new Id(one.message, FurtherIds.ofRedeliveredContent(content))));
       }
     }
     Set<Id> inserted = new HashSet<>(ids.isEmpty() ? ids : insertAbsent(ids));
@@ -56,12 +62,21 @@ public abstract class FurtherIdRecorder<X extends Exception> {
     return toHandle;
   }
 
+  private boolean isInDoubt(Received message, String knownContent) throws X {
+    return switch (HandlerCallContext.historyOf(message)) {
+      case FIRST -> false;
+      case STORED_FIRST ->
+          isRecorded(new Id(message, FurtherIds.ofRedeliveredContent(knownContent)));
+      case REPEATED -> true;
+    };
+  }
+
   private boolean isToBeHandled(Candidate one, Set<Id> inserted) throws X {
     String content = one.ids.contentId().orElse(null);
     if (one.isNew
         && content != null
         && !inserted.remove(new Id(one.message, content))
-        && HandlerCallContext.mayBeRedelivered(one.message)) {
+        && isInDoubt(one.message, content)) {
       throw unprocessable(FurtherIds.describeDoubt(one.message));
     }
     FurtherIds.Letter letter = one.ids.letter().orElse(null);

@@ -53,6 +53,11 @@ public final class FurtherIds {
             message.body()));
   }
 
+  /** Is recorded with a hash that a redelivery has recorded first. */
+  public static String ofRedeliveredContent(String contentId) {
+    return derive(contentId, "redelivered");
+  }
+
   /** Why a redelivered message whose hash is recorded can be neither skipped nor handled. */
   public static String describeDoubt(Received message) {
     return ("A message of topic %s has no id and may have been delivered before, and an equal"

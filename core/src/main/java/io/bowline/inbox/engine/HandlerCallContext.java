@@ -36,7 +36,7 @@ public final class HandlerCallContext {
 
     @Nullable String dedupeIdHeader();
 
-    boolean mayBeRedelivered(Received message);
+    DeliveryHistory historyOf(Received message);
 
     boolean wouldSkipAsDuplicate(
         String topic, String id, Map<String, String> headers, @Nullable String tag);
@@ -130,10 +130,10 @@ public final class HandlerCallContext {
     return consumer == null ? null : consumer.dedupeIdHeader();
   }
 
-  /** Whether the broker may have delivered this message of the call before; false outside one. */
-  public static boolean mayBeRedelivered(Received message) {
+  /** How this message of the call was delivered; for the first time outside a call. */
+  public static DeliveryHistory historyOf(Received message) {
     CallingConsumer consumer = CURRENT_CONSUMER.get();
-    return consumer != null && consumer.mayBeRedelivered(message);
+    return consumer == null ? DeliveryHistory.FIRST : consumer.historyOf(message);
   }
 
   /**

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RetryEnvelopeCodec {
   private static final int VERSION = 1;
+  private static final int FIRST_DELIVERY = 1;
 
   private static final int KIND_ABSENT = 0;
   private static final int KIND_TEXT = 1;
@@ -61,8 +62,8 @@ public final class RetryEnvelopeCodec {
   }
 
   /**
-   * Adds the name of the database that a message belongs to, unless it is empty. It stands last,
-   * where earlier releases do not read.
+   * Adds the name of the database that a message belongs to, unless it is empty. It stands where
+   * earlier releases do not read.
    */
   public static byte[] withDatabase(byte[] envelope, String database) {
     if (database.isEmpty()) {
@@ -75,15 +76,31 @@ public final class RetryEnvelopeCodec {
   }
 
   /**
+   * As {@link #withDatabase}, and then records that the broker had not delivered the message
+   * before.
+   */
+  public static byte[] withDatabaseAndMarkAsFirst(byte[] envelope, String database) {
+    Writer out = new Writer(unused -> new byte[0]);
+    out.writeBytes(envelope);
+    out.writeValue(database);
+    out.write(FIRST_DELIVERY);
+    return out.toByteArray();
+  }
+
+  /** Whether a delivery was decoded from an envelope with that mark. */
+  public static boolean isMarkedAsFirst(Delivery delivery) {
+    return delivery instanceof StoredDelivery stored && stored.lastFields.isFirstDelivery;
+  }
+
+  /**
    * The database that an envelope names; empty if it names none or cannot be read. Messages with
    * one id are duplicates only if this is equal too, since each database has its own inbox.
    */
   public static String databaseOf(byte[] envelope) {
     Reader in = new Reader(ByteBuffer.wrap(envelope), bytes -> bytes);
     try {
-      var unused = readDelivery(in, new byte[0]);
-      return in.bytes.hasRemaining() ? in.readText() : "";
-    } catch (IllegalArgumentException | BufferUnderflowException | ClassCastException unreadable) {
+      return readDelivery(in, new byte[0]).lastFields.database;
+    } catch (IllegalArgumentException unreadable) {
       return "";
     }
   }
@@ -99,7 +116,7 @@ public final class RetryEnvelopeCodec {
     return readDelivery(new Reader(ByteBuffer.wrap(envelope), clientValueDecoder), body);
   }
 
-  private static Delivery readDelivery(Reader in, byte[] body) {
+  private static StoredDelivery readDelivery(Reader in, byte[] body) {
     try {
       int version = in.bytes.get();
       if (version != VERSION) {
@@ -118,11 +135,17 @@ public final class RetryEnvelopeCodec {
           (String) in.readValue(),
           in.readTextMap(),
           in.readRawMessage(),
+          new LastFields(
+              in.bytes.hasRemaining() ? in.readText() : "",
+              in.bytes.hasRemaining() && in.bytes.get() == FIRST_DELIVERY),
           body);
     } catch (BufferUnderflowException | ClassCastException garbled) {
       throw new IllegalArgumentException("The envelope of a stored message is damaged", garbled);
     }
   }
+
+  /** The fields that an envelope may lack. */
+  private record LastFields(String database, boolean isFirstDelivery) {}
 
   @SuppressWarnings("ArrayRecordComponent") // the body is not copied, and not compared
   private record StoredDelivery(
@@ -134,6 +157,7 @@ public final class RetryEnvelopeCodec {
       @Nullable String key,
       Map<String, String> headers,
       RawMessage raw,
+      LastFields lastFields,
       byte[] body)
       implements Delivery {
 

@@ -17,6 +17,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.jdbc.JdbcDedupeStore;
 import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -46,6 +48,7 @@ final class MessageIdentityIT {
   private final String deadLetters = topic + ".dead";
   private final Bowline bowline = Patience.connect(Servers.rabbitmq().address());
   private final List<String> handled = new CopyOnWriteArrayList<>();
+  private final AtomicInteger callsToFail = new AtomicInteger();
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
   enum Store {
@@ -73,6 +76,9 @@ final class MessageIdentityIT {
   }
 
   private void handle(Received message) {
+    if (callsToFail.getAndDecrement() > 0) {
+      throw new IllegalStateException("the tax service is away");
+    }
     String failedGroup = message.headers().get(DeadLetterHeaders.GROUP);
     handled.add(message.text() + (failedGroup == null ? "" : " of " + failedGroup));
   }
@@ -157,6 +163,29 @@ final class MessageIdentityIT {
       assertTrue(letters.contains("has no id"), letters);
       bowline.replay(deadLetters, "billing").all().run(Patience.limit());
       awaitHandled(consumer, "tea", "tea", "cake", "tea");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"POSTGRESQL_INBOX", "SQL_DEDUPE_STORE"})
+  void aFirstDeliveryFromARetryStoreIsInDoubtOnlyAfterAnEqualRedelivery(Store store)
+      throws Exception {
+    Function<ConsumerBuilder, ReliableConsumer> starter = open(store);
+    JdbcRetryStore retries = JdbcRetryStore.in(openPool(SampleDatabase.Kind.POSTGRESQL));
+    ConsumerBuilder builder =
+        billing().deadLetters(deadLetters).retryStore(retries, Duration.ofMillis(1));
+    sendPlain("tea", true);
+    sendPlain("cake", false);
+    try (ReliableConsumer consumer = starter.apply(builder)) {
+      awaitHandled(consumer, "tea", "cake");
+      callsToFail.set(1);
+      sendPlain("tea", false); // as if the redelivered tea had been this one
+      sendPlain("jam", false);
+      awaitHandled(consumer, "tea", "cake", "jam");
+      callsToFail.set(1);
+      sendPlain("cake", false);
+      sendPlain("milk", false);
+      awaitHandled(consumer, "tea", "cake", "jam", "cake", "milk");
     }
   }
 

@@ -12,6 +12,7 @@ import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.inbox.engine.DeliveryHistory;
 import io.bowline.inbox.engine.FurtherIds;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DedupeIdResolver;
@@ -154,7 +155,7 @@ public final class DedupeClaimTracker {
       contentClaimsByMessage.put(inFlight, mine.claim());
       return own;
     }
-    if (ofContent instanceof Answer.Done && !inFlight.mayBeRedelivered()) {
+    if (ofContent instanceof Answer.Done && !isInDoubt(inFlight, contentId)) {
       return own;
     }
     releaseHeldClaim(inFlight);
@@ -162,6 +163,18 @@ public final class DedupeClaimTracker {
       throw new Unprocessable(FurtherIds.describeDoubt(message));
     }
     return ofContent;
+  }
+
+  private boolean isInDoubt(InFlightMessage inFlight, String knownContentId) {
+    if (inFlight.history() != DeliveryHistory.STORED_FIRST) {
+      return inFlight.history() == DeliveryHistory.REPEATED;
+    }
+    Answer ofRedelivery =
+        claimId(inFlight.message, FurtherIds.ofRedeliveredContent(knownContentId));
+    if (ofRedelivery instanceof Answer.Mine unmarked) {
+      releaseClaim(inFlight, unmarked.claim());
+    }
+    return ofRedelivery instanceof Answer.Done;
   }
 
   /** Claims a message whose own id is done, if it is a dead letter that may be another group's. */
@@ -181,12 +194,21 @@ public final class DedupeClaimTracker {
   /** Records the ids of a processed message beside that of its claim. */
   private void recordFurtherIds(InFlightMessage inFlight, Claim claim) {
     Received message = inFlight.message;
-    Optional.ofNullable(contentClaimsByMessage.get(inFlight)).ifPresent(store::done);
+    Claim ofContent = contentClaimsByMessage.get(inFlight);
+    if (ofContent != null) {
+      if (inFlight.history() == DeliveryHistory.REPEATED) {
+        recordId(FurtherIds.ofRedeliveredContent(ofContent.message().messageId()), claim);
+      }
+      store.done(ofContent);
+    }
     FurtherIds.ofLetter(message, identity.dedupeIdOf(message)).stream()
         .flatMap(letter -> Stream.of(letter.ofGroup(), letter.marker()))
         .filter(id -> !id.equals(claim.message().messageId()))
-        .forEach(
-            id -> store.done(new Claim(new DedupeKey(message.topic(), group, id), claim.token())));
+        .forEach(id -> recordId(id, claim));
+  }
+
+  private void recordId(String id, Claim ofMessage) {
+    store.done(new Claim(new DedupeKey(ofMessage.message().topic(), group, id), ofMessage.token()));
   }
 
   private Answer claimId(Received message, String id) {

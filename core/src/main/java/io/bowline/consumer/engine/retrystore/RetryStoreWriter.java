@@ -6,6 +6,7 @@ import io.bowline.consumer.engine.scheduling.KeyQueue;
 import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.inbox.engine.DeliveryHistory;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryQueues.Append;
@@ -344,10 +345,12 @@ final class RetryStoreWriter {
     byte[] envelope =
         RetryEnvelopeCodec.encode(
             inFlight.delivery, TransportCapabilityLookup.headerCodec(parts.transport())::encode);
+    String database = parts.settings().databaseOf().apply(inFlight.message);
     return new Content(
         inFlight.message.id(),
-        RetryEnvelopeCodec.withDatabase(
-            envelope, parts.settings().databaseOf().apply(inFlight.message)),
+        inFlight.message.hasNewIdAtEachDelivery() && inFlight.history() != DeliveryHistory.REPEATED
+            ? RetryEnvelopeCodec.withDatabaseAndMarkAsFirst(envelope, database)
+            : RetryEnvelopeCodec.withDatabase(envelope, database),
         inFlight.message.body(),
         inFlight.attempts.usedAttempts(),
         inFlight.attempts.consecutiveDeferrals());

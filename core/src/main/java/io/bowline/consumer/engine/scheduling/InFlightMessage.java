@@ -3,8 +3,10 @@ package io.bowline.consumer.engine.scheduling;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.inbox.engine.CommitWatch;
+import io.bowline.inbox.engine.DeliveryHistory;
 import io.bowline.inbox.engine.InboxCommit;
 import io.bowline.message.Received;
+import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import io.bowline.telemetry.engine.Watched;
 import io.bowline.transport.Delivery;
 import java.util.List;
@@ -203,9 +205,14 @@ public final class InFlightMessage {
     return message.atAttempt(attempts.lastAttemptNumber(delivery.attempt()));
   }
 
-  /** Whether the broker may have delivered it before, which a retry store does not record. */
-  public boolean mayBeRedelivered() {
-    return delivery.attempt() > 1 || !deliverySource.isBroker();
+  /** A retry store records that only for a message without an id. */
+  public DeliveryHistory history() {
+    if (deliverySource.isBroker()) {
+      return delivery.attempt() > 1 ? DeliveryHistory.REPEATED : DeliveryHistory.FIRST;
+    }
+    return RetryEnvelopeCodec.isMarkedAsFirst(delivery)
+        ? DeliveryHistory.STORED_FIRST
+        : DeliveryHistory.REPEATED;
   }
 
   /**

@@ -5,6 +5,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.consumer.engine.framework.FailedInBatch;
 import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
+import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.consumer.engine.settings.RedeliveryWindow;
 import io.bowline.consumer.engine.settings.ReplayRestriction;
@@ -16,6 +17,7 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.CommitWatch;
+import io.bowline.inbox.engine.DeliveryHistory;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.DeadLetterHeaders;
@@ -427,9 +429,12 @@ public final class HandlerCompatibilityCheck {
       }
 
       @Override
-      public boolean mayBeRedelivered(Received message) {
+      public DeliveryHistory historyOf(Received message) {
         return call.messages().stream()
-            .anyMatch(one -> one.mayBeRedelivered() && one.message.id().equals(message.id()));
+            .filter(one -> one.message.id().equals(message.id()))
+            .findFirst()
+            .map(InFlightMessage::history)
+            .orElse(DeliveryHistory.FIRST);
       }
 
       @Override
