@@ -175,7 +175,8 @@ final class HandlerKindsTest {
 
   /** In a service that declares its groups, the check does not wait for them to start. */
   private static ConsumerBuilder withinService(ConsumerBuilder builder) {
-    return builder.withinService(new ServiceDescription(group -> false, null, true, false, null));
+    return builder.withinService(
+        new ServiceDescription((group, topic) -> false, null, true, false, null));
   }
 
   private GapStore gapStoreInDatabase() {

@@ -71,7 +71,12 @@ final class ConsumerEarlierReleaseTest {
         new ConsumerBuilder(broker.connected().machine(time.machine()), TOPIC, group);
     boolean usesStores = HandlerStores.of(handler).isInbox();
     builder.withinService(
-        new ServiceDescription(group::equals, new UnusedRetryStore(), usesStores, false, null));
+        new ServiceDescription(
+            (name, anyTopic) -> name.equals(group),
+            new UnusedRetryStore(),
+            usesStores,
+            false,
+            null));
     consumers.add(builder.start(handler));
   }
 

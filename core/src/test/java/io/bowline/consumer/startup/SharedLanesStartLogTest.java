@@ -69,7 +69,8 @@ final class SharedLanesStartLogTest {
   private static ConsumerBuilder sharingInService(
       @Nullable RetryStore store, boolean hasVersionGuard) {
     return sharing()
-        .withinService(new ServiceDescription(group -> true, store, true, hasVersionGuard, null));
+        .withinService(
+            new ServiceDescription((group, topic) -> true, store, true, hasVersionGuard, null));
   }
 
   @Test

@@ -2,6 +2,7 @@
 package io.bowline.conventions.guides;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.client.MongoClient;
@@ -202,6 +203,43 @@ final class RenamedGroupIT {
     public void bill(String order) {}
   }
 
+  /** The old group, on a topic of the test's choice. */
+  static final class Billing {
+    @BowlineListener(topic = "${billed}", group = "billing-${topic}", inbox = true)
+    public void bill(String order) {}
+  }
+
+  private ConfigurableApplicationContext startBesideBilling(String billedTopic) {
+    return BillingListener.application(Invoicing.class, Servers.kafka().address(), database)
+        .sources(Billing.class)
+        .properties("topic=" + topic, "group=" + invoicing, "billed=" + billedTopic)
+        .run();
+  }
+
+  @Test
+  void inSpringAGroupIsHeldIfTheOldOneHasKeptOnlyAnotherTopic() {
+    runFormerRelease(Servers.kafka().address());
+    String refunds = topic + "-refunds";
+    bowline.admin().ensure(TopicSpec.of(refunds).lanes(1));
+    try (var service = startBesideBilling(refunds)) {
+      ReliableConsumer consumer =
+          service.getBean(ListenerRegistry.class).consumers("invoices").get(0);
+      Patience.until(
+          "it is held, or handles the order",
+          () -> consumer.health().toString().contains("it waits") || hasInvoicingARow());
+      assertFalse(hasInvoicingARow());
+    }
+    try (var service = startBesideBilling(topic)) {
+      Patience.until("it has handled the order", this::hasInvoicingARow);
+    }
+  }
+
+  private boolean hasInvoicingARow() {
+    return !new JdbcTemplate(pool)
+        .queryForList("select 1 from bowline_inbox where group_name = ?", invoicing)
+        .isEmpty();
+  }
+
   private ConfigurableApplicationContext startInSpring(String from) {
     return BillingListener.application(Invoicing.class, Servers.kafka().address(), database)
         .properties("topic=" + topic, "group=" + invoicing, from)
@@ -215,12 +253,7 @@ final class RenamedGroupIT {
       assertHeld(service.getBean(ListenerRegistry.class).consumers("invoices").get(0), "<id>.from");
     }
     try (var service = startInSpring("bowline.listeners.invoices.from=oldest")) {
-      JdbcTemplate sql = new JdbcTemplate(pool);
-      Patience.until(
-          "it has handled the order",
-          () ->
-              !sql.queryForList("select 1 from bowline_inbox where group_name = ?", invoicing)
-                  .isEmpty());
+      Patience.until("it has handled the order", this::hasInvoicingARow);
     }
   }
 }

@@ -3,20 +3,20 @@ package io.bowline.consumer.engine.framework;
 
 import io.bowline.gap.GapStore;
 import io.bowline.retrystore.RetryStore;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a framework knows about the service of a consumer.
  *
- * @param hasGroup whether it declares a group, running or not
+ * @param hasGroup whether it declares a group for a topic, running or not
  * @param retryStore the store that a consumer gets if it asks for one
  * @param usesStores whether it keeps anything of Bowline in a database
  * @param mayCallVersionGuard whether the handler has access to a version guard
  * @param testStores null outside a test
  */
 public record ServiceDescription(
-    Predicate<String> hasGroup,
+    BiPredicate<String, String> hasGroup,
     @Nullable RetryStore retryStore,
     boolean usesStores,
     boolean mayCallVersionGuard,

@@ -110,7 +110,7 @@ public final class RenamedGroupCheck implements NewGroupHold {
 
   private boolean isGroupOfService(String group) {
     ServiceDescription service = settings.service();
-    return (service != null && service.hasGroup().test(group))
+    return (service != null && service.hasGroup().test(group, settings.topic()))
         || OF_RUNNING_CONSUMERS.stream()
             .anyMatch(
                 one ->

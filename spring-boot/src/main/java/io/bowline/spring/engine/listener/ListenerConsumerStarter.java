@@ -52,8 +52,7 @@ public record ListenerConsumerStarter(
   public void validateAndRegister(List<Listener> listeners) {
     listeners.forEach(one -> requireGapAndAttemptStores(one.settings()));
     listeners.forEach(this::registerTopicsRejectingOverlap);
-    listeners.forEach(
-        one -> startContext.declaredGroups.add(one.settings().annotationValues().group()));
+    listeners.forEach(one -> startContext.declaredListeners.add(one.settings().annotationValues()));
     if (listeners.stream().map(Listener::settings).anyMatch(ListenerConsumerStarter::usesStore)) {
       startContext.usesStores = true;
     }
@@ -437,7 +436,7 @@ public record ListenerConsumerStarter(
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
     builder.withinService(
         new ServiceDescription(
-            startContext.declaredGroups::contains,
+            startContext::hasGroup,
             findRetryStore(),
             startContext.usesStores,
             listener.methods().stream().anyMatch(one -> one.beanDependsOn(JdbcVersionGuard.class)),

@@ -16,8 +16,8 @@ public final class ListenerStartContext {
   /** Whether a test has imported the tester, which must not wait for the end of an outage. */
   final boolean hasTester;
 
-  /** The groups of all listeners, running or not. */
-  final Set<String> declaredGroups = ConcurrentHashMap.newKeySet();
+  /** All listeners, running or not. */
+  final Set<ListenerSettings.AnnotationValues> declaredListeners = ConcurrentHashMap.newKeySet();
 
   /** Whether the service has an outbox, a sent log, or a listener with a store. */
   volatile boolean usesStores;
@@ -29,6 +29,11 @@ public final class ListenerStartContext {
     this.hasTester = hasTester;
     this.usesStores = hasOutboxOrSentLog;
     this.testStores = testStores;
+  }
+
+  boolean hasGroup(String group, String topic) {
+    return declaredListeners.stream()
+        .anyMatch(one -> one.group().equals(group) && one.topics().includes(topic));
   }
 
   /**
