@@ -99,9 +99,11 @@ module io.bowline.core {
       io.bowline.mongodb,
       io.bowline.spring,
       io.bowline.testkit.memory;
-  exports io.bowline.producer.engine.warnings to
+  exports io.bowline.producer.engine.caller to
       io.bowline.jdbc,
       io.bowline.mongodb,
+      io.bowline.spring;
+  exports io.bowline.producer.engine.warnings to
       io.bowline.spring;
   exports io.bowline.retrystore.engine to
       io.bowline.jdbc,

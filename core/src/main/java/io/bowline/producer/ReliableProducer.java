@@ -19,9 +19,10 @@ public interface ReliableProducer extends AutoCloseable {
    * ProducerBuilder#deadline}, on one thread that all sends of this producer share: dependent
    * stages must not block, or must use the {@code …Async} methods.
    *
-   * <p>Check the future: a send that fails is only logged. A send takes no part in transactions, so
-   * its message stays after a rollback, and a handler that is retried sends another one. Use an
-   * outbox for a message that announces a change in a database.
+   * <p>Check the future: outside a handler, a send that fails is only logged. A handler's call ends
+   * when its sends have ended, and fails with a failure that the handler has not seen. It has seen
+   * one if it has waited for the future or a stage of it, or attached {@code exceptionally} or
+   * {@code handle}. A JVM that exits waits for open sends, at most for the deadline.
    *
    * <p>If Kafka refuses a message unexpectedly, as by a schema validation, the sends in flight to
    * all topics are repeated in their order, and some are stored twice. If a topic is deleted and
@@ -32,6 +33,9 @@ public interface ReliableProducer extends AutoCloseable {
    *     SendException}, which is {@link Outcome#REJECTED} or {@link Outcome#UNKNOWN}
    * @throws IllegalArgumentException if a handler sends its message to its own topic under the same
    *     id, which its inbox or dedupe store would skip
+   * @throws IllegalStateException in a transaction of an inbox or an outbox, or a writable one of
+   *     the Spring starter's application, since no rollback takes a send back. Use an outbox, or
+   *     {@link OutsideTransaction}
    */
   CompletableFuture<Receipt> send(Message message);
 

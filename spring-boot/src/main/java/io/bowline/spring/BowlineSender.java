@@ -6,11 +6,9 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
-import io.bowline.spring.engine.transaction.append.TrackedTransaction;
 import io.bowline.transport.Receipt;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ClassUtils;
 
 /**
  * The bean that sends values and messages at once, with the current trace context.
@@ -20,21 +18,16 @@ import org.springframework.util.ClassUtils;
  * sender.send("audit", order.customer(), "placed " + order.id()).join();
  * }</pre>
  *
- * <p>It takes no part in transactions: its message stays after a rollback, which logs a warning,
- * and a listener that is retried sends another one. For a message that announces a change in the
- * database, use the {@link TransactionalOutbox}. Order, retries and limits are those of {@link
- * ReliableProducer#send}. Each future completes when the broker has stored the message, or else
- * fails with a {@link SendException}, which is also logged. Its dependent stages must not block.
- * Thread-safe.
+ * <p>No rollback takes its message back, so it refuses to send in a writable transaction. For a
+ * message that announces a change in the database, use the {@link TransactionalOutbox}, and for any
+ * other {@link io.bowline.producer.OutsideTransaction}. Order, retries and limits are those of
+ * {@link ReliableProducer#send}. Each future completes when the broker has stored the message, or
+ * else fails with a {@link SendException}, which is also logged. Its dependent stages must not
+ * block. Thread-safe.
  *
  * <p>Not final only so that it can be injected with {@code @Lazy}.
  */
 public class BowlineSender {
-  private static final boolean HAS_TRANSACTIONS =
-      ClassUtils.isPresent(
-          "org.springframework.transaction.TransactionManager",
-          BowlineSender.class.getClassLoader());
-
   private final SharedProducer producer;
   private final ValueMessageConverter messageConverter;
 
@@ -45,8 +38,7 @@ public class BowlineSender {
 
   /**
    * Sends an event with the topic, the key and the type that its class declares by {@link
-   * io.bowline.message.BowlineEvent}. A rollback does not take it back: see {@link
-   * TransactionalOutbox}.
+   * io.bowline.message.BowlineEvent}.
    *
    * @throws IllegalArgumentException if its class has no such declaration, its key is null, or it
    *     cannot be written
@@ -103,13 +95,10 @@ public class BowlineSender {
   /**
    * Sends a message as it is.
    *
-   * @throws IllegalStateException if the application has no broker, or no name as a sender
+   * @throws IllegalStateException in a writable transaction, or if the application has no broker or
+   *     no name as a sender
    */
   public CompletableFuture<Receipt> send(Message message) {
-    CompletableFuture<Receipt> sent = producer.send(message);
-    if (HAS_TRANSACTIONS) {
-      TrackedTransaction.recordDirectSend(message.topic(), sent);
-    }
-    return sent;
+    return producer.send(message);
   }
 }

@@ -125,6 +125,7 @@ final class ArchitectureTest {
               "io.bowline.producer",
               List.of(
                   ROOT,
+                  "io.bowline.consumer.engine.invocation",
                   "io.bowline.replay.engine",
                   "io.bowline.outbox..",
                   "io.bowline.jdbc..",

@@ -40,6 +40,7 @@ import io.bowline.consumer.engine.invocation.HandlerAdapter;
 import io.bowline.consumer.engine.invocation.HandlerCallHooks;
 import io.bowline.consumer.engine.invocation.HandlerObservations;
 import io.bowline.consumer.engine.invocation.InterceptorChain;
+import io.bowline.consumer.engine.invocation.SendAwaitingInvoker;
 import io.bowline.consumer.engine.retrystore.RetryStoreAssembler;
 import io.bowline.consumer.engine.retrystore.RetryStoreCoordinator;
 import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
@@ -142,9 +143,10 @@ public final class ConsumerAssembler {
     HandlerAdapter handler =
         observations
             .observeCalls(
-                adapterFactory.apply(
-                    new InterceptorChain(
-                        settings.group(), settings.invocation().interceptors(), observations)))
+                SendAwaitingInvoker.wrap(
+                    adapterFactory.apply(
+                        new InterceptorChain(
+                            settings.group(), settings.invocation().interceptors(), observations))))
             .withChecks(compatibility::checksForCall);
     requireNoBatchesWithDedupe(handler);
     SteadyClock clock = broker.machine().clock();

@@ -4,6 +4,7 @@ package io.bowline.producer.engine;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.Purging;
+import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Message;
@@ -13,6 +14,9 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendContext;
 import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
+import io.bowline.producer.engine.caller.DirectSendGuard;
+import io.bowline.producer.engine.caller.ExitFlush;
+import io.bowline.producer.engine.caller.HandlerSends;
 import io.bowline.producer.engine.lane.KeyStateMemoryLimiter;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.lane.ProducerTopicRegistry;
@@ -24,7 +28,6 @@ import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.SendBatch;
 import io.bowline.producer.engine.send.SendCompleter;
 import io.bowline.producer.engine.send.SendThreads;
-import io.bowline.producer.engine.warnings.DirectSendTracker;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.sequence.KeySequences;
 import io.bowline.transport.Receipt;
@@ -83,6 +86,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private final SendProgressReporter progressReporter;
   private final ProducerInstance instance;
   private final MessageInterceptorChain interceptors;
+  private final ExitFlush exitFlush;
 
   /**
    * The flag that the relay sets to cancel its unfinished sends, including those that wait for
@@ -142,22 +146,29 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     progressReporter.start();
     registerMemoryShare(memory, outcomes.window::heapBytes);
     registerMemoryShare(ofKeys, keys::bytes);
+    exitFlush = new ExitFlush(settings.source(), () -> flush(settings.deadline()));
+    if (settings.belongsToApplication() && Machine.REAL.equals(broker.machine())) {
+      exitFlush.register();
+    }
     log.info("Producer {} opened, epoch {}", instance.source(), Long.toHexString(instance.epoch()));
   }
 
   @Override
   public CompletableFuture<Receipt> send(Message message) {
+    requireNoTransaction(message);
     Message intercepted = interceptors.apply(message);
     rejectIdOfMessageBeingHandled(intercepted);
     LaneSend send = factory.create(intercepted);
     if (!send.hasFailed()) {
       submitter.admitOrReject(send);
     }
-    DirectSendTracker transaction = DirectSendTracker.current();
-    if (transaction != null) {
-      transaction.recordSend(intercepted.topic(), send.future());
+    return settings.belongsToApplication() ? HandlerSends.track(send.future()) : send.future();
+  }
+
+  private void requireNoTransaction(Message message) {
+    if (settings.belongsToApplication()) {
+      DirectSendGuard.requireNoTransaction(message.topic());
     }
-    return send.future();
   }
 
   @Override
@@ -192,19 +203,16 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   @Override
   public CompletableFuture<BatchResult> sendAll(List<Message> messages) {
+    if (!messages.isEmpty()) {
+      requireNoTransaction(messages.get(0));
+    }
     long start = clock.nanos();
     List<Message> all = interceptors.apply(List.copyOf(messages));
     all.forEach(this::rejectIdOfMessageBeingHandled);
     SendBatch batch = new SendBatch(all.size());
     submitter.admitOrReject(factory.create(all, batch, start), start);
     CompletableFuture<BatchResult> result = batch.result();
-    DirectSendTracker transaction = DirectSendTracker.current();
-    if (transaction != null && !all.isEmpty()) {
-      transaction.recordSend(
-          all.get(0).topic(),
-          result.thenApply(ended -> ended.results().get(0).receipt().orElseThrow()));
-    }
-    return result;
+    return settings.belongsToApplication() ? HandlerSends.trackBatch(result) : result;
   }
 
   /**
@@ -325,6 +333,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     Set<LaneSend> closing = new LinkedHashSet<>(outcomes.unresolvedSends());
     boolean all = outcomes.window.awaitEmpty(timeout);
     List<LaneSend> rest = submitter.abandonAll();
+    exitFlush.deregister();
     closing.addAll(rest);
     progressReporter.writeLastReports(
         timeout.compareTo(CLOSING_GRACE) < 0 ? timeout : CLOSING_GRACE);

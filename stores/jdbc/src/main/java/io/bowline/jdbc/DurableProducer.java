@@ -9,6 +9,7 @@ import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.engine.store.AppendObservations;
+import io.bowline.producer.engine.caller.DirectSendGuard;
 import io.bowline.telemetry.Telemetry;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,6 +80,8 @@ public final class DurableProducer implements AutoCloseable {
    * Stores a message, and returns when it is written. Does not wait for the broker.
    *
    * @return its id, a new one if it has none
+   * @throws IllegalStateException in a transaction, as {@link
+   *     io.bowline.producer.ReliableProducer#send} does
    * @throws OutboxFull if too many messages wait; it is not stored
    * @throws JdbcStoreException if it could not be written, for example on a full disk. If {@link
    *     JdbcStoreException#unknown()}, it may be stored all the same: send it again under the same
@@ -94,6 +97,9 @@ public final class DurableProducer implements AutoCloseable {
    * @return their ids
    */
   public List<String> send(List<Message> messages) {
+    if (!messages.isEmpty()) {
+      DirectSendGuard.requireNoTransaction(messages.get(0).topic());
+    }
     return AppendObservations.observeAppend(
         telemetry, List.copyOf(messages), writer::storeAndAwaitWrite);
   }

@@ -105,33 +105,33 @@ final class MongoMistakesIT {
   }
 
   @Test
-  void aTransactionOfItsOwnInAHandlerWithAnInboxIsReportedOnce() {
-    Logger log = (Logger) LoggerFactory.getLogger("io.bowline.consumer");
-    ListAppender<ILoggingEvent> logged = new ListAppender<>();
-    logged.list = new CopyOnWriteArrayList<>();
-    logged.start();
-    log.addAppender(logged);
-    MessageWork billing =
-        MessageWork.typed(
-            io.bowline.message.Codec.text(),
-            (text, message, session) -> append(Message.to("invoices").text(text)));
+  void theTransactionOfAnOutboxJoinsThatOfTheHandlerAndADirectSendIsRefused() {
+    List<Exception> refusals = new CopyOnWriteArrayList<>();
+    AtomicInteger calls = new AtomicInteger();
     try (Bowline bowline = Bowline.connect("memory://" + name)) {
       bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
-      bowline
-          .consumer("orders", "billing")
-          .start(MongoInbox.in(TestDatabase.client(), name, "billing").handler(billing));
+      var producer = bowline.producer("shop").open();
       Message order = Message.to("orders").key("anna").text("1");
-      bowline.producer("shop").open().sendAll(List.of(order, order)).join();
-      Patience.until("both are billed", () -> outbox.pending().rows() >= 2, bowline::health);
-    } finally {
-      log.detachAppender(logged);
+      assertThrows(
+          IllegalStateException.class, () -> outbox.inTransaction(own -> producer.send(order)));
+      MessageWork billing =
+          (message, session) -> {
+            append(Message.to("invoices"));
+            if (calls.incrementAndGet() == 1) {
+              refusals.add(assertThrows(IllegalStateException.class, () -> producer.send(order)));
+              throw new IllegalStateException("out of stock");
+            }
+          };
+      ReliableConsumer consumer =
+          bowline
+              .consumer("orders", "billing")
+              .start(MongoInbox.in(TestDatabase.client(), name, "billing").handler(billing));
+      producer.send(order).join();
+      Patience.until("it is repeated", () -> calls.get() == 2, bowline::health);
+      consumer.close();
     }
-
-    assertEquals(
-        1,
-        logged.list.stream()
-            .filter(line -> line.getFormattedMessage().contains("outbox.append(session, …)"))
-            .count());
+    assertEquals(1, refusals.size());
+    assertEquals(1, outbox.pending().rows());
   }
 
   @Test

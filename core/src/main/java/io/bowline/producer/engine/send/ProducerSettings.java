@@ -56,6 +56,11 @@ public record ProducerSettings(
     return SteadyClock.nanos(deadline.minus(confirmTimeout));
   }
 
+  /** Whether the application sends with this producer, and not a part of Bowline. */
+  public boolean belongsToApplication() {
+    return logsFailures;
+  }
+
   /** Whether the producer belongs to a relay, and writes no watermarks. */
   public boolean sendsOnlyOutboxRows() {
     return belongsToRelay && watermarkInterval.isZero();

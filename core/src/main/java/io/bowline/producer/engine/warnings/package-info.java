@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Warnings about direct sends that failed, or that a rollback cannot take back. */
+/** The warning about direct sends that failed. */
 @NullMarked
 package io.bowline.producer.engine.warnings;
 

@@ -7,6 +7,8 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
+import io.bowline.producer.engine.caller.DirectSendGuard;
+import io.bowline.producer.engine.caller.HandlerSends;
 import io.bowline.producer.engine.warnings.FailedSendLog;
 import io.bowline.spring.BowlineSender;
 import io.bowline.transport.Receipt;
@@ -61,6 +63,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   }
 
   public CompletableFuture<Receipt> send(Message message) {
+    DirectSendGuard.requireNoTransaction(message.topic()); // also while the broker is away
     CompletableFuture<ReliableProducer> known = currentProducer;
     CompletableFuture<ReliableProducer> producer = known == null ? openProducer() : known;
     if (producer == null) {
@@ -113,7 +116,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
     SendException failure =
         new SendException(Outcome.REJECTED, message.id().orElse(""), 0, reason, cause);
     failureLog.logFailure(message.topic(), failure);
-    return CompletableFuture.failedFuture(failure);
+    return HandlerSends.track(CompletableFuture.failedFuture(failure));
   }
 
   @Override

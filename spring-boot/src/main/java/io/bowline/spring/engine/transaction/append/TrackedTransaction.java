@@ -5,7 +5,6 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import io.bowline.outbox.engine.store.AppendedKeyCounter;
-import io.bowline.producer.engine.warnings.DirectSendTracker;
 import io.bowline.spring.engine.transaction.connection.JpaConnectionTakeoverGuard;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -67,7 +65,6 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private @Nullable TransactionStatus statusOfInbox;
   private @Nullable Runnable inboxCheck;
   private @Nullable Runnable commitObserver;
-  private @Nullable DirectSendTracker directSends;
   private @Nullable DoubleSendDetector events;
   private @Nullable AppendedKeyCounter appendedKeys;
   private @Nullable String sharingTopic;
@@ -209,7 +206,6 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private boolean adoptCallback(TransactionSynchronization callback) {
     if (callback instanceof TrackedTransaction joined) {
       joined.state.writes.forEach(this::recordWrites);
-      directSends = directSends == null ? joined.directSends : directSends;
       return false;
     }
     return postponedCallbacks.add(callback);
@@ -259,15 +255,15 @@ public final class TrackedTransaction implements TransactionSynchronization {
     return innermost == null || innermost.suspended || innermost.ended ? null : innermost;
   }
 
-  /** Records a direct send, if the thread's transaction can write and no inbox has recorded it. */
-  public static void recordDirectSend(String topic, CompletableFuture<?> sent) {
-    TrackedTransaction open = findOpen();
-    if (open != null
-        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-        && DirectSendTracker.current() == null) {
-      open.directSends = Objects.requireNonNullElseGet(open.directSends, DirectSendTracker::new);
-      open.directSends.recordSend(topic, sent);
-    }
+  /** Whether the thread is in an open transaction of a manager that is a bean. */
+  static boolean isOpen() {
+    return findOpen() != null;
+  }
+
+  /** Whether the thread's transaction was begun inside another one. */
+  static boolean isInner() {
+    TrackedTransaction innermost = findInnermost();
+    return innermost != null && innermost.enclosing != null;
   }
 
   /**
@@ -453,17 +449,11 @@ public final class TrackedTransaction implements TransactionSynchronization {
   @Override
   public void afterCompletion(int status) {
     markEnded(status == STATUS_COMMITTED);
-    if (status == STATUS_ROLLED_BACK && directSends != null) {
-      directSends.warnOfConfirmedSend();
-    }
     TransactionSynchronizationUtils.invokeAfterCompletion(postponedCallbacks, status);
   }
 
   private void markEnded(boolean committed) {
     ended = true;
-    if (statusOfInbox != null) {
-      DirectSendTracker.stopTracking();
-    }
     if (guard != null) {
       guard.recordEndOfJpa(committed);
     }

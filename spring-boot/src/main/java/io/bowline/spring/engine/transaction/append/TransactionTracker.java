@@ -4,6 +4,7 @@ package io.bowline.spring.engine.transaction.append;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.CallerTransactions;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
+import io.bowline.producer.engine.caller.DirectSendGuard;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
@@ -34,6 +35,7 @@ public final class TransactionTracker implements BeanPostProcessor {
 
   public TransactionTracker(boolean immediateAppends) {
     this.immediateAppends = immediateAppends;
+    DirectSendGuard.setFrameworkCheck(WritableTransactionCheck::isInWritableTransaction);
   }
 
   @Override

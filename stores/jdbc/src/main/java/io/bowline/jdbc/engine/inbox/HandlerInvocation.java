@@ -3,14 +3,17 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
+import io.bowline.engine.store.OpenTransaction;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.transaction.GuardedConnection;
+import io.bowline.jdbc.engine.sql.transaction.JoinableTransaction;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Received;
+import io.bowline.producer.engine.caller.HandlerSends;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
@@ -82,7 +85,15 @@ final class HandlerInvocation {
       if (hasTransactionManager) {
         transactionCheck.beforeUnobservedAccess();
       }
-      task.work().process(newMessages, guardedConnection.connectionProxy());
+      Connection guarded = guardedConnection.connectionProxy();
+      OpenTransaction.run(
+          new JoinableTransaction(
+              inbox.transactions().dataSource(), guarded, hasTransactionManager),
+          () -> {
+            task.work().process(newMessages, guarded);
+            return true;
+          });
+      HandlerSends.awaitCurrent();
       if (hasTransactionManager) {
         // The manager may refuse the commit without saying why.
         transactionCheck.verifyNotAborted();

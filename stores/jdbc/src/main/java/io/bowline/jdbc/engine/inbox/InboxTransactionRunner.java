@@ -21,7 +21,6 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Received;
-import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.List;
@@ -198,21 +197,18 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   }
 
   private @Nullable AttemptFailure runAttempt(ProcessingTask task) {
-    try (DirectSendTracker.Scope sends = DirectSendTracker.openScope()) {
-      AttemptFailure failure =
-          TransactionScope.run(
-                  () ->
-                      Optional.ofNullable(
-                          manager == null
-                              ? new OwnTransactionAttempt(inbox, task).run()
-                              : new ManagedTransactionAttempt(inbox, manager, task).run()))
-              .orElse(null);
-      if (failure == null) {
-        sends.markCommitted();
-        task.messageRecorder().onCommitted(task.messages());
-      }
-      return failure;
+    AttemptFailure failure =
+        TransactionScope.run(
+                () ->
+                    Optional.ofNullable(
+                        manager == null
+                            ? new OwnTransactionAttempt(inbox, task).run()
+                            : new ManagedTransactionAttempt(inbox, manager, task).run()))
+            .orElse(null);
+    if (failure == null) {
+      task.messageRecorder().onCommitted(task.messages());
     }
+    return failure;
   }
 
   /**

@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.outbox;
 import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.OpenTransaction;
 import io.bowline.engine.store.TransactionScope;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
@@ -23,10 +24,10 @@ import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.AppendedKeyCounter;
-import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.sql.Savepoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,14 +109,13 @@ public final class OutboxTransactionRunner {
 
     <T> T runAndCommit(OutboxWork<T> work) throws Exception {
       BorrowedConnection borrowed = borrowConnection();
-      try (DirectSendTracker.Scope sends = DirectSendTracker.openScope()) {
+      try {
         T result =
             runCountingKeys(
                 GuardedConnection.observingProxy(connection, dialect, transactionCheck), work);
         transactionCheck.verifyIntact();
         committing = true;
         connection.commit();
-        sends.markCommitted();
         return result;
       } catch (Throwable failure) {
         transactions.rollBackAfterFailure(borrowed, failure);
@@ -157,7 +157,31 @@ public final class OutboxTransactionRunner {
   }
 
   private static <T> T runCountingKeys(Connection connection, OutboxWork<T> work) throws Exception {
-    return KeyCountScope.run(connection, new AppendedKeyCounter(), () -> work.in(connection));
+    return KeyCountScope.run(
+        connection,
+        new AppendedKeyCounter(),
+        () -> OpenTransaction.run(null, () -> work.in(connection)));
+  }
+
+  /**
+   * Runs work in the transaction of a handler. A savepoint undoes work that throws, since the
+   * handler may catch the exception and commit.
+   */
+  public static <T> T runJoined(Connection connection, OutboxWork<T> work) throws Exception {
+    Savepoint before = connection.setSavepoint();
+    T result;
+    try {
+      result = work.in(connection);
+    } catch (Throwable failure) {
+      try {
+        connection.rollback(before);
+      } catch (SQLException | RuntimeException transactionHasEnded) {
+        failure.addSuppressed(transactionHasEnded);
+      }
+      throw failure;
+    }
+    connection.releaseSavepoint(before);
+    return result;
   }
 
   /** Runs work in a manager's transaction, without retries, since the caller may have begun it. */

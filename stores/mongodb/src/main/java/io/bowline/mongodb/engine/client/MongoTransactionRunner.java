@@ -9,7 +9,6 @@ import com.mongodb.WriteConcern;
 import com.mongodb.client.ClientSession;
 import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.store.TransactionScope;
-import io.bowline.producer.engine.warnings.DirectSendTracker;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -89,18 +88,15 @@ public final class MongoTransactionRunner {
             .writeConcern(WriteConcern.MAJORITY)
             .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
             .build());
-    try (DirectSendTracker.Scope sends = DirectSendTracker.openScope()) {
-      T result;
-      try {
-        result = runInOpenTransaction(session, work);
-      } catch (Throwable failure) {
-        abortQuietly(session);
-        throw failure;
-      }
-      commitWithRetries(session);
-      sends.markCommitted();
-      return result;
+    T result;
+    try {
+      result = runInOpenTransaction(session, work);
+    } catch (Throwable failure) {
+      abortQuietly(session);
+      throw failure;
     }
+    commitWithRetries(session);
+    return result;
   }
 
   /**

@@ -9,14 +9,17 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
+import io.bowline.engine.store.OpenTransaction;
 import io.bowline.engine.store.RequiredStore;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Received;
 import io.bowline.mongodb.MongoStoreException;
 import io.bowline.mongodb.MongoTransactions;
+import io.bowline.mongodb.engine.client.JoinableSession;
 import io.bowline.mongodb.engine.client.MongoFailureClassifier;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import io.bowline.mongodb.engine.client.MongoTransactionRunner;
+import io.bowline.producer.engine.caller.HandlerSends;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -222,7 +225,13 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
         phase = TransactionPhase.HANDLER;
         runningHandlers.incrementAndGet();
         try {
-          work.process(newMessages, session);
+          OpenTransaction.run(
+              new JoinableSession(mongo, session),
+              () -> {
+                work.process(newMessages, session);
+                return true;
+              });
+          HandlerSends.awaitCurrent();
         } finally {
           runningHandlers.decrementAndGet();
           newMessages.forEach(Received::restoreBody);

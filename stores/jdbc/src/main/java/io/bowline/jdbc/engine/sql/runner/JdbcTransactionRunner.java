@@ -97,6 +97,10 @@ public final class JdbcTransactionRunner {
     this.requiredTables = List.of(tables);
   }
 
+  public DataSource dataSource() {
+    return dataSource;
+  }
+
   /**
    * Runs work and commits it.
    *
