@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.spring.engine.codec.EventClassRegistry;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.event.OutboxAppendingEventListener;
 import io.bowline.spring.engine.lifecycle.LateAppendCheck;
+import io.bowline.spring.engine.transaction.append.AppendedEvents;
 import io.bowline.spring.engine.transaction.append.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.append.OutboxWriter;
 import io.bowline.spring.engine.transaction.append.TrackedTransaction;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -116,11 +120,13 @@ public class TransactionalOutbox {
   }
 
   /**
-   * Appends a message; it is sent after the commit.
+   * Appends a message; it is sent after the commit. In a callback after the end of a transaction,
+   * such as a plain {@code @TransactionalEventListener}, it is committed at once. A crash between
+   * the two commits then loses it, so prefer {@code phase = BEFORE_COMMIT}.
    *
    * @return its id, a new one if it has none
-   * @throws IllegalStateException if there is no transaction, or it has ended, as in an event
-   *     listener of phase {@code AFTER_COMMIT}, or is read-only or in another database
+   * @throws IllegalStateException if there is no transaction, or it is read-only or in another
+   *     database
    * @throws DataAccessException if the database fails
    * @throws io.bowline.outbox.TooManyPending if too many messages wait
    */
@@ -131,17 +137,17 @@ public class TransactionalOutbox {
   /**
    * Appends an event with the topic, the key and the type that its class declares by {@link
    * io.bowline.message.BowlineEvent}; see {@link #append(Message)}. Publishing it through Spring's
-   * {@code ApplicationEventPublisher} does the same, so an event that is both appended and
-   * published is sent twice, with a warning.
+   * {@code ApplicationEventPublisher} does the same. An object that a transaction both appends and
+   * publishes is stored once, and the second call throws an {@link IllegalStateException} if its
+   * message has its own id, key, headers or body.
    *
    * @throws IllegalArgumentException if its class has no such declaration, its key is null, or it
    *     cannot be written
    */
   public String append(Object event) {
     try {
-      return append(message(event));
+      return appendValue(event, toEventMessage(event), false);
     } catch (IllegalStateException refusal) {
-      logIfTransactionHasEnded(event);
       TrackedTransaction.forbidCommitWithoutEvent(refusal);
       throw refusal;
     }
@@ -154,13 +160,45 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException as that method does
    */
   public Message message(Object event) {
-    return toEventMessage(event, false);
+    Message message = toEventMessage(event);
+    if (AppendedEvents.canBeStoredTwice(event)) {
+      TrackedTransaction.currentEvents().recordBuilt(event, message);
+    }
+    return message;
   }
 
-  private Message toEventMessage(Object event, boolean published) {
-    Message message = buildOrFailCommit(() -> messageConverter.toEventMessage(event));
-    TrackedTransaction.recordEvent(event, message.topic(), published);
-    return message;
+  private Message toEventMessage(Object event) {
+    return buildOrFailCommit(() -> messageConverter.toEventMessage(event));
+  }
+
+  /** Appends the message of a value, unless the transaction has stored it in the other way. */
+  private String appendValue(Object value, Message message, boolean published) {
+    OutboxWriter target = requireWritableTransaction();
+    AppendedEvents events = TrackedTransaction.currentEvents();
+    Object event = AppendedEvents.canBeStoredTwice(value) ? value : null;
+    String storedId = findStoredId(events, event, message, published);
+    if (storedId != null) {
+      return storedId;
+    }
+    String id =
+        logFailureAfterEnd(
+            message,
+            () ->
+                published
+                    ? target.appendPublishedEvent(message)
+                    : target.append(List.of(message)).get(0));
+    if (event != null) {
+      events.recordStored(writer.name(), event, message, id, published);
+    }
+    observeCommit();
+    return id;
+  }
+
+  private @Nullable String findStoredId(
+      AppendedEvents events, @Nullable Object event, Message message, boolean published) {
+    return event == null
+        ? null
+        : buildOrFailCommit(() -> events.findId(writer.name(), event, message, published));
   }
 
   /**
@@ -172,16 +210,14 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException if the value cannot be written
    */
   public String append(Message message, Object value) {
-    String id = append(withSerializedBody(message, value));
-    TrackedTransaction.recordEvent(value, message.topic(), false);
-    return id;
+    return appendValue(value, withSerializedBody(message, value), false);
   }
 
   private Message withSerializedBody(Message message, Object value) {
     return buildOrFailCommit(() -> messageConverter.withSerializedBody(message, value));
   }
 
-  private Message buildOrFailCommit(Supplier<Message> buildMessage) {
+  private <T extends @Nullable Object> T buildOrFailCommit(Supplier<T> buildMessage) {
     try {
       return buildMessage.get();
     } catch (RuntimeException unwritable) {
@@ -221,16 +257,47 @@ public class TransactionalOutbox {
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
   public List<String> append(List<Message> messages) {
-    List<String> ids = requireWritableTransaction().append(messages);
-    if (!ids.isEmpty()) {
+    OutboxWriter target = requireWritableTransaction();
+    AppendedEvents events = TrackedTransaction.currentEvents();
+    List<Appending> all = new ArrayList<>(messages.size());
+    for (Message message : messages) {
+      Object event = events.takeEventOf(message);
+      all.add(new Appending(message, event, findStoredId(events, event, message, false)));
+    }
+    List<Message> fresh =
+        all.stream().filter(one -> one.storedId == null).map(Appending::message).toList();
+    Iterator<String> newIds =
+        (fresh.isEmpty()
+                ? target.append(fresh)
+                : logFailureAfterEnd(fresh.get(0), () -> target.append(fresh)))
+            .iterator();
+    List<String> ids = new ArrayList<>(all.size());
+    for (Appending one : all) {
+      String id = one.storedId == null ? newIds.next() : one.storedId;
+      if (one.storedId == null && one.event != null) {
+        events.recordStored(writer.name(), one.event, one.message, id, false);
+      }
+      ids.add(id);
+    }
+    if (!fresh.isEmpty()) {
       observeCommit();
     }
-    return ids;
+    return List.copyOf(ids);
   }
+
+  /**
+   * A message of a list.
+   *
+   * @param event from which {@link #message(Object)} has built it
+   * @param storedId under which publishing that event has stored it
+   */
+  private record Appending(Message message, @Nullable Object event, @Nullable String storedId) {}
 
   private void observeCommit() {
     Runnable observer = commitObserver;
-    if (observer != null) {
+    if (observer != null && TrackedTransaction.hasCurrentEnded()) {
+      observer.run();
+    } else if (observer != null) {
       TrackedTransaction.current().setCommitObserver(observer);
     }
   }
@@ -247,6 +314,7 @@ public class TransactionalOutbox {
    * @throws DataAccessException if the database fails
    */
   public String schedule(Message message, Instant due) {
+    TrackedTransaction.currentEvents().takeEventOf(message); // it is not kept until the commit
     return requireWritableTransaction().schedule(message, due);
   }
 
@@ -295,28 +363,29 @@ public class TransactionalOutbox {
           "there is no transaction. Publish it in a method with @Transactional that is called from"
               + " another class, or send it at once with BowlineSender");
     }
-    logIfTransactionHasEnded(event);
-    requireWritableTransaction().appendPublishedEvent(toEventMessage(event, true));
-    observeCommit();
+    appendValue(event, toEventMessage(event), true);
   }
 
-  /**
-   * Logs an error for an event that is published after its transaction has ended, since Spring then
-   * does not pass the refusal on to the caller of the commit.
-   */
-  private static void logIfTransactionHasEnded(Object event) {
-    if (TrackedTransaction.hasCurrentEnded()) {
-      log.error(
-          "An event of {} is not sent, since {}, or give the method @Transactional(propagation ="
-              + " REQUIRES_NEW)",
-          event.getClass().getName(),
-          TrackedTransaction.ALREADY_ENDED_MESSAGE);
+  /** After the end of a transaction, Spring does not pass a failure on to its caller. */
+  private <T> T logFailureAfterEnd(Message message, Supplier<T> append) {
+    try {
+      return append.get();
+    } catch (RuntimeException failure) {
+      if (TrackedTransaction.hasCurrentEnded()) {
+        log.error(
+            "A message for topic {} was appended after its transaction had ended, and may be lost."
+                + " With @TransactionalEventListener(phase = BEFORE_COMMIT), such a failure rolls"
+                + " the change back",
+            LogSafeText.formatName(message.topic()),
+            LogSafeText.escapeFailure(failure));
+      }
+      throw failure;
     }
   }
 
   private OutboxWriter requireWritableTransaction() {
     if (TrackedTransaction.hasCurrentEnded()) {
-      throw notWrittenError(TrackedTransaction.ALREADY_ENDED_MESSAGE);
+      return writer;
     }
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
       throw notWrittenError(

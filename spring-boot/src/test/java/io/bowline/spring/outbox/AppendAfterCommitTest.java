@@ -93,21 +93,57 @@ final class AppendAfterCommitTest {
   }
 
   @Test
-  void afterTheEndOfItsTransactionNothingIsAppended() {
+  void afterTheEndOfItsTransactionAnAppendIsCommittedAtOnce() {
+    shop.run(
+        context -> {
+          afterEachEnd(
+              context,
+              () -> {
+                note(() -> append(context, "direct-" + answers.size()));
+                note(
+                    () ->
+                        transaction(context)
+                            .execute(status -> append(context, "joined-" + answers.size())));
+              });
+          String[] ids = {"direct-0", "joined-1", "direct-2", "joined-3", "direct-4", "joined-5"};
+          assertEquals(List.of(ids), answers);
+          assertSent(context, ids);
+        });
+  }
+
+  @Test
+  void otherWorkOfAnOutboxIsRefusedAfterTheEnd() {
     shop.run(
         context -> {
           JdbcOutbox plain = context.getBean(JdbcOutbox.class);
           afterEachEnd(
               context,
-              () -> {
-                note(() -> append(context, "direct"));
-                note(() -> transaction(context).execute(status -> append(context, "joined")));
-                note(() -> plain.inTransaction(in -> plain.append(in, message("plain"))));
-              });
-          assertEquals(9, answers.size());
+              () -> note(() -> plain.inTransaction(in -> plain.append(in, message("plain")))));
+          assertEquals(3, answers.size());
           answers.forEach(one -> assertTrue(one.contains("BEFORE_COMMIT"), answers::toString));
           transaction(context).executeWithoutResult(status -> append(context, "next"));
           assertSent(context, "next");
+        });
+  }
+
+  @Test
+  void aMessageAfterTheCommitIsSentOnlyIfItsChangeIsStored() {
+    shop.run(
+        context -> {
+          Shop.Trades trades = context.getBean(Shop.Trades.class);
+          TransactionSynchronization callback =
+              new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                  trades.store("1");
+                  note(() -> append(context, "late"));
+                }
+              };
+          transaction(context)
+              .executeWithoutResult(
+                  status -> TransactionSynchronizationManager.registerSynchronization(callback));
+          assertEquals(1, answers.size());
+          assertSent(context, trades.count() == 0 ? new String[0] : new String[] {"late"});
         });
   }
 
@@ -121,9 +157,9 @@ final class AppendAfterCommitTest {
               context,
               () -> {
                 note(() -> fresh.execute(status -> append(context, "new-" + answers.size())));
-                note(() -> append(context, "late"));
+                note(() -> append(context, "late-" + answers.size()));
               });
-          assertSent(context, "new-0", "new-2", "new-4");
+          assertSent(context, "new-0", "late-1", "new-2", "late-3", "new-4", "late-5");
         });
   }
 

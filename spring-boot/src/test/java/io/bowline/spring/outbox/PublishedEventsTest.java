@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.BowlineEvent;
+import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.spring.Billing;
 import io.bowline.spring.BowlineAutoConfiguration;
@@ -14,13 +15,14 @@ import io.bowline.spring.BowlineListener;
 import io.bowline.spring.BowlineListenerAutoConfiguration;
 import io.bowline.spring.BowlineSender;
 import io.bowline.spring.BowlineTester;
-import io.bowline.spring.ConnectionLog;
 import io.bowline.spring.Shop;
 import io.bowline.spring.TransactionalOutbox;
 import io.bowline.spring.ValueCodecs;
 import io.bowline.twins.WrongEvents;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -225,13 +227,110 @@ final class PublishedEventsTest {
   }
 
   @Test
-  void anEventAfterTheCommitIsLoggedWithItsClassAndTheRemedy() {
-    try (ConnectionLog log = new ConnectionLog()) {
-      new Shop(false)
-          .with(AfterCommit.class)
-          .run(context -> inTransaction(context, status -> context.publishEvent("done")));
-      assertTrue(log.warnings().toString().matches("(?s).*Granted is not sent.*BEFORE_COMMIT.*"));
+  void anEventOfAListenerAfterTheCommitIsSent() {
+    new Shop(false)
+        .with(AfterCommit.class)
+        .with(BowlineTester.class)
+        .run(
+            context -> {
+              inTransaction(context, status -> context.publishEvent("done"));
+              assertEquals(
+                  List.of(new Granted(4)),
+                  context.getBean(BowlineTester.class).sent(Shop.TOPIC, Granted.class));
+            });
+  }
+
+  @Test
+  void anObjectThatIsBothAppendedAndPublishedIsStoredOnce() {
+    List<Deducted> events =
+        IntStream.range(0, 100).mapToObj(beans -> new Deducted("anna", beans)).toList();
+    new Shop(false)
+        .with(BowlineTester.class)
+        .run(
+            context -> {
+              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+              inTransaction(
+                  context,
+                  status -> {
+                    events.subList(0, 30).forEach(outbox::append);
+                    outbox.append(outbox.message(events.get(30)).header("tenant", "north"));
+                    events.forEach(context::publishEvent);
+                    outbox.append(events.get(31));
+                    outbox.append(Shop.TOPIC, "anna", events.get(32));
+                    outbox.append(events.subList(33, 100).stream().map(outbox::message).toList());
+                  });
+              assertEquals(events, sent(context));
+            });
+  }
+
+  @Test
+  void anEqualEventAndOneThatWasRolledBackAreStored() {
+    Deducted event = new Deducted("anna", 1);
+    new Shop(false)
+        .with(BowlineTester.class)
+        .run(
+            context -> {
+              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+              inTransaction(
+                  context,
+                  status -> {
+                    Object savepoint = status.createSavepoint();
+                    outbox.append(event);
+                    status.rollbackToSavepoint(savepoint);
+                    context.publishEvent(event);
+                    outbox.append(new Deducted("anna", 1));
+                  });
+              inTransaction(context, status -> outbox.append(event));
+              assertEquals(List.of(event, event, event), sent(context));
+            });
+  }
+
+  @Test
+  void aSecondMessageWithItsOwnIdOrHeadersFailsTheTransaction() {
+    Deducted event = new Deducted("anna", 1);
+    new Shop(false)
+        .with(BowlineTester.class)
+        .run(
+            context -> {
+              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+              for (UnaryOperator<Message> change :
+                  List.<UnaryOperator<Message>>of(m -> m.id("own"), m -> m.header("a", "b"))) {
+                Consumer<TransactionStatus> both =
+                    status -> {
+                      context.publishEvent(event);
+                      Message second = change.apply(outbox.message(event));
+                      assertThrows(IllegalStateException.class, () -> outbox.append(second));
+                    };
+                assertThrows(DataAccessException.class, () -> inTransaction(context, both));
+              }
+              assertEquals(List.of(), sent(context));
+            });
+  }
+
+  static class Announcer {
+    private final TransactionalOutbox outbox;
+
+    Announcer(TransactionalOutbox outbox) {
+      this.outbox = outbox;
     }
+
+    @TransactionalEventListener
+    void on(Deducted event) {
+      outbox.append(event);
+    }
+  }
+
+  @Test
+  void aListenerAfterTheCommitDoesNotStoreItsPublishedEventAgain() {
+    Deducted event = new Deducted("anna", 1);
+    new Shop(false)
+        .with(Announcer.class)
+        .with(BowlineTester.class)
+        .run(
+            context -> {
+              inTransaction(context, status -> context.publishEvent(event));
+              assertEquals(List.of(event), sent(context));
+            });
   }
 
   static class StagedOrders extends Billing.Noting {

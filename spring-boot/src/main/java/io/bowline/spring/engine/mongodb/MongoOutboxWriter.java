@@ -5,6 +5,8 @@ import com.mongodb.MongoException;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.spring.engine.transaction.append.OutboxWriter;
+import io.bowline.spring.engine.transaction.append.TrackedTransaction;
+import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Instant;
 import java.util.List;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -32,11 +34,24 @@ public record MongoOutboxWriter(MongoOutbox outbox, SpringMongoDatabase database
   @Override
   public List<String> append(List<Message> messages) {
     try {
+      if (TrackedTransaction.hasCurrentEnded()) {
+        return appendInOwnTransaction(messages);
+      }
       List<String> ids = outbox.append(database.currentSession(), messages);
       TransactionSynchronizationManager.registerSynchronization(new WakeAfterCommit(outbox));
       return ids;
     } catch (MongoException failure) {
       throw database.translateException(failure);
+    }
+  }
+
+  private List<String> appendInOwnTransaction(List<Message> messages) {
+    try {
+      return outbox.inTransaction(session -> outbox.append(session, messages));
+    } catch (RuntimeException failure) {
+      throw failure;
+    } catch (Exception undeclared) { // an interceptor in Kotlin can throw one
+      throw new UndeclaredThrowableException(undeclared);
     }
   }
 
@@ -65,6 +80,8 @@ public record MongoOutboxWriter(MongoOutbox outbox, SpringMongoDatabase database
 
   @Override
   public void preventCommit(RuntimeException cause) {
-    outbox.preventCommit(database.currentSession());
+    if (!TrackedTransaction.hasCurrentEnded()) {
+      outbox.preventCommit(database.currentSession());
+    }
   }
 }

@@ -7,12 +7,14 @@ import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
@@ -64,7 +66,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   @Override
-  public void appendPublishedEvent(Message event) {
+  public String appendPublishedEvent(Message event) {
     if (TrackedTransaction.isInsideOtherTransaction(database)) {
       String reason =
           "An event for topic %s is not published, since the current transaction is not one of the database of outbox %s. It would be sent or dropped with the enclosing transaction. Publish it there, or append it to the TransactionalOutbox of the database that it belongs to"
@@ -73,7 +75,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
       preventCommit(refusal);
       throw refusal;
     }
-    append(List.of(event));
+    return append(List.of(event)).get(0);
   }
 
   @Override
@@ -84,7 +86,9 @@ public final class JdbcOutboxWriter implements OutboxWriter {
           List<String> ids =
               KeyCountScope.run(
                   connection,
-                  TrackedTransaction.current().appendedKeys(),
+                  TrackedTransaction.hasCurrentEnded()
+                      ? new AppendedKeyCounter()
+                      : TrackedTransaction.current().appendedKeys(),
                   () -> outbox.append(connection, messages));
           if (!ids.isEmpty()) {
             recordWrites(
@@ -133,11 +137,16 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   @Override
   public void preventCommit(RuntimeException cause) {
-    forbidCommit(cause);
-    TrackedTransaction.guardWrite(database);
+    if (!TrackedTransaction.hasCurrentEnded()) {
+      forbidCommit(cause);
+      TrackedTransaction.guardWrite(database);
+    }
   }
 
   private <T> T changeInTransaction(String operation, OutboxOperation<T> change) {
+    if (TrackedTransaction.hasCurrentEnded()) {
+      return changeAfterEnd(operation, change);
+    }
     Connection connection = null;
     try {
       // The outbox does not make this check itself if it is no bean, or has another data source.
@@ -157,8 +166,28 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     }
   }
 
+  private <T> T changeAfterEnd(String operation, OutboxOperation<T> change) {
+    List<JdbcOutbox> changed = new ArrayList<>(1);
+    try {
+      T result =
+          FollowUpTransaction.run(
+              name,
+              database,
+              connection -> {
+                changed.add(outboxes.findOutbox(connection));
+                return change.apply(changed.get(0), connection);
+              });
+      changed.forEach(JdbcOutbox::wake);
+      return result;
+    } catch (SQLException failure) {
+      throw SpringTransactionConnections.translateException(operation + " outbox " + name, failure);
+    }
+  }
+
   private static void recordWrites(JdbcOutbox outbox, OutboxWrites writes) {
-    TrackedTransaction.current().recordWrites(outbox, writes);
+    if (!TrackedTransaction.hasCurrentEnded()) {
+      TrackedTransaction.current().recordWrites(outbox, writes);
+    }
   }
 
   private void forbidCommit(Exception cause) {

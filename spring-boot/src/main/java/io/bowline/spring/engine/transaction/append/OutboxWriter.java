@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * Writes to an outbox in the current transaction of Spring, which is active and not read-only.
- * After a failure, that transaction cannot be committed. Thread-safe.
+ * After a failure, that transaction cannot be committed. In a callback after its end, a write is
+ * committed at once. Thread-safe.
  */
 public interface OutboxWriter {
   /** Marks the callback that a transaction of MongoDB gets when it appends. */
@@ -19,8 +20,8 @@ public interface OutboxWriter {
   List<String> append(List<Message> messages);
 
   /** Appends the message of an event that was published through Spring. */
-  default void appendPublishedEvent(Message event) {
-    append(List.of(event));
+  default String appendPublishedEvent(Message event) {
+    return append(List.of(event)).get(0);
   }
 
   String schedule(Message message, Instant due);

@@ -37,7 +37,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  * the transaction.
  */
 public final class TrackedTransaction implements TransactionSynchronization {
-  /** Follows "since" in the error for an append after its transaction has ended. */
+  /** Follows "since" in the error for work after its transaction has ended. */
   public static final String ALREADY_ENDED_MESSAGE =
       "the transaction has already been committed or rolled back. Append before that, as in"
           + " a @TransactionalEventListener(phase = BEFORE_COMMIT)";
@@ -56,6 +56,8 @@ public final class TrackedTransaction implements TransactionSynchronization {
 
   private final IdentityHashMap<Object, UndoableState> stateAtSavepoints = new IdentityHashMap<>(0);
 
+  private final IdentityHashMap<Object, Long> eventCountAtSavepoints = new IdentityHashMap<>(0);
+
   /** The callbacks of JDBC transactions that have joined this one, and wait for its end. */
   private final List<TransactionSynchronization> postponedCallbacks = new ArrayList<>();
 
@@ -65,7 +67,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private @Nullable TransactionStatus statusOfInbox;
   private @Nullable Runnable inboxCheck;
   private @Nullable Runnable commitObserver;
-  private @Nullable DoubleSendDetector events;
+  private @Nullable AppendedEvents events;
   private @Nullable AppendedKeyCounter appendedKeys;
   private @Nullable String sharingTopic;
 
@@ -75,6 +77,8 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private boolean isPreparationDue;
   private boolean suspended;
   private boolean ended;
+  private boolean isCommitted;
+  private boolean isInDoubt;
 
   /** What a rollback to a savepoint of Spring resets. */
   private record UndoableState(
@@ -266,15 +270,47 @@ public final class TrackedTransaction implements TransactionSynchronization {
     return innermost != null && innermost.enclosing != null;
   }
 
-  /**
-   * Records an event that was published, or else passed to the outbox, in the thread's transaction.
-   */
-  public static void recordEvent(Object event, String topic, boolean published) {
-    TrackedTransaction open = findOpen();
-    if (open != null) {
-      open.events = Objects.requireNonNullElseGet(open.events, DoubleSendDetector::new);
-      open.events.recordEvent(event, topic, published);
+  /** The events of the thread's transaction, also in the callbacks after its end. */
+  public static AppendedEvents currentEvents() {
+    TrackedTransaction ended = findEnded();
+    if (ended != null) {
+      return ended.events();
     }
+    return TransactionSynchronizationManager.isActualTransactionActive() && !hasCurrentEnded()
+        ? current().events()
+        : new AppendedEvents(null);
+  }
+
+  private AppendedEvents events() {
+    if (events == null) {
+      events = new AppendedEvents(enclosing != null && enclosing.ended ? enclosing.events() : null);
+    }
+    return events;
+  }
+
+  private static @Nullable TrackedTransaction findEnded() {
+    TrackedTransaction innermost = findInnermost();
+    return innermost != null && innermost.ended ? innermost : null;
+  }
+
+  /**
+   * The transaction of this database in whose callback the thread is, if it is known to have ended
+   * on its connection. Null otherwise.
+   */
+  static @Nullable LocalTransaction findEndedIn(DataSource database) {
+    TrackedTransaction ended = findEnded();
+    return ended != null
+            && !ended.isInDoubt
+            && ended.local != null
+            && ended.local.isBoundTo(database)
+        ? ended.local
+        : null;
+  }
+
+  /** Whether the thread is in a callback after a commit. */
+  static boolean hasCurrentCommitted() {
+    TrackedTransaction ended = findEnded();
+    return ended != null && ended.isCommitted;
   }
 
   /** Records that messages of this topic share this transaction. */
@@ -395,11 +431,17 @@ public final class TrackedTransaction implements TransactionSynchronization {
     if (!state.equals(UndoableState.INITIAL)) {
       stateAtSavepoints.put(savepoint, state);
     }
+    if (events != null) {
+      eventCountAtSavepoints.put(savepoint, events.storedCount());
+    }
   }
 
   @Override
   public void savepointRollback(Object savepoint) {
     state = stateAtSavepoints.getOrDefault(savepoint, UndoableState.INITIAL);
+    if (events != null) {
+      events.forgetSince(eventCountAtSavepoints.getOrDefault(savepoint, 0L));
+    }
   }
 
   /** JTA releases its connections after this callback, and other managers have no listener. */
@@ -448,12 +490,17 @@ public final class TrackedTransaction implements TransactionSynchronization {
 
   @Override
   public void afterCompletion(int status) {
+    isInDoubt = status == STATUS_UNKNOWN;
     markEnded(status == STATUS_COMMITTED);
     TransactionSynchronizationUtils.invokeAfterCompletion(postponedCallbacks, status);
   }
 
   private void markEnded(boolean committed) {
     ended = true;
+    isCommitted = committed;
+    if (!committed && events != null) {
+      events.forgetSince(0);
+    }
     if (guard != null) {
       guard.recordEndOfJpa(committed);
     }

@@ -71,6 +71,11 @@ public final class JpaSessions {
             .allMatch(entities -> HibernateSessions.watchStatements(entities, listener));
   }
 
+  /** Whether a session of Hibernate whose transaction has ended has changes to write. */
+  public static boolean hasChangesAfterTheEnd() {
+    return HAS_HIBERNATE && haveTransactionsEnded() && hasUnwrittenChanges();
+  }
+
   /** Whether the thread has sessions, and all of them have committed or rolled back. */
   static boolean haveTransactionsEnded() {
     List<EntityManager> sessions = currentEntityManagers();

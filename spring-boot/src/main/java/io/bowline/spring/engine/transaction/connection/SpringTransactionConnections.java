@@ -90,7 +90,7 @@ public final class SpringTransactionConnections {
    * @throws IllegalStateException if the current transaction is not one of this database
    */
   public Connection acquireTransactionConnection() {
-    if (isLocalTransactionConnection(TransactionSynchronizationManager.getResource(database))) {
+    if (hasLocalTransaction(database)) {
       return DataSourceUtils.getConnection(database);
     }
     // Spring binds nothing for JTA, so only the connection can show that it is enlisted.
@@ -115,6 +115,11 @@ public final class SpringTransactionConnections {
 
   public void release(@Nullable Connection connection) {
     DataSourceUtils.releaseConnection(connection, database);
+  }
+
+  /** Whether the thread has the connection of a JDBC or JPA transaction of this database. */
+  public static boolean hasLocalTransaction(DataSource database) {
+    return isLocalTransactionConnection(TransactionSynchronizationManager.getResource(database));
   }
 
   /** Whether this resource of the thread is the connection of a transaction of JDBC or JPA. */
