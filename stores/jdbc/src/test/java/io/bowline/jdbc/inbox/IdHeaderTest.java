@@ -14,6 +14,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.message.Message;
+import io.bowline.producer.OutsideTransaction;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -117,7 +118,9 @@ final class IdHeaderTest {
         Memory.INBOX,
         message -> {
           Message copy = order("copy").header("id", "1");
-          assertThrows(IllegalArgumentException.class, () -> producer.send(copy));
+          assertThrows(
+              IllegalArgumentException.class,
+              () -> OutsideTransaction.send(() -> producer.send(copy).join()));
           assertThrows(
               IllegalArgumentException.class,
               () -> outbox.inTransaction(connection -> outbox.append(connection, copy)));

@@ -17,6 +17,7 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.producer.OutsideTransaction;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import java.time.Instant;
@@ -132,11 +133,14 @@ class InboxInHandlerTest {
           (message, connection) -> {
             if (message.id().equals("first")) {
               Message copy = Message.copyOf(message, "orders");
-              assertThrows(IllegalArgumentException.class, () -> here.send(copy).join());
               assertThrows(
-                  IllegalArgumentException.class, () -> here.sendAll(List.of(copy)).join());
-              mirror.producer("billing").open().send(copy).join();
-              here.send(copy.id("second")).join();
+                  IllegalArgumentException.class,
+                  () -> OutsideTransaction.send(() -> here.send(copy).join()));
+              assertThrows(
+                  IllegalArgumentException.class,
+                  () -> OutsideTransaction.send(() -> here.sendAll(List.of(copy)).join()));
+              OutsideTransaction.send(() -> mirror.producer("billing").open().send(copy).join());
+              OutsideTransaction.send(() -> here.send(copy.id("second")).join());
             }
             seen.add(message.id());
           };
