@@ -2,7 +2,6 @@
 package io.bowline.consumer;
 
 import io.bowline.attempt.AttemptStore;
-import io.bowline.audit.Audited;
 import io.bowline.backlog.BacklogListener;
 import io.bowline.backlog.BacklogPolicy;
 import io.bowline.consumer.engine.ConsumerAssembler;
@@ -929,8 +928,7 @@ public final class ConsumerBuilder {
       BlockingRetryWarning.logIfRetriesWaitLong(settings);
     }
     broker.opened().accept(consumer);
-    Audited use = Audited.topic(topic).groups(group);
-    broker.audit().request(deadLetterTopic == null ? use : use.deadLetters(deadLetterTopic));
+    broker.audit().requestForGroup(topic, group, deadLetterTopic);
     return consumer;
   }
 

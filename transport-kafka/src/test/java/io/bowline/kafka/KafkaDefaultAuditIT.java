@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class KafkaDefaultAuditIT {
   private final String local = Servers.kafka().address();
 
-  /** The same server, under an address that is not named loopback. */
+  /** An address of the test's server that is not named loopback. */
   private final String remote = local.replaceFirst("localhost|127[.]0[.]0[.]1", "0.0.0.0");
 
   private final Logger ours = (Logger) LoggerFactory.getLogger("io.bowline");

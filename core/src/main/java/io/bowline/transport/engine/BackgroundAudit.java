@@ -56,8 +56,20 @@ public final class BackgroundAudit implements AutoCloseable {
                 Threads.newPool("bowline-audit", 1, Duration.ofSeconds(1))));
   }
 
-  /** Starts the audit of a use, unless it was requested before. Neither waits nor throws. */
-  public void request(Audited use) {
+  /** Starts the audit of a producer's topic, unless that was done. Neither waits nor throws. */
+  public void requestForSending(String topic) {
+    request(Audited.topic(topic));
+  }
+
+  /** Starts the audit of a group's topic, unless that was done. Neither waits nor throws. */
+  public void requestForGroup(String topic, String group, @Nullable String deadLetterTopic) {
+    if (target != null) {
+      Audited use = Audited.topic(topic).groups(group);
+      request(deadLetterTopic == null ? use : use.deadLetters(deadLetterTopic));
+    }
+  }
+
+  private void request(Audited use) {
     Target broker = target;
     if (broker != null) {
       synchronized (this) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
-import io.bowline.audit.Audited;
 import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.machine.Machine;
@@ -106,7 +105,7 @@ final class LaneCountUpdater {
           Verdict.NOT_STORED,
           "topic " + topic.name + " has " + count + " lanes, by what the broker says");
     }
-    audit.request(Audited.topic(topic.name));
+    audit.requestForSending(topic.name);
     Growable broker = transport.capability(Growable.class).orElse(null);
     if (broker == null) {
       topic.resumeWithLaneCount(count);
