@@ -20,7 +20,6 @@ bowline:
       dead-letters: orders.dead
   outbox:
     name: shop
-    keep-sent: 3d
   listeners:
     billing:
       concurrency: 10

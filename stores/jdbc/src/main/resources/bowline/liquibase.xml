@@ -10,14 +10,12 @@
     <sqlFile path="bowline/schema-postgresql.sql" splitStatements="false"/>
     <sqlFile path="bowline/retry-postgresql.sql" splitStatements="false"/>
     <sqlFile path="bowline/scheduled-postgresql.sql" splitStatements="false"/>
-    <sqlFile path="bowline/resend-postgresql.sql" splitStatements="false"/>
     <rollback/>
   </changeSet>
   <changeSet id="tables-mysql" author="bowline" dbms="mariadb,mysql" runOnChange="true">
     <sqlFile path="bowline/schema-mysql.sql" stripComments="true"/>
     <sqlFile path="bowline/retry-mysql.sql" stripComments="true"/>
     <sqlFile path="bowline/scheduled-mysql.sql" stripComments="true"/>
-    <sqlFile path="bowline/resend-mysql.sql" stripComments="true"/>
     <rollback/>
     <modifySql>
       <replace replace=") character set utf8mb4" with=") engine=InnoDB character set utf8mb4"/>
@@ -27,7 +25,6 @@
     <sqlFile path="bowline/schema-h2.sql" splitStatements="false"/>
     <sqlFile path="bowline/retry-h2.sql" splitStatements="false"/>
     <sqlFile path="bowline/scheduled-h2.sql" splitStatements="false"/>
-    <sqlFile path="bowline/resend-h2.sql" splitStatements="false"/>
     <rollback/>
   </changeSet>
 </databaseChangeLog>

@@ -1,4 +1,4 @@
--- The parts of schema-h2.sql and resend-h2.sql for the outbox and its relay.
+-- The parts of schema-h2.sql for the outbox and its relay.
 -- Each statement may be run again.
 
 create table if not exists bowline_key_sequence (

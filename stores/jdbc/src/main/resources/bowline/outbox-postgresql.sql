@@ -1,4 +1,4 @@
--- The parts of schema-postgresql.sql and resend-postgresql.sql for the outbox and its relay.
+-- The parts of schema-postgresql.sql for the outbox and its relay.
 -- Each statement may be run again.
 
 create table if not exists bowline_key_sequence (

@@ -4,6 +4,7 @@ package io.bowline.outbox;
 import io.bowline.engine.Internal;
 import io.bowline.outbox.engine.RelayEngine;
 import io.bowline.outbox.engine.RelaySettings;
+import io.bowline.outbox.engine.store.CheckedAtRelayStart;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.retry.Retry;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -155,6 +156,9 @@ public final class OutboxRelayBuilder {
       throw new IllegalStateException(
           "The relay of outbox %s is not started: its producer has orderPerLane, but an outbox keeps only the order of each key. Remove it, and give messages that depend on each other the same key"
               .formatted(store.name()));
+    }
+    if (store instanceof CheckedAtRelayStart checked) {
+      checked.checkAtRelayStart();
     }
     warnOfIgnoredProducerSettings();
     return new OutboxRelay(

@@ -9,6 +9,7 @@ import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.bowline.spring.engine.transaction.connection.JtaDataSourceSupport;
 import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
@@ -29,9 +30,15 @@ record JdbcOutboxFactory(
     BeanFactory beans) {
   /** The tables without which the outbox cannot work. */
   List<String> requiredTables() {
-    return settings.scheduling()
-        ? List.of(RequiredTablesCheck.OUTBOX_TABLE, "bowline_outbox_scheduled")
-        : List.of(RequiredTablesCheck.OUTBOX_TABLE);
+    List<String> tables =
+        new ArrayList<>(
+            beans.getBean(OutboxProperties.class).keepsSent()
+                ? RequiredTablesCheck.RELAY_TABLES
+                : List.of(RequiredTablesCheck.OUTBOX_TABLE));
+    if (settings.scheduling()) {
+      tables.add("bowline_outbox_scheduled");
+    }
+    return tables;
   }
 
   JdbcOutbox createOutbox(

@@ -15,7 +15,6 @@ import io.bowline.spring.engine.ported.SpringPropertyTranslation;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -124,7 +123,6 @@ final class RelayConfiguration {
         source,
         () ->
             tables.ifAvailable(
-                required ->
-                    required.throwIfStillMissing(List.of(RequiredTablesCheck.OUTBOX_TABLE))));
+                required -> required.throwIfStillMissing(RequiredTablesCheck.RELAY_TABLES)));
   }
 }

@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -22,6 +23,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -49,6 +51,15 @@ final class MissingTablesTest {
     @ConditionalOnProperty("migrates")
     ApplicationRunner migration(DataSource database) {
       return arguments -> JdbcSchema.of(database).create();
+    }
+
+    @Bean
+    @ConditionalOnProperty("old-tables")
+    InitializingBean migrationWithoutLaneNumbers(DataSource database) {
+      return () -> {
+        JdbcSchema.of(database).create();
+        new JdbcTemplate(database).execute("drop table bowline_outbox_number");
+      };
     }
   }
 
@@ -111,6 +122,20 @@ final class MissingTablesTest {
                 RuntimeException.class, () -> start("--none", ACTUATOR, SPRING_TEST).close()))
         .hasMessageContainingAll(
             "bowline_outbox", "schema-h2.sql", "create-tables=always", "create-tables=never");
+  }
+
+  @Test
+  void theTableForKeptMessagesIsNeededUnlessNoneAreKept() {
+    assertThat(
+            assertThrows(
+                RuntimeException.class,
+                () -> start("--old-tables=true", ACTUATOR, SPRING_TEST).close()))
+        .hasMessageContainingAll("bowline_outbox_number", "schema-h2.sql");
+    String keepsNothing =
+        "--spring.application.json={\"old-tables\": true, \"bowline.outbox.keep-sent\": \"0\"}";
+    try (ConfigurableApplicationContext context = start(keepsNothing, ACTUATOR, SPRING_TEST)) {
+      assertWorks(context);
+    }
   }
 
   @Test

@@ -75,7 +75,7 @@ final class UnknownRowFinder {
 
   /** Whether the inbox has a row for any kept message of the topic, also outside the span. */
   boolean isAnyKeptMessageApplied() {
-    return findWhenOldestWereApplied(0).isPresent();
+    return findWhenOldestWereApplied(0, 0).isPresent();
   }
 
   /** Adds the unknown rows of the span to the findings, or what could not be checked. */
@@ -152,16 +152,19 @@ final class UnknownRowFinder {
   }
 
   /**
-   * The receiver's time up to which inbox rows may belong to purged messages: 0 if nothing was
-   * purged, and the greatest value if that cannot be determined.
+   * The receiver's time up to which inbox rows may belong to messages that were purged or never
+   * kept: 0 if there are none, and the greatest value if that cannot be determined.
    */
   private long findEndOfPurgedRows() {
-    if (!mayHavePurged()) {
+    long keptSince = ledgers.kept.findKeptSince();
+    if (keptSince == 0 && !mayHavePurged()) {
       return 0;
     }
-    long keptTime = findings.until - ledgers.kept.findOldestSentAt().orElse(findings.until);
+    long keptTime =
+        findings.until
+            - Math.max(keptSince, ledgers.kept.findOldestSentAt().orElse(findings.until));
     long margin = Math.max(0, Math.min(PURGE_MARGIN_MILLIS, keptTime / 4));
-    OptionalLong applied = findWhenOldestWereApplied(margin);
+    OptionalLong applied = findWhenOldestWereApplied(keptSince, margin);
     return applied.isPresent() ? applied.getAsLong() + margin : Long.MAX_VALUE;
   }
 
@@ -179,10 +182,10 @@ final class UnknownRowFinder {
    *
    * @param spanMillis how much later than the first applied one a message may have been sent
    */
-  private OptionalLong findWhenOldestWereApplied(long spanMillis) {
+  private OptionalLong findWhenOldestWereApplied(long sentSince, long spanMillis) {
     List<Long> times = new ArrayList<>();
     ledgers.kept.forEachPage(
-        0,
+        sentSince,
         Long.MAX_VALUE,
         page -> {
           Map<String, Long> rows = ledgers.inbox.findApplied(page.stream().map(Kept::id).toList());

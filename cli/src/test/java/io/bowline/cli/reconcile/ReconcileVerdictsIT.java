@@ -241,13 +241,24 @@ final class ReconcileVerdictsIT {
   @EnumSource
   void anInvoiceWhoseOrderHasVanishedIsUnknownToTheSender(TestDatabase.Kind kind) {
     try (Shop shop = Shop.inMemory(kind)) {
-      shop.startBilling().bill("a", "B", "b");
+      shop.startBilling().bill("a").bill("B", "b");
       String last = shop.sender.run("select max(id) from bowline_outbox_sent").get(0);
       shop.sender.run("delete from bowline_outbox_sent where id = " + last);
 
       Result found = shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "unknownToSender", 1));
       assertEquals("b", found.json().at("/messages/0/id").textValue());
       assertEquals(OK, shop.runSuggested(found, "--since").status());
+    }
+  }
+
+  @Test
+  void inboxRowsOfOrdersThatARelayDidNotKeepAreNotUnknown() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling().bill("before");
+      shop.deploySender(shop.outbox.keepSent(Duration.ZERO)).bill("not kept");
+      shop.deploySender().bill("after");
+
+      assertHas(shop.expect(OK, Map.of("applied", 2)).err(), "NOT CHECKED");
     }
   }
 

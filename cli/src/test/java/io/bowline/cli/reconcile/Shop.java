@@ -96,10 +96,14 @@ final class Shop implements AutoCloseable {
 
   /** Starts a new run of the relay, which numbers its messages from 1. */
   Shop deploySender() {
+    return deploySender(outbox);
+  }
+
+  Shop deploySender(JdbcOutbox store) {
     if (relay != null) {
       relay.close();
     }
-    relay = OutboxRelay.of(outbox, bowline.producer("shop")).start();
+    relay = OutboxRelay.of(store, bowline.producer("shop")).start();
     return this;
   }
 

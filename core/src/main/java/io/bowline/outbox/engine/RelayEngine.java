@@ -36,6 +36,7 @@ import io.bowline.outbox.engine.sending.RelayBrokerReachability;
 import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
 import io.bowline.outbox.engine.sending.RelaySendStall;
 import io.bowline.outbox.engine.sending.UnroutableKeyRetrier;
+import io.bowline.outbox.engine.store.CheckedAtRelayStart;
 import io.bowline.outbox.engine.store.OutboxAgeMeters;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.sequence.SequenceKey;
@@ -280,7 +281,7 @@ public final class RelayEngine implements AutoCloseable {
         "Relay {} of outbox {} started. {}",
         relayId,
         outboxLabel,
-        store.numbered()
+        store.numbered() || (store instanceof CheckedAtRelayStart checked && checked.ordersKeys())
             ? "The messages of a key are sent in the order of their commits"
             : "It has no keySequences, so messages of a key from concurrent transactions may be"
                 + " sent in another order than that of their commits");

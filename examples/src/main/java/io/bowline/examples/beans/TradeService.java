@@ -30,7 +30,7 @@ public final class TradeService {
               + " (id varchar(100) primary key, user_name varchar(100), beans integer)");
     }
     // Key sequences keep each user's orders in the order of their commits.
-    this.outbox = JdbcOutbox.in(database, "trades").keySequences(NAME);
+    this.outbox = JdbcOutbox.in(database, "trades");
   }
 
   /** Starts the relay, which sends committed orders until the connection is closed. */

@@ -76,7 +76,7 @@ public final class BrokerMove {
 
   private BrokerMove(DataSource database) throws SQLException {
     this.database = database;
-    this.outbox = JdbcOutbox.in(database, "shop").keySequences("shop");
+    this.outbox = JdbcOutbox.in(database, "shop");
     JdbcSchema.of(database).create();
     try (Connection connection = database.getConnection();
         Statement sql = connection.createStatement()) {

@@ -30,7 +30,7 @@ final class SqlShop implements Shop {
     this.run = run;
     database =
         BeanDatabase.newPool(address, Math.max(TradeService.CONNECTIONS, BeanService.CONNECTIONS));
-    outbox = JdbcOutbox.in(database, run.topic()).keySequences(TradeService.NAME);
+    outbox = JdbcOutbox.in(database, run.topic());
     beans = new BeanService(database);
   }
 

@@ -42,7 +42,7 @@ public final class PaymentReminders {
   PaymentReminders(String address, DataSource database) {
     this.address = address;
     this.database = database;
-    this.outbox = JdbcOutbox.in(database, topic).keySequences("trade-service").scheduling();
+    this.outbox = JdbcOutbox.in(database, topic).scheduling();
   }
 
   /** Runs the example. */

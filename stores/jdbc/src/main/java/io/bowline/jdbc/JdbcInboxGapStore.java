@@ -13,7 +13,6 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.schema.SchemaScript;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
-import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -26,8 +25,6 @@ import javax.sql.DataSource;
 final class JdbcInboxGapStore implements InboxGapStore {
   /** How long a consumer's start waits for the check of the tables: 5 s. */
   private static final Duration START_CHECK_TIMEOUT = Duration.ofSeconds(5);
-
-  private static final String GRANT = "grant select, insert, update, delete on %s to ACCOUNT;";
 
   private final JdbcGapStore store;
   private final JdbcTransactionRunner transactions;
@@ -71,7 +68,8 @@ final class JdbcInboxGapStore implements InboxGapStore {
   private Optional<UnreadableTable> findRefusal() {
     for (RequiredTable table : List.of(JdbcGapStore.LANES, JdbcGapStore.CHAINS)) {
       try {
-        transactions.run("Checking table " + table.name(), t -> useEachRight(t, table));
+        transactions.run(
+            "Checking table " + table.name(), t -> table.tryWriting(t) + table.tryDeleting(t));
       } catch (JdbcStoreException failure) {
         return SqlFailureClassifier.findSqlException(failure)
             .filter(
@@ -84,17 +82,6 @@ final class JdbcInboxGapStore implements InboxGapStore {
     return Optional.empty();
   }
 
-  /** Changes no row. Each database checks the rights of a statement before it looks for rows. */
-  private static int useEachRight(Transaction transaction, RequiredTable table)
-      throws SQLException {
-    return transaction.update(
-            "insert into %1$s (%2$s) select %2$s from %1$s where lane_key is null"
-                .formatted(table.name(), table.columns()))
-        + transaction.update(
-            "update %s set lane_key = lane_key where lane_key is null".formatted(table.name()))
-        + transaction.update("delete from %s where lane_key is null".formatted(table.name()));
-  }
-
   private Optional<UnreadableTable> toRefusal(RequiredTable table, SQLException cause) {
     JdbcTransactionRunner.DatabaseInfo known =
         Objects.requireNonNull(transactions.cachedDatabaseInfo());
@@ -105,8 +92,8 @@ final class JdbcInboxGapStore implements InboxGapStore {
         "run %s from the jar bowline-store-jdbc, and give the service's account these rights: %s %s"
             .formatted(
                 SchemaScript.resourceName("gaps", known.dialect()),
-                GRANT.formatted(JdbcGapStore.LANES.name()),
-                GRANT.formatted(JdbcGapStore.CHAINS.name()));
+                JdbcGapStore.LANES.grantOfAllRights(),
+                JdbcGapStore.CHAINS.grantOfAllRights());
     return Optional.of(
         new UnreadableTable(
             "The inbox of group %s is not started: its gap store cannot use table %s at %s (%s). First %s %s"

@@ -26,11 +26,11 @@ import javax.sql.DataSource;
 /**
  * Bowline's tables; their names begin with {@code bowline_}. The statements that create them are in
  * the jar of this module: {@code bowline/schema-postgresql.sql}, {@code schema-mysql.sql} (also for
- * MariaDB) and {@code schema-h2.sql}; {@link JdbcRetryStore} has {@code retry-….sql}, {@link
- * JdbcOutbox#keepSent} has {@code resend-….sql}, and {@link JdbcOutbox#scheduling} has {@code
- * scheduled-….sql}. They can be run repeatedly and do not change existing tables, so the files can
- * be used as migrations of Flyway. With Liquibase, include {@code bowline/liquibase.xml}. Only the
- * features in use need their tables: see {@link #only}. Thread-safe.
+ * MariaDB) and {@code schema-h2.sql}; {@link JdbcRetryStore} has {@code retry-….sql}, and {@link
+ * JdbcOutbox#scheduling} has {@code scheduled-….sql}. They can be run repeatedly and do not change
+ * existing tables, so the files can be used as migrations of Flyway. With Liquibase, include {@code
+ * bowline/liquibase.xml}. Only the features in use need their tables: see {@link #only}.
+ * Thread-safe.
  */
 public final class JdbcSchema {
   static final List<String> ALL_FEATURE_NAMES =

@@ -8,6 +8,7 @@ import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.engine.GapStoreAdmin;
+import io.bowline.jdbc.engine.outbox.KeptSizeLimit;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.outbox.SentLaneNumberRows;
 import io.bowline.jdbc.engine.outbox.SentMessageRows;
@@ -28,7 +29,7 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sent messages of an outbox with {@link JdbcOutbox#keepSent}, in the table {@code
+ * The sent messages that an outbox {@linkplain JdbcOutbox#keepSent keeps} in the table {@code
  * bowline_outbox_sent}. Until they are deleted, they can be sent again:
  *
  * <pre>{@code
@@ -168,8 +169,8 @@ public final class OutboxLedger {
         t -> new SentMessageRows(t, outboxName).isEmpty())) {
       throw cannotResendError(
           gap,
-          "the outbox has kept no sent messages. Relays keep them only with keepSent"
-              + " (bowline.outbox.keep-sent), and only for that time. "
+          "the outbox has kept no sent messages. Relays keep them only for the time of keepSent"
+              + " (bowline.outbox.keep-sent). "
               + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
     }
   }
@@ -325,7 +326,7 @@ public final class OutboxLedger {
 
   /**
    * Deletes messages that were sent longer ago than this, 1,000 in a transaction, and returns their
-   * number. Relays of an outbox with {@link JdbcOutbox#keepSent} do so in the background.
+   * number. Relays do so in the background.
    *
    * @throws IllegalArgumentException if it is negative
    * @throws IllegalStateException after {@link #dryRun}
@@ -345,7 +346,7 @@ public final class OutboxLedger {
     return newSweeper(SentMessageRows.purgeableRows(outboxName), minAge).deleteOlderThan(minAge);
   }
 
-  /** Whether the optional table of lane numbers can be read. */
+  /** Whether the table of lane numbers, which earlier releases did not need, can be read. */
   private boolean hasLaneNumberTable() {
     return transactions.run(
         "Looking for the lane numbers of outbox " + outboxName,
@@ -356,16 +357,25 @@ public final class OutboxLedger {
     return new ExpiredRowSweeper(transactions, rows, minAge, ExpiredRowSweeper.DEFAULT_PAGE_SIZE);
   }
 
-  /** Starts to delete sent messages in the background once their retention has passed. */
-  PurgeScheduler startPurge(Duration retention, Duration interval) {
+  /**
+   * Starts to delete sent messages in the background once their retention has passed.
+   *
+   * @param maxBytes the size above which the oldest are deleted earlier; null for no limit
+   */
+  PurgeScheduler startPurge(Duration retention, @Nullable Long maxBytes, Duration interval) {
+    ExpiredRowSweeper messages = newSweeper(SentMessageRows.purgeableRows(outboxName), retention);
     ExpiredRowSweeper numbers = newSweeper(SentLaneNumberRows.purgeableRows(outboxName), retention);
-    return new PurgeScheduler()
-        .addTask(
-            OutboxTables.SENT_MESSAGES.name(),
-            newSweeper(SentMessageRows.purgeableRows(outboxName), retention))
-        .addTask(
-            OutboxTables.SENT_LANE_NUMBERS.name(),
-            () -> hasLaneNumberTable() ? numbers.runStep() : PurgeScheduler.StepResult.DONE)
-        .scheduleEvery(interval);
+    String table = OutboxTables.SENT_MESSAGES.name();
+    PurgeScheduler purge =
+        maxBytes == null
+            ? new PurgeScheduler()
+                .addTask(table, messages)
+                .addTask(OutboxTables.SENT_LANE_NUMBERS.name(), numbers)
+            : new PurgeScheduler()
+                .addTask(
+                    table,
+                    new KeptSizeLimit(
+                        transactions, outboxName, maxBytes, List.of(messages, numbers)));
+    return purge.scheduleEvery(interval);
   }
 }

@@ -103,7 +103,7 @@ final class JdbcSchemaTest {
   void theScriptsOfTheFeaturesAddUpToTheWholeOnes() {
     for (String dialect : List.of("postgresql", "mysql", "h2")) {
       assertEquals(
-          statementsOf(List.of("schema", "retry", "scheduled", "resend"), dialect),
+          statementsOf(List.of("schema", "retry", "scheduled"), dialect),
           statementsOf(JdbcSchema.ALL_FEATURE_NAMES, dialect));
     }
   }

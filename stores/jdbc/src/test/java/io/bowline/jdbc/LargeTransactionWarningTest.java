@@ -86,8 +86,9 @@ final class LargeTransactionWarningTest {
   }
 
   @Test
-  void anOutboxWithoutKeySequencesLocksNothing() throws Exception {
+  void anOutboxWithoutKeyOrderLocksNothing() throws Exception {
     JdbcOutbox.in(database, name)
+        .withoutKeyOrder()
         .append(own, Stream.concat(MOST.stream(), Stream.of(ONE_MORE)).toList());
     assertWarnings(0);
   }

@@ -65,7 +65,7 @@ final class OutboxCostIT {
   @Test
   void theAgeOfAnOutboxThatNeverHadARelayIsFoundWithoutReadingABacklog() throws Exception {
     append(outbox, "older", MANY);
-    JdbcOutbox unserved = JdbcOutbox.in(session.source(), "unserved");
+    JdbcOutbox unserved = JdbcOutbox.in(session.source(), "unserved").withoutKeyOrder();
     append(unserved, "waiting", MANY);
     Map<String, Runnable> count = Map.of("pending", () -> unserved.pending(1));
     assertEquals(Map.of(), session.readingMoreThan(MAX_ROWS_READ, count));

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
-import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -194,18 +193,5 @@ final class OutboxResendTest {
     assertEquals(
         lost.stream().map(Stamp::id).sorted().toList(), answer.resent().stream().sorted().toList());
     assertEquals(List.of(), answer.missing());
-  }
-
-  @Test
-  void messagesAreKeptAndResentByKeyWithoutTheTableOfNumbers() throws Exception {
-    new JdbcTransactionRunner(database)
-        .run("A test", t -> t.update("drop table bowline_outbox_number"));
-    try (OutboxRelay relay = relay()) {
-      append("a", "b", "c");
-      assertEquals(List.of(), relay.health().reasons());
-    }
-    assertEquals(
-        List.of("a"), outbox.sent().resend(gap("trades", 1, new KeyNumbers("k", 1, 1))).resent());
-    assertEquals(2, outbox.sent().purge(Duration.ZERO));
   }
 }

@@ -49,7 +49,7 @@ abstract class SentMessages {
   void open() {
     database = source();
     JdbcSchema.of(database).create();
-    bare = JdbcOutbox.in(database, name).keySequences("trades");
+    bare = JdbcOutbox.in(database, name).keySequences("trades").keepSent(Duration.ZERO);
     outbox = bare.keepSent(Duration.ofDays(1));
   }
 
@@ -241,7 +241,7 @@ abstract class SentMessages {
     assertThrows(IllegalArgumentException.class, () -> sent.resend(topic, numbers(2, 1)));
     assertThrows(IllegalArgumentException.class, () -> sent.resend(topic, numbers(1, 10_001)));
     assertThrows(IllegalArgumentException.class, () -> sent.purge(Duration.ofSeconds(-1)));
-    assertThrows(IllegalArgumentException.class, () -> outbox.keepSent(Duration.ZERO));
+    assertThrows(IllegalArgumentException.class, () -> outbox.keepSent(Duration.ofSeconds(-1)));
   }
 
   private Gap gap(long epoch, long from, long to) {
@@ -316,7 +316,8 @@ abstract class SentMessages {
   @Test
   void aYoungerMessageStillFillsAGapAfterAPurgeInTheBackground() throws Exception {
     sendAnOldAndAYoungMessage();
-    PurgeScheduler purge = outbox.sent().startPurge(Duration.ofHours(1), Duration.ofMillis(20));
+    PurgeScheduler purge =
+        outbox.sent().startPurge(Duration.ofHours(1), null, Duration.ofMillis(20));
     try (purge) {
       Patience.until(
           "both tables are purged",

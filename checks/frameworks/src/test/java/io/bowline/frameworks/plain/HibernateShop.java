@@ -83,7 +83,7 @@ final class HibernateShop implements Shop {
           }
         };
     inbox = JdbcInbox.in(dataSource, "billing").transactions(transactions).open();
-    outbox = JdbcOutbox.in(dataSource, "shop").keySequences("shop");
+    outbox = JdbcOutbox.in(dataSource, "shop");
     bowline =
         Messaging.start(surroundings, outbox, inbox, (message, connection) -> bill(message.text()));
   }

@@ -28,7 +28,7 @@ final class JdbiShop implements Shop {
     transactions =
         (silence, work) -> jdbi.useTransaction(handle -> work.in(handle.getConnection()));
     inbox = JdbcInbox.in(dataSource, "billing").transactions(transactions).open();
-    outbox = JdbcOutbox.in(dataSource, "shop").keySequences("shop");
+    outbox = JdbcOutbox.in(dataSource, "shop");
     bowline =
         Messaging.start(
             surroundings,

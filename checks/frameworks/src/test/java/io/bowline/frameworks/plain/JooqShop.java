@@ -28,7 +28,7 @@ final class JooqShop implements Shop {
     dataSource = Pool.open(surroundings);
     jooq = DSL.using(dataSource, SQLDialect.POSTGRES);
     inbox = JdbcInbox.in(dataSource, "billing").open();
-    outbox = JdbcOutbox.in(dataSource, "shop").keySequences("shop");
+    outbox = JdbcOutbox.in(dataSource, "shop");
     bowline =
         Messaging.start(
             surroundings,

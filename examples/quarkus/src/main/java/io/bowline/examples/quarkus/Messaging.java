@@ -31,7 +31,7 @@ public final class Messaging {
       Billing billing) {
     JdbcSchema.of(database).create(); // in production, use a migration
     JakartaTransactions transactions = JakartaTransactions.of(manager, database);
-    outbox = JdbcOutbox.in(database, "shop").keySequences("shop").transactions(transactions);
+    outbox = JdbcOutbox.in(database, "shop").transactions(transactions);
     inbox = JdbcInbox.in(database, "billing").transactions(transactions).open();
 
     bowline = Bowline.connect(address);

@@ -103,13 +103,9 @@ final class OwnSchemaIT {
   private void writeMigrations(String prefix) throws IOException {
     Files.writeString(
         migrations.resolve("V1__shop.sql"), "create table bill (id varchar(255) primary key)");
-    for (String script : List.of("schema", "resend")) {
-      Files.writeString(
-          migrations.resolve("R__bowline_" + script + ".sql"),
-          prefix
-              + new ClassPathResource("bowline/" + script + "-postgresql.sql")
-                  .getContentAsString(UTF_8));
-    }
+    Files.writeString(
+        migrations.resolve("R__bowline_schema.sql"),
+        prefix + new ClassPathResource("bowline/schema-postgresql.sql").getContentAsString(UTF_8));
   }
 
   private ConfigurableApplicationContext start(String properties, String... more) {

@@ -84,7 +84,8 @@ final class DatabaseSettingsIT {
       service.getBean(Orders.class).place("anna", "espresso");
 
       JdbcTemplate jdbc = new JdbcTemplate(pool);
-      for (String table : List.of("invoice", "bowline_outbox_sent", "bowline_outbox_number")) {
+      String laneNumbers = "bowline_outbox_number where outbox <> ''";
+      for (String table : List.of("invoice", "bowline_outbox_sent", laneNumbers)) {
         Patience.until(
             table + " has the order",
             () -> jdbc.queryForList("select 1 from " + table).size() == 1);

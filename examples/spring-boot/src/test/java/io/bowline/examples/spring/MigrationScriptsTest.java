@@ -15,10 +15,8 @@ final class MigrationScriptsTest {
   @ParameterizedTest
   @CsvSource({
     "spring-boot, postgresql/R__bowline.sql, schema-postgresql.sql",
-    "spring-boot, postgresql/R__bowline_resend.sql, resend-postgresql.sql",
     "spring-boot, postgresql/R__bowline_retry.sql, retry-postgresql.sql",
     "spring-boot, mariadb/R__bowline.sql, schema-mysql.sql",
-    "spring-boot, mariadb/R__bowline_resend.sql, resend-mysql.sql",
     "spring-boot, mariadb/R__bowline_retry.sql, retry-mysql.sql",
     "tutorial, postgresql/R__bowline.sql, schema-postgresql.sql"
   })

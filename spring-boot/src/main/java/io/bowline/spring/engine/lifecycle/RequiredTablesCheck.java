@@ -45,6 +45,9 @@ public final class RequiredTablesCheck
    */
   public static final String OUTBOX_TABLE = "bowline_outbox";
 
+  /** A relay that keeps sent messages waits for these. The scripts create the last one last. */
+  public static final List<String> RELAY_TABLES = List.of(OUTBOX_TABLE, "bowline_outbox_number");
+
   public static final String INBOX_TABLE = "bowline_inbox";
   public static final String GAP_TABLE = "bowline_gap_lane";
 
@@ -247,7 +250,7 @@ public final class RequiredTablesCheck
     if (scriptsByMissingTable.isEmpty() || recheckAllExist()) {
       return;
     }
-    if (endsStart && !mayStartWithoutOutbox && scriptsByMissingTable.containsKey(OUTBOX_TABLE)) {
+    if (endsStart && !mayStartWithoutOutbox && lacksOneOf(RELAY_TABLES)) {
       throw new IllegalStateException(
           describeMissingTables()
               + ". If a migration creates them later, set bowline.create-tables=never");

@@ -26,7 +26,7 @@ public record KeySequenceProperties(
           "bowline.outbox.key-sequences.forget-after would be ignored, since enabled is false:"
               + " remove it");
     }
-    JdbcOutbox set = enabled ? outbox.keySequences(source) : outbox;
+    JdbcOutbox set = enabled ? outbox.keySequences(source) : outbox.withoutKeyOrder();
     for (Map.Entry<String, Duration> topic : forgetAfter.entrySet()) {
       set = set.forgetKeys(topic.getKey(), topic.getValue());
     }

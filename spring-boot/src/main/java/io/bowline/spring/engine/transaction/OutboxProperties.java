@@ -12,8 +12,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The limits and the relay in {@code bowline.outbox.*}.
  *
- * @param keepSent How long sent messages are kept, so that they can be sent again. Default: not at
- *     all.
+ * @param keepSent How long sent messages are kept, so that they can be sent again. 0 keeps nothing,
+ *     and a time that you set has no limit on size. Default: 3d, within about 2 GB.
  * @param maxPending Most messages that may wait before an append fails. Default: 1000000.
  * @param warnWhenFull Whether an append beyond max-pending is accepted with a warning.
  * @param parallelKeys Accepts that the outbox keeps only the order of each key. A service that
@@ -51,6 +51,11 @@ public record OutboxProperties(
 
   public boolean isRelayEnabled() {
     return relay.enabled;
+  }
+
+  /** Whether this instance needs the tables of sent messages. */
+  public boolean keepsSent() {
+    return relay.enabled && !Duration.ZERO.equals(keepSent);
   }
 
   /** The age at which a waiting message is reported. */

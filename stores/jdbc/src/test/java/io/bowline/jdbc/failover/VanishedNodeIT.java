@@ -77,6 +77,7 @@ final class VanishedNodeIT {
     FickleSource source = new FickleSource(kind.source());
     JdbcOutbox lost = JdbcOutbox.in(source.source(), name);
     JdbcOutbox other = JdbcOutbox.in(kind.pooled(), name);
+    lost.beat("lost", Duration.ofMillis(1)); // the first renewal also checks the rights
     lost.take("lost", lost.lanes(), Duration.ofMillis(1));
     List<LaneLease> taken = new ArrayList<>();
     source.beforeCommit.set(

@@ -118,7 +118,7 @@ final class JdbcOutboxIT extends OutboxStoreConformance {
 
   @Test
   void aLateCommitIsReadAfterLaterIdsWereDeleted() throws Exception {
-    JdbcOutbox outbox = JdbcOutbox.in(database, own);
+    JdbcOutbox outbox = JdbcOutbox.in(database, own).withoutKeyOrder();
     List<LaneLease> leases = takeAll(outbox);
     try (Connection slow = begun();
         Connection quick = begun()) {

@@ -68,7 +68,9 @@ final class OutboxRacesTest {
       JdbcOutbox outbox = JdbcOutbox.in(database, name).keySequences(name);
       List<String> ids =
           new ArrayList<>(
-              List.of(append(numbered ? outbox : JdbcOutbox.in(database, name)), append(outbox)));
+              List.of(
+                  append(numbered ? outbox : JdbcOutbox.in(database, name).withoutKeyOrder()),
+                  append(outbox)));
       LaneLease lane =
           outbox.take("relay", outbox.lanes(), LEASE).get(Lanes.of(name, outbox.lanes()));
       assertTrue(outbox.park(lane, read(outbox, lane).get(0), "a test"));

@@ -96,7 +96,7 @@ final class LockedLaneIT {
       for (int count : List.of(1, 3, 40, 900)) {
         outbox.inTransaction(
             connection -> outbox.append(connection, Collections.nCopies(count, message)));
-        outbox.append(open, message);
+        outbox.withoutKeyOrder().append(open, message);
         readLanes(keeping, leases, count, Long.MAX_VALUE)
             .forEach((lease, rows) -> assertTrue(deleteRows(keeping, lease, rows)));
         assertEquals(0, outbox.pending().rows());

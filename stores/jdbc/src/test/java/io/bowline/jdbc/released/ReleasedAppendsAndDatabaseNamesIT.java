@@ -13,6 +13,7 @@ import io.bowline.Bowline;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
@@ -57,6 +58,7 @@ final class ReleasedAppendsAndDatabaseNamesIT {
   void anUnnumberedRowIsNumberedAndSent() {
     JdbcOutbox outbox = ReleasedTablesWriter.deferredOutbox(database);
     bowline.admin().ensure(TopicSpec.of(TOPIC).lanes(2).groups(GROUP));
+    JdbcSchema.of(database).only("outbox").create(); // the step of the upgrade
     try (OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("till")).start()) {
       Patience.until("nothing waits", () -> outbox.pending().rows() == 0, relay::lanes);
     }

@@ -36,6 +36,7 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcKeySequences;
 import io.bowline.jdbc.JdbcLockLeases;
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.jdbc.JdbcWorkerLeases;
@@ -91,7 +92,9 @@ final class ReleasedTablesIT {
   ReleasedTablesIT(TestDatabases kind, int version) throws Exception {
     String sample = ReleasedTables.file(kind, version);
     if (!RESTORED.containsKey(sample)) {
-      RESTORED.put(sample, ReleasedTables.restored(kind, version));
+      DataSource restored = ReleasedTables.restored(kind, version);
+      JdbcSchema.of(restored).only("outbox").create(); // the step of the upgrade
+      RESTORED.put(sample, restored);
     }
     this.database = RESTORED.get(sample);
     this.version = version;

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.message.Received;
 import io.bowline.outbox.OutboxRelay;
@@ -76,6 +77,7 @@ final class ReleasedWaitingMessagesIT {
 
   @Test
   void scheduledMessagesAreListedCancelledMovedAndSent() throws Exception {
+    JdbcSchema.of(database).only("outbox").create(); // the step of the upgrade
     JdbcOutbox outbox = ReleasedTablesWriter.reminders(database);
     outbox.inTransaction(c -> outbox.schedule(c, message("user-1", "new"), FAR_AHEAD));
     assertEquals(

@@ -150,16 +150,16 @@ final class GrantsIT {
     Map<String, List<String>> grants = grants();
     String name = "grants-" + UUID.randomUUID();
     JdbcOutbox plain =
-        JdbcOutbox.in(account(grants.getOrDefault("JdbcOutbox, to append", List.of())), name);
-    JdbcOutbox numbered =
         JdbcOutbox.in(
-                account(grants.getOrDefault("JdbcOutbox, to append with keySequences", List.of())),
+                account(grants.getOrDefault("JdbcOutbox, to append without key order", List.of())),
                 name)
-            .keySequences(name);
+            .withoutKeyOrder();
+    JdbcOutbox ordered =
+        JdbcOutbox.in(account(grants.getOrDefault("JdbcOutbox, to append", List.of())), name);
     Message message = Message.to("beans").key("k").text("100");
-    for (JdbcOutbox outbox : List.of(plain, numbered)) {
+    for (JdbcOutbox outbox : List.of(plain, ordered, ordered.keySequences(name))) {
       outbox.inTransaction(connection -> outbox.append(connection, message));
     }
-    assertEquals(2, JdbcOutbox.in(admin, name).pending().rows());
+    assertEquals(3, JdbcOutbox.in(admin, name).pending().rows());
   }
 }

@@ -5,6 +5,7 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
@@ -38,7 +39,7 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
 
   private final JdbcTransactionRunner transactions;
   private final String outboxName;
-  private final @Nullable String keySequenceSource;
+  private final @Nullable KeyCounters counters;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile boolean searchRequested;
 
@@ -47,13 +48,13 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
   /**
    * Creates the search for unnumbered rows that deferred appends have left behind in an outbox.
    *
-   * @param keySequenceSource the source of the outbox's key sequences; null without them
+   * @param counters those that its appends lock; null if they lock none
    */
   public AbandonedAppendRecovery(
-      JdbcTransactionRunner transactions, String outboxName, @Nullable String keySequenceSource) {
+      JdbcTransactionRunner transactions, String outboxName, @Nullable KeyCounters counters) {
     this.transactions = transactions;
     this.outboxName = outboxName;
-    this.keySequenceSource = keySequenceSource;
+    this.counters = counters;
   }
 
   /** Runs the requested searches in the background, until the result is closed. */
@@ -99,8 +100,7 @@ public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
             1);
     for (AbandonedRow row : oldest) {
       if (transaction.update(RowsNumberedByCopy.DELETE, row.rowId) > 0) {
-        new OutboxRowInserter(transaction, outboxName)
-            .append(List.of(row.message), keySequenceSource);
+        new OutboxRowInserter(transaction, outboxName).append(List.of(row.message), counters);
         logRecovery(row.message);
       }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.deferred;
 
+import io.bowline.jdbc.engine.sql.transaction.LastStatements;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -14,10 +15,23 @@ import java.util.function.Supplier;
  * keys are then its last locks, and all transactions take them in one order. For the thread of the
  * transaction.
  */
-public final class DeferredAppends {
+public final class DeferredAppends implements LastStatements.Step {
   private final Map<DeferringOutboxAppender, UnnumberedRows> rowsByOutbox =
       new TreeMap<>(DeferringOutboxAppender.LOCK_ORDER);
   private boolean open = true;
+
+  /** The appends that the commit of this connection numbers; empty if the caller commits. */
+  public static Optional<DeferredAppends> find(Connection connection) throws SQLException {
+    Optional<LastStatements> own = LastStatements.of(connection);
+    return own.isPresent()
+        ? Optional.of(own.get().findOrCreate(DeferredAppends.class, DeferredAppends::new))
+        : CallerTransactions.installed().findDeferredAppends(connection);
+  }
+
+  @Override
+  public void run(Connection connection) throws SQLException {
+    numberRows(() -> connection);
+  }
 
   /** Whether the commit has yet to number the rows. */
   boolean isOpen() {

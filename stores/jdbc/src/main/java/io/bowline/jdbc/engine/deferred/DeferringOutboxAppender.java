@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
@@ -29,10 +30,11 @@ public final class DeferringOutboxAppender {
   private static final Logger log = LoggerFactory.getLogger(DeferringOutboxAppender.class);
 
   static final Comparator<DeferringOutboxAppender> LOCK_ORDER =
-      Comparator.comparing(outbox -> outbox.keySequenceSource + " " + outbox.outboxName);
+      Comparator.comparing(
+          outbox -> Objects.requireNonNull(outbox.counters).source() + " " + outbox.outboxName);
 
   private final String outboxName;
-  private final @Nullable String keySequenceSource;
+  private final @Nullable KeyCounters counters;
   private final CommitStatementRunner statementRunner;
 
   /** Whether a trial has shown if the account and the table allow a row to be numbered later. */
@@ -52,14 +54,12 @@ public final class DeferringOutboxAppender {
   /**
    * Creates the appender of one outbox.
    *
-   * @param keySequenceSource the source of the outbox's key sequences; null without them
+   * @param counters those that its appends lock; null if they lock none
    */
   public DeferringOutboxAppender(
-      String outboxName,
-      @Nullable String keySequenceSource,
-      CommitStatementRunner statementRunner) {
+      String outboxName, @Nullable KeyCounters counters, CommitStatementRunner statementRunner) {
     this.outboxName = outboxName;
-    this.keySequenceSource = keySequenceSource;
+    this.counters = counters;
     this.statementRunner = statementRunner;
   }
 
@@ -67,13 +67,11 @@ public final class DeferringOutboxAppender {
   public Optional<DeferredAppends> findDeferral(
       Connection connection, Transaction transaction, List<Message> messages) throws SQLException {
     Optional<Message> keyed = messages.stream().filter(one -> one.key().isPresent()).findFirst();
-    if (keySequenceSource == null || keyed.isEmpty()) {
+    if (counters == null || keyed.isEmpty()) {
       return Optional.empty();
     }
     Optional<DeferredAppends> appends =
-        CallerTransactions.installed()
-            .findDeferredAppends(connection)
-            .filter(DeferredAppends::isOpen);
+        DeferredAppends.find(connection).filter(DeferredAppends::isOpen);
     // A message that is numbered at once would overtake those that wait for the commit.
     if (appends.isEmpty() || appends.get().findRowsOf(this).isPresent()) {
       return appends;
@@ -94,7 +92,7 @@ public final class DeferringOutboxAppender {
     log.warn(
         "Appends to outbox {} lock their keys at once, which can cause deadlocks, since the commit"
             + " cannot move a row of table bowline_outbox: {}. Remove the cause and restart, or"
-            + " accept it with bowline.outbox.immediate-appends=true",
+            + " accept it, in Spring with bowline.outbox.immediate-appends=true",
         outboxName,
         obstacle);
   }
@@ -158,6 +156,6 @@ public final class DeferringOutboxAppender {
 
   private UnnumberedRows createRows(Transaction transaction) {
     return UnnumberedRows.create(
-        transaction.dialect(), outboxName, Objects.requireNonNull(keySequenceSource));
+        transaction.dialect(), outboxName, Objects.requireNonNull(counters));
   }
 }

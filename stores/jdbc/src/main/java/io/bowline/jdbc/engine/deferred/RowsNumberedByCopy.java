@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
@@ -27,7 +28,7 @@ final class RowsNumberedByCopy implements UnnumberedRows {
   private static final int MAX_BYTES_PER_STEP = 4 << 20;
 
   private final String outboxName;
-  private final String source;
+  private final KeyCounters counters;
   private final List<Row> rows = new ArrayList<>();
   private int largestBodyBytes;
 
@@ -49,9 +50,9 @@ final class RowsNumberedByCopy implements UnnumberedRows {
     }
   }
 
-  RowsNumberedByCopy(String outboxName, String source) {
+  RowsNumberedByCopy(String outboxName, KeyCounters counters) {
     this.outboxName = outboxName;
-    this.source = source;
+    this.counters = counters;
   }
 
   /**
@@ -94,7 +95,8 @@ final class RowsNumberedByCopy implements UnnumberedRows {
   public void number(Transaction transaction) throws SQLException {
     int rowsPerStep = Math.min(MAX_ROWS_PER_STEP, 1 + MAX_BYTES_PER_STEP / (1 + largestBodyBytes));
     for (List<Row> step :
-        KeySequenceRows.partitionInLockOrder(source, rows, row -> row.key, rowsPerStep)) {
+        KeySequenceRows.partitionInLockOrder(
+            counters.source(), rows, row -> row.key, rowsPerStep)) {
       copyWithNumbers(transaction, step);
     }
   }
@@ -110,7 +112,7 @@ final class RowsNumberedByCopy implements UnnumberedRows {
     IntStream.range(0, found.size())
         .filter(at -> deleted[at] == 0)
         .forEach(at -> messages.remove(found.get(at)));
-    new OutboxRowInserter(transaction, outboxName).append(List.copyOf(messages.values()), source);
+    new OutboxRowInserter(transaction, outboxName).append(List.copyOf(messages.values()), counters);
     messages.keySet().forEach(row -> row.numbered = true);
   }
 

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
@@ -33,7 +34,7 @@ final class RowsNumberedByUpdate implements UnnumberedRows {
   private static final String MOVE =
       "update bowline_outbox set id = default, lane = ?, key_number = ";
   private static final String COUNT_AND_MOVE =
-      "with counted as (%s) %slast_number from counted%s"
+      "with counted as (%s) %slast_number * ? from counted%s"
           .formatted(
               Dialects.POSTGRESQL.incrementCounterIfSql(
                   "exists (select 1 from bowline_outbox" + WHERE_ROW + " for update)"),
@@ -56,7 +57,7 @@ final class RowsNumberedByUpdate implements UnnumberedRows {
   private static final String LASTING_REFUSALS = "null|(42|0A|P0|23)...|55000";
 
   private final String outboxName;
-  private final String source;
+  private final KeyCounters counters;
   private final List<Row> rows = new ArrayList<>();
 
   /**
@@ -88,9 +89,9 @@ final class RowsNumberedByUpdate implements UnnumberedRows {
     }
   }
 
-  RowsNumberedByUpdate(String outboxName, String source) {
+  RowsNumberedByUpdate(String outboxName, KeyCounters counters) {
     this.outboxName = outboxName;
-    this.source = source;
+    this.counters = counters;
   }
 
   @Override
@@ -162,7 +163,8 @@ final class RowsNumberedByUpdate implements UnnumberedRows {
     transaction.forceIndexes();
     List<Row> missing = new ArrayList<>();
     for (List<Row> step :
-        KeySequenceRows.partitionInLockOrder(source, rows, Row::key, MAX_ROWS_PER_STEP)) {
+        KeySequenceRows.partitionInLockOrder(
+            counters.source(), rows, Row::key, MAX_ROWS_PER_STEP)) {
       missing.addAll(numberAndReturnMissing(transaction, step));
     }
     Set<Long> checked = new HashSet<>();
@@ -178,8 +180,9 @@ final class RowsNumberedByUpdate implements UnnumberedRows {
     if (step.size() == 1) {
       Row row = step.get(0);
       List<Object> values =
-          new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(source, row.key));
-      values.addAll(List.of(row.address, row.id, row.lane(), row.address, row.id));
+          new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(counters.source(), row.key));
+      values.addAll(
+          List.of(row.address, row.id, row.lane(), counters.keyNumberFor(1), row.address, row.id));
       return transaction.update(COUNT_AND_MOVE, values.toArray()) > 0 ? List.of() : step;
     }
     String addresses =
@@ -190,17 +193,17 @@ final class RowsNumberedByUpdate implements UnnumberedRows {
         transaction,
         found,
         KeySequenceRows.assignNextNumbers(
-            transaction, source, found.stream().map(Row::key).toList()));
+            transaction, counters.source(), found.stream().map(Row::key).toList()));
     return step.stream().filter(row -> !ids.contains(row.id)).toList();
   }
 
-  private static int[] move(Transaction transaction, List<Row> found, List<Long> keyNumbers)
+  private int[] move(Transaction transaction, List<Row> found, List<Long> keyNumbers)
       throws SQLException {
     Iterator<Long> numbers = keyNumbers.iterator();
     return transaction.executeBatch(
         MOVE + "?" + WHERE_ROW,
         found,
-        row -> List.of(row.lane(), numbers.next(), row.address, row.id));
+        row -> List.of(row.lane(), counters.keyNumberFor(numbers.next()), row.address, row.id));
   }
 
   /**

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.engine.LogSafeText;
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
@@ -27,10 +28,10 @@ sealed interface UnnumberedRows permits RowsNumberedByUpdate, RowsNumberedByCopy
   int MAX_ROWS_PER_STEP = 500;
 
   /** Chooses the way of numbering: only PostgreSQL can draw a new id in an update. */
-  static UnnumberedRows create(Dialect dialect, String outboxName, String source) {
+  static UnnumberedRows create(Dialect dialect, String outboxName, KeyCounters counters) {
     return dialect.equals(Dialects.POSTGRESQL)
-        ? new RowsNumberedByUpdate(outboxName, source)
-        : new RowsNumberedByCopy(outboxName, source);
+        ? new RowsNumberedByUpdate(outboxName, counters)
+        : new RowsNumberedByCopy(outboxName, counters);
   }
 
   /** Tries whether a row can be moved, changes nothing, and returns the reason if it cannot. */

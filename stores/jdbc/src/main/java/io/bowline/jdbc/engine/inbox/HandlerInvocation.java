@@ -218,6 +218,7 @@ final class HandlerInvocation {
     handlerDuration = elapsed();
     try {
       transactionCheck.verifyIntact();
+      guardedConnection.runLastStatements();
       return null;
     } catch (TransactionIntegrityCheck.Ended ended) {
       // The transaction may have ended by a commit, which a retry would not notice without a

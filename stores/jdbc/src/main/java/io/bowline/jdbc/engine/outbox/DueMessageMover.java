@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
@@ -198,7 +199,8 @@ final class DueMessageMover {
         messages.add(one.message);
       }
     }
-    new OutboxRowInserter(transaction, outboxName).append(messages, keySequenceSource);
+    new OutboxRowInserter(transaction, outboxName)
+        .append(messages, KeyCounters.ofSequences(keySequenceSource));
     // Deleted one by one: for a list, MariaDB may scan the table and wait for other rows' locks.
     transaction.executeBatch(ScheduledMessageRows.DELETE, moved, one -> List.of(one.due.rowKey));
     return new MoveResult(moved.size(), busy);

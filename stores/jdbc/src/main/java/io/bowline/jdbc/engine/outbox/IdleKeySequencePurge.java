@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.purge.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
@@ -22,15 +23,18 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Deletes the sequences of idle keys, for {@link JdbcOutbox#forgetKeys}. An index by time would
- * slow every append, so the table is read by its primary key, which is a hash. Each relay begins at
- * a random place, and reads so little in a pass that all relays together read the table {@value
- * #TABLE_SCANS_PER_IDLE_TIME} times within the idle time. So a key costs the same in a table of any
- * size.
+ * Deletes the sequences of idle keys, for {@link JdbcOutbox#forgetKeys}, and idle counters that
+ * only give order. An index by time would slow every append, so the table is read by its primary
+ * key, which is a hash. Each relay begins at a random place, and reads so little in a pass that all
+ * relays together read the table {@value #TABLE_SCANS_PER_IDLE_TIME} times within the idle time. So
+ * a key costs the same in a table of any size.
  */
 public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
   /** The longest time between two passes: 10 min. */
   private static final Duration MAX_PASS_INTERVAL = Duration.ofMinutes(10);
+
+  /** After this time without a message, a counter that only gives order is deleted: 1 day. */
+  private static final Duration ORDER_COUNTER_IDLE_TIME = Duration.ofDays(1);
 
   private static final int TABLE_SCANS_PER_IDLE_TIME = 10;
   private static final String TABLE = "bowline_key_sequence";
@@ -44,7 +48,7 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
 
   private final JdbcTransactionRunner transactions;
   private final String outboxName;
-  private final String source;
+  private final KeyCounters counters;
   private final Map<String, Duration> maxIdleTimeByTopic;
   private final Duration shortestIdleTime;
   private final Duration passInterval;
@@ -55,7 +59,8 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
 
   private long passStartNanos;
 
-  private record KeySequenceRow(byte[] rowKey, String topic, String keyName, Duration idleTime) {
+  private record KeySequenceRow(
+      byte[] rowKey, String topic, String keyName, Duration idleTime, String source) {
     byte[] keyDigest() {
       return OutboxMessages.keyDigest(topic, keyName);
     }
@@ -69,13 +74,16 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
   IdleKeySequencePurge(
       JdbcTransactionRunner transactions,
       String outboxName,
-      String source,
+      KeyCounters counters,
       Map<String, Duration> maxIdleTimeByTopic) {
     this.transactions = transactions;
     this.outboxName = outboxName;
-    this.source = source;
+    this.counters = counters;
     this.maxIdleTimeByTopic = maxIdleTimeByTopic;
-    this.shortestIdleTime = Collections.min(maxIdleTimeByTopic.values());
+    this.shortestIdleTime =
+        counters.numberRows()
+            ? Collections.min(maxIdleTimeByTopic.values())
+            : ORDER_COUNTER_IDLE_TIME;
     this.passInterval =
         shortestIdleTime.compareTo(MAX_PASS_INTERVAL) < 0 ? shortestIdleTime : MAX_PASS_INTERVAL;
   }
@@ -84,9 +92,10 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
   public static PurgeScheduler startPurge(
       JdbcTransactionRunner transactions,
       String outbox,
-      String source,
+      KeyCounters counters,
       Map<String, Duration> idleByTopic) {
-    IdleKeySequencePurge keys = new IdleKeySequencePurge(transactions, outbox, source, idleByTopic);
+    IdleKeySequencePurge keys =
+        new IdleKeySequencePurge(transactions, outbox, counters, idleByTopic);
     return new PurgeScheduler().addTask(TABLE, keys).scheduleEvery(keys.passInterval);
   }
 
@@ -164,13 +173,17 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
   }
 
   private static String selectSequencesSql(Dialect dialect, String keyCondition) {
-    return "select sequence_key, topic, key_name, %s - %s from %s where sequence_key %s order by sequence_key"
+    return "select sequence_key, topic, key_name, %s - %s, source from %s where sequence_key %s order by sequence_key"
         .formatted(dialect.nowMillisSql(), dialect.toMillisSql("drawn_at"), TABLE, keyCondition);
   }
 
   private static KeySequenceRow readRow(ResultSet row) throws SQLException {
     return new KeySequenceRow(
-        row.getBytes(1), row.getString(2), row.getString(3), Duration.ofMillis(row.getLong(4)));
+        row.getBytes(1),
+        row.getString(2),
+        row.getString(3),
+        Duration.ofMillis(row.getLong(4)),
+        row.getString(5));
   }
 
   /**
@@ -178,9 +191,12 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
    * checked for being parked.
    */
   private boolean isIdle(KeySequenceRow row) {
+    if (!counters.numberRows()) {
+      return row.source.equals(counters.source()) && row.idleTime.compareTo(shortestIdleTime) > 0;
+    }
     Duration limit = maxIdleTimeByTopic.get(row.topic);
     return limit != null
         && row.idleTime.compareTo(limit) > 0
-        && Arrays.equals(row.rowKey, RowKey.of(source, row.topic, row.keyName));
+        && Arrays.equals(row.rowKey, RowKey.of(counters.source(), row.topic, row.keyName));
   }
 }

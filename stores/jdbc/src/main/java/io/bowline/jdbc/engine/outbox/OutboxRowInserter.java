@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.SqlByDialect;
@@ -36,7 +37,7 @@ public final class OutboxRowInserter {
    * would get the id first.
    */
   private static final String INCREMENT_COUNTER_AND_INSERT =
-      "with counted as (%s) %s select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted"
+      "with counted as (%s) %s select ?, ?, ?, ?, ?, ?, ?, last_number * ?, %s from counted"
           .formatted(
               Dialects.POSTGRESQL.incrementCounterIfSql("true"),
               INSERT_PREFIX,
@@ -63,21 +64,22 @@ public final class OutboxRowInserter {
   /**
    * Appends messages that have ids.
    *
-   * @param source the source whose numbers are assigned to messages with a key; null for none. The
-   *     numbers are assigned before the rows get their ids, so that for each key the order of ids
-   *     is that of the commits
+   * @param counters are incremented for messages with a key; null for none. They are locked before
+   *     the rows get their ids, so that for each key the order of ids is that of the commits
    */
-  public void append(List<Message> messages, @Nullable String source) throws SQLException {
+  public void append(List<Message> messages, @Nullable KeyCounters counters) throws SQLException {
     boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
-    if (source != null && oneWithKey && transaction.dialect().equals(Dialects.POSTGRESQL)) {
+    if (counters != null && oneWithKey && transaction.dialect().equals(Dialects.POSTGRESQL)) {
       Message message = messages.get(0);
       SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
-      List<Object> values = new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(source, key));
+      List<Object> values =
+          new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(counters.source(), key));
       List<Object> columns = columnValues(message, OutboxMessages.lane(message), 0);
       values.addAll(columns.subList(0, columns.size() - 1)); // the counter gives the last one
+      values.add(counters.keyNumberFor(1));
       transaction.update(INCREMENT_COUNTER_AND_INSERT, values.toArray());
     } else if (!messages.isEmpty()) {
-      numberAndInsert(messages, source);
+      numberAndInsert(messages, counters);
     }
   }
 
@@ -88,13 +90,13 @@ public final class OutboxRowInserter {
         columnValues(message, OutboxMessages.lane(message), keyNumber).toArray());
   }
 
-  private void numberAndInsert(List<Message> messages, @Nullable String source)
+  private void numberAndInsert(List<Message> messages, @Nullable KeyCounters counters)
       throws SQLException {
-    Iterator<Long> numbers = assignKeyNumbers(messages, source).iterator();
+    Iterator<Long> numbers = assignKeyNumbers(messages, counters).iterator();
     String insert = INSERT.textFor(transaction.dialect());
     Function<Message, List<?>> values =
         one -> {
-          boolean numbered = source != null && one.key().isPresent();
+          boolean numbered = counters != null && one.key().isPresent();
           return columnValues(one, OutboxMessages.lane(one), numbered ? numbers.next() : 0);
         };
     // Unlike a batch, a single insert shares its round trip with the statements that wait to be
@@ -153,15 +155,17 @@ public final class OutboxRowInserter {
         .isPresent();
   }
 
-  private List<Long> assignKeyNumbers(List<Message> messages, @Nullable String source)
+  private List<Long> assignKeyNumbers(List<Message> messages, @Nullable KeyCounters counters)
       throws SQLException {
     List<SequenceKey> keys = new ArrayList<>();
-    if (source != null) {
+    if (counters != null) {
       for (Message message : messages) {
         message.key().ifPresent(key -> keys.add(new SequenceKey(message.topic(), key)));
       }
     }
-    return source == null || keys.isEmpty() ? List.of() : incrementCounters(source, keys);
+    return counters == null || keys.isEmpty()
+        ? List.of()
+        : incrementCounters(counters.source(), keys).stream().map(counters::keyNumberFor).toList();
   }
 
   /**

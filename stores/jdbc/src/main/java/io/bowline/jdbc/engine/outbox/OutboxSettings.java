@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
@@ -19,16 +20,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of an outbox.
  *
+ * @param keyOrder whether appends lock the counters of their keys even without key sequences
  * @param keySequenceSource the source whose numbers the rows have; null if they have none
  * @param sentRetention how long sent messages are kept; null if they are deleted
+ * @param maxKeptBytes the most that kept messages may take; null if the user has set their time
  * @param transactionManager runs transactions; null if the outbox runs them itself
  * @param keyIdleTimeByTopic by topic, the idle time after which the sequence of a key is deleted
  * @param schedulingEnabled whether messages may be scheduled, and relays release them
  */
 public record OutboxSettings(
     OutboxSizeLimit pendingLimit,
+    boolean keyOrder,
     @Nullable String keySequenceSource,
     @Nullable Duration sentRetention,
+    @Nullable Long maxKeptBytes,
     @Nullable ManagedTransactions transactionManager,
     LockWaitTimeout lockWait,
     Telemetry telemetry,
@@ -41,8 +46,10 @@ public record OutboxSettings(
   public OutboxSettings withPendingLimit(OutboxSizeLimit newLimit) {
     return new OutboxSettings(
         newLimit,
+        keyOrder,
         keySequenceSource,
         sentRetention,
+        maxKeptBytes,
         transactionManager,
         lockWait,
         telemetry,
@@ -54,8 +61,10 @@ public record OutboxSettings(
   public OutboxSettings withKeySequences(String sequenceSource) {
     return new OutboxSettings(
         pendingLimit,
+        keyOrder,
         sequenceSource,
         sentRetention,
+        maxKeptBytes,
         transactionManager,
         lockWait,
         telemetry,
@@ -64,12 +73,39 @@ public record OutboxSettings(
         interceptors);
   }
 
+  public OutboxSettings withoutKeyOrder() {
+    return new OutboxSettings(
+        pendingLimit,
+        false,
+        keySequenceSource,
+        sentRetention,
+        maxKeptBytes,
+        transactionManager,
+        lockWait,
+        telemetry,
+        keyIdleTimeByTopic,
+        schedulingEnabled,
+        interceptors);
+  }
+
+  /** The counters that appends to this outbox lock; null if they lock none. */
+  public @Nullable KeyCounters keyCountersOf(String outboxName) {
+    return hasOrderCounters()
+        ? KeyCounters.forOrderOf(outboxName)
+        : KeyCounters.ofSequences(keySequenceSource);
+  }
+
+  /** Whether there are counters that only give order, which relays delete when they are idle. */
+  public boolean hasOrderCounters() {
+    return keyOrder && keySequenceSource == null;
+  }
+
   public OutboxSettings withSentRetention(Duration minRetention) {
-    if (minRetention.isNegative() || minRetention.isZero()) {
+    if (minRetention.isNegative()) {
       throw new IllegalArgumentException(
-          "keepSent of an outbox is above 0, but it was "
+          "keepSent of an outbox must not be negative, but it was "
               + minRetention
-              + ": leave it out to keep nothing");
+              + ": use 0 to keep nothing");
     }
     Duration known =
         minRetention.compareTo(MAX_SENT_MESSAGE_RETENTION) < 0
@@ -77,8 +113,10 @@ public record OutboxSettings(
             : MAX_SENT_MESSAGE_RETENTION;
     return new OutboxSettings(
         pendingLimit,
+        keyOrder,
         keySequenceSource,
-        known,
+        known.isZero() ? null : known,
+        null,
         transactionManager,
         lockWait,
         telemetry,
@@ -90,8 +128,10 @@ public record OutboxSettings(
   public OutboxSettings withTransactionManager(ManagedTransactions newManager) {
     return new OutboxSettings(
         pendingLimit,
+        keyOrder,
         keySequenceSource,
         sentRetention,
+        maxKeptBytes,
         newManager,
         lockWait,
         telemetry,
@@ -103,8 +143,10 @@ public record OutboxSettings(
   public OutboxSettings withLockWait(LockWaitTimeout newLockWait) {
     return new OutboxSettings(
         pendingLimit,
+        keyOrder,
         keySequenceSource,
         sentRetention,
+        maxKeptBytes,
         transactionManager,
         newLockWait,
         telemetry,
@@ -116,8 +158,10 @@ public record OutboxSettings(
   public OutboxSettings withTelemetry(Telemetry newTelemetry) {
     return new OutboxSettings(
         pendingLimit,
+        keyOrder,
         keySequenceSource,
         sentRetention,
+        maxKeptBytes,
         transactionManager,
         lockWait,
         newTelemetry,
@@ -136,8 +180,10 @@ public record OutboxSettings(
     all.put(topic, idleTime);
     return new OutboxSettings(
         pendingLimit,
+        keyOrder,
         keySequenceSource,
         sentRetention,
+        maxKeptBytes,
         transactionManager,
         lockWait,
         telemetry,
@@ -157,8 +203,10 @@ public record OutboxSettings(
   public OutboxSettings withInterceptor(MessageInterceptor addedInterceptor) {
     return new OutboxSettings(
         pendingLimit,
+        keyOrder,
         keySequenceSource,
         sentRetention,
+        maxKeptBytes,
         transactionManager,
         lockWait,
         telemetry,
@@ -170,8 +218,10 @@ public record OutboxSettings(
   public OutboxSettings withScheduling() {
     return new OutboxSettings(
         pendingLimit,
+        keyOrder,
         keySequenceSource,
         sentRetention,
+        maxKeptBytes,
         transactionManager,
         lockWait,
         telemetry,
@@ -200,7 +250,8 @@ public record OutboxSettings(
     needed.addAll(
         List.of(
             OutboxTables.LANE_LEASES, OutboxTables.RELAY_REGISTRATIONS, OutboxTables.PARKED_KEYS));
-    if (sentRetention != null) {
+    // Operators need no right on what is only there by default. Relays check that separately.
+    if (sentRetention != null && maxKeptBytes == null) {
       needed.add(OutboxTables.SENT_MESSAGES);
     }
     return needed.toArray(RequiredTable[]::new);

@@ -35,9 +35,7 @@ public final class OutboxTables {
 
   public static final RequiredTable SENT_LANE_NUMBERS =
       new RequiredTable(
-          "bowline_outbox_number",
-          "chain_key, lane_number, outbox, message_id, recorded",
-          SchemaScript.RESEND);
+          "bowline_outbox_number", "chain_key, lane_number, outbox, message_id, recorded");
   public static final RequiredTable SCHEDULED =
       new RequiredTable(
           "bowline_outbox_scheduled",

@@ -110,10 +110,11 @@ public final class OutboxTransactionRunner {
     <T> T runAndCommit(OutboxWork<T> work) throws Exception {
       BorrowedConnection borrowed = borrowConnection();
       try {
-        T result =
-            runCountingKeys(
-                GuardedConnection.observingProxy(connection, dialect, transactionCheck), work);
+        GuardedConnection guarded =
+            GuardedConnection.observing(connection, dialect, transactionCheck);
+        T result = runCountingKeys(guarded.connectionProxy(), work);
         transactionCheck.verifyIntact();
+        guarded.runLastStatements();
         committing = true;
         connection.commit();
         return result;

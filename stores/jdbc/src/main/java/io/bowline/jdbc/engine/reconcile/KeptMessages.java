@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.reconcile;
 
+import io.bowline.jdbc.engine.outbox.KeptSinceRows;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
@@ -75,6 +76,13 @@ public final class KeptMessages {
 
   public long queryNowMillis() {
     return transactions.run("Reading the clock of outbox " + outbox, Transaction::queryNowMillis);
+  }
+
+  /** Since when every sent message is kept; see {@link KeptSinceRows#read}. */
+  public long findKeptSince() {
+    return transactions.run(
+        "Reading since when outbox " + outbox + " keeps its messages",
+        t -> new KeptSinceRows(t, outbox).read());
   }
 
   /** When the oldest kept message of any topic was sent; empty if there is none. */

@@ -169,6 +169,10 @@ public final class StoreTableAdmin {
                 dialect.collationIndependentExpression("row_owner"),
                 dialect.collationIndependentExpression("row_topic"));
     List<RowSummary> rows = transaction.queryList(query, row -> readRowSummary(table, row));
+    if (SENT_TABLES.contains(table)) {
+      // The few rows without an outbox are notes about the others.
+      rows = rows.stream().filter(summary -> !summary.owner.isEmpty()).toList();
+    }
     long bytes = transaction.queryLong(dialect.tableBytesQuery(), table.name);
     return Optional.of(new TableSize(table.name, bytes, rows));
   }

@@ -4,10 +4,13 @@ package io.bowline.jdbc.engine.outbox;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.JdbcKeySequences;
+import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.SteppedSource;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.message.Message;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
@@ -29,7 +32,10 @@ final class IdleKeySequencePurgeTest {
 
   private static IdleKeySequencePurge purgeOn(DataSource source) {
     return new IdleKeySequencePurge(
-        new JdbcTransactionRunner(source), "trades", "shop", Map.of("orders", Duration.ofDays(1)));
+        new JdbcTransactionRunner(source),
+        "trades",
+        new KeyCounters("shop", true),
+        Map.of("orders", Duration.ofDays(1)));
   }
 
   private long nextNumber(String key) {
@@ -53,6 +59,33 @@ final class IdleKeySequencePurgeTest {
           "the draw ends or waits",
           TestDatabases.holds(() -> number.isDone() || TestDatabases.H2.lockWaits(watch) > 0));
     }
+  }
+
+  @Test
+  void onlyTheIdleOrderCountersOfThisOutboxAreDeleted() throws Exception {
+    for (String name : List.of("trades", "other")) {
+      JdbcOutbox outbox = JdbcOutbox.in(database, name);
+      for (String key : List.of("idle", "busy")) {
+        outbox.inTransaction(open -> outbox.append(open, Message.to("orders").key(key)));
+      }
+    }
+    addIdleKey("idle");
+    JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
+    IdleKeySequencePurge purge =
+        new IdleKeySequencePurge(
+            transactions, "trades", KeyCounters.forOrderOf("trades"), Map.of());
+
+    purge.runStep(); // from a random key to the end
+    purge.runStep();
+
+    String select = "select source || ': ' || key_name from bowline_key_sequence order by 1";
+    assertEquals(
+        List.of(
+            "order of outbox other: busy",
+            "order of outbox other: idle",
+            "order of outbox trades: busy",
+            "shop: idle"),
+        transactions.run("A test", t -> t.queryList(select, row -> row.getString(1))));
   }
 
   @Test

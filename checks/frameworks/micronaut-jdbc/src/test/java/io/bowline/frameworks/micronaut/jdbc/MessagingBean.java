@@ -39,7 +39,7 @@ final class MessagingBean {
                   }
                   return null;
                 });
-    outbox = JdbcOutbox.in(database, "shop").keySequences("shop");
+    outbox = JdbcOutbox.in(database, "shop");
     inbox = JdbcInbox.in(database, "billing").transactions(transactions).open();
     bowline =
         Messaging.start(

@@ -54,6 +54,7 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
   private long sweptUpToMillis = BEFORE_ALL_ROWS_MILLIS;
 
   private long lastFullRescanNanos = System.nanoTime();
+  private volatile long expiredEarlyUpToMillis = BEFORE_ALL_ROWS_MILLIS;
 
   /**
    * Consecutive expired rows of the index.
@@ -162,6 +163,11 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
     return progress.step;
   }
 
+  /** Has {@link #runStep} delete the rows up to this time, even if they are not old enough. */
+  public void expireUpTo(long millis) {
+    expiredEarlyUpToMillis = millis;
+  }
+
   /** Whether the index has a row of any owner and age. */
   public boolean hasAnyRow() {
     return transactions.run(
@@ -200,7 +206,9 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
    */
   private SweepProgress deleteFirstUnlockedPage(Transaction transaction, Selection expired)
       throws SQLException {
-    long expiry = forceIndexesAndReadCutoffMillis(transaction, expired.minAge);
+    long expiry =
+        Math.max(
+            expiredEarlyUpToMillis, forceIndexesAndReadCutoffMillis(transaction, expired.minAge));
     long passed = sweptUpToMillis;
     long after = sweptUpToMillis;
     for (int tried = 0; tried < MAX_PAGE_LOCK_ATTEMPTS; tried++) {

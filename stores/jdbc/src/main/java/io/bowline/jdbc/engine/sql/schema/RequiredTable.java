@@ -22,7 +22,7 @@ public record RequiredTable(String name, String columns, SchemaScript script) {
           + " JdbcSchema.of(dataSource).create(). If the table exists, check the database and"
           + " schema of the connection, on PostgreSQL its search_path";
 
-  /** Describes a table that the schema script of the first release creates. */
+  /** Describes a table that the script {@code schema} creates. */
   public RequiredTable(String name, String columns) {
     this(name, columns, SchemaScript.SCHEMA);
   }
@@ -59,12 +59,44 @@ public record RequiredTable(String name, String columns, SchemaScript script) {
                   failure.getMessage(),
                   elsewhere + advice);
       throw new UnreadableTable(
-          denied ? message : message + SCRIPT_LOCATION_ADVICE,
+          denied
+              ? message + ". At most these are needed: " + grantOfAllRights()
+              : message + SCRIPT_LOCATION_ADVICE,
           name,
           advice,
           SqlFailureClassifier.isMissingTable(failure),
           failure);
     }
+  }
+
+  /**
+   * Fails unless the account may select, insert and update. Changes no row: each database checks
+   * the rights of a statement before it looks for rows.
+   */
+  public int tryWriting(Transaction transaction) throws SQLException {
+    String written = columns.replaceFirst("^id, ", ""); // only the database may write that one
+    return transaction.update(
+            "insert into %1$s (%2$s) select %2$s from %1$s where %3$s"
+                .formatted(name, written, noRowCondition()))
+        + transaction.update(
+            "update %1$s set %2$s = %2$s where %3$s"
+                .formatted(name, written.split(",", 2)[0], noRowCondition()));
+  }
+
+  /** Fails unless the account may delete. Changes no row. */
+  public int tryDeleting(Transaction transaction) throws SQLException {
+    return transaction.update("delete from %s where %s".formatted(name, noRowCondition()));
+  }
+
+  /** The first column begins the primary key. MySQL can take "id is null" for the newest row. */
+  private String noRowCondition() {
+    String first = columns.split(",", 2)[0];
+    return first.equals("id") ? "id = 0 and id < 0" : first + " is null";
+  }
+
+  /** The statement that gives an account all rights on the table, for error messages. */
+  public String grantOfAllRights() {
+    return "grant select, insert, update, delete on " + name + " to ACCOUNT;";
   }
 
   /** Whether the table exists, and is not hidden from the account. */

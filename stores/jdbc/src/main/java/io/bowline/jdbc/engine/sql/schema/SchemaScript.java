@@ -4,20 +4,14 @@ package io.bowline.jdbc.engine.sql.schema;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import java.util.Locale;
 
-/**
- * The files that create Bowline's tables. Later tables get a file of their own, since migration
- * tools refuse a file that has changed.
- */
+/** The files that create Bowline's tables. Those of optional features get a file of their own. */
 public enum SchemaScript {
-  /** The tables of the first release. */
+  /** The tables of the default features. */
   SCHEMA,
   /** The tables of the retry store. */
   RETRY,
   /** The table of scheduled sends. */
-  SCHEDULED,
-
-  /** The table of the lane numbers of sent messages. */
-  RESEND;
+  SCHEDULED;
 
   /** The name of the resource for a database. */
   public String resourceName(Dialect dialect) {

@@ -37,6 +37,7 @@ public final class GuardedConnection {
   private final boolean lentToHandler;
   private final boolean hasTransactionManager;
   private final Connection connectionProxy;
+  private final LastStatements lastStatements = new LastStatements();
   private volatile boolean handlerReturned;
   private volatile @Nullable SQLException lastFailure;
 
@@ -72,14 +73,22 @@ public final class GuardedConnection {
    * Wraps the connection for work in the caller's own transaction: calls are observed, but none is
    * refused.
    */
-  public static Connection observingProxy(
+  public static GuardedConnection observing(
       Connection connection, Dialect dialect, TransactionIntegrityCheck check) {
-    return new GuardedConnection(connection, dialect, check, false, false).connectionProxy;
+    return new GuardedConnection(connection, dialect, check, false, false);
   }
 
   /** The connection that is passed to the handler. */
   public Connection connectionProxy() {
     return connectionProxy;
+  }
+
+  /** Runs the {@link LastStatements}. Call it once the transaction is known to be intact. */
+  public void runLastStatements() throws SQLException {
+    LastStatements.Step step = lastStatements.remove();
+    if (step != null) {
+      step.run(connection);
+    }
   }
 
   /** The transaction runs at READ COMMITTED, though the driver reports the session's level. */
@@ -130,6 +139,9 @@ public final class GuardedConnection {
     public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
         throws Throwable {
       Object first = args == null || args.length == 0 ? null : args[0];
+      if (first == LastStatements.class && !hasTransactionManager) {
+        return method.getName().equals("unwrap") ? lastStatements : (Object) true;
+      }
       return switch (method.getName()) {
         case "equals" -> proxy == first;
         case "hashCode" -> System.identityHashCode(proxy);
@@ -233,8 +245,11 @@ public final class GuardedConnection {
     if (lentToHandler) {
       throw forbiddenCallError(callDescription);
     }
-    if (!endingKeyword.equals("rollback")) {
+    if (endingKeyword.equals("rollback")) {
+      var unused = lastStatements.remove();
+    } else {
       transactionCheck.verifyIntact();
+      runLastStatements();
     }
     transactionCheck.resetForNextTransaction();
   }
