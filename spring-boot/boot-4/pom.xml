@@ -226,6 +226,15 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <testExcludes>
+            <!-- It compares Jackson 2 with Jackson 3, and Boot 4 has only the latter. -->
+            <testExclude>**/MisreadEventsTest.java</testExclude>
+          </testExcludes>
+        </configuration>
+      </plugin>
+      <plugin>
         <!-- These depend on how Spring and Hibernate end a transaction, or on how Spring caches test contexts. -->
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
