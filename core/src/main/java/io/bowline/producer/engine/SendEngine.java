@@ -62,6 +62,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   /** How long a closing waits for results that are being recorded. */
   private static final Duration CLOSING_GRACE = Duration.ofSeconds(5);
 
+  private static final Duration EXIT_CHECK_INTERVAL = Duration.ofSeconds(1);
+
   private final Connected broker;
 
   /** Without a limit of its own, a window holds at most the heap's size divided by this number. */
@@ -146,7 +148,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     progressReporter.start();
     registerMemoryShare(memory, outcomes.window::heapBytes);
     registerMemoryShare(ofKeys, keys::bytes);
-    exitFlush = new ExitFlush(settings.source(), () -> flush(settings.deadline()));
+    exitFlush = new ExitFlush(settings.source(), this::flushAtExit);
     if (settings.belongsToApplication() && Machine.REAL.equals(broker.machine())) {
       exitFlush.register();
     }
@@ -273,7 +275,29 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   @Override
   public List<String> flush(Duration timeout) {
+    return awaitFutures(outcomes.unresolvedSends(), timeout);
+  }
+
+  /**
+   * Ends soon after the sends, even if their futures never complete, because a stage has called
+   * {@code System.exit} on the thread that completes them.
+   */
+  private List<String> flushAtExit() {
     List<LaneSend> open = outcomes.unresolvedSends();
+    List<String> ids = awaitFutures(open, EXIT_CHECK_INTERVAL);
+    for (Duration waited = EXIT_CHECK_INTERVAL;
+        !ids.isEmpty()
+            && waited.compareTo(settings.deadline()) < 0
+            && !Thread.currentThread().isInterrupted();
+        waited = waited.plus(EXIT_CHECK_INTERVAL)) {
+      ids = awaitFutures(open, EXIT_CHECK_INTERVAL);
+    }
+    // The stages of the last sends may still have to run.
+    return ids.isEmpty() ? awaitFutures(open, EXIT_CHECK_INTERVAL) : ids;
+  }
+
+  /** Returns the ids of the sends that have not ended. */
+  private static List<String> awaitFutures(List<LaneSend> open, Duration timeout) {
     try {
       CompletableFuture.allOf(completionFuturesOf(open))
           .get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
