@@ -95,6 +95,29 @@ final class HandlerSendsTest {
   }
 
   @Test
+  void aStageThatComposesASendIsAStageOfThatSend() {
+    Supplier<CompletableFuture<?>> chain =
+        () -> producer.send(COPY).thenCompose(stored -> producer.send(TOO_LARGE));
+    assertEquals(1, deadLettersOfAsync(ignoring(chain)));
+    assertEquals(0, deadLettersOf(order -> chain.get().exceptionally(e -> null)));
+    assertEquals(
+        0, deadLettersOf(order -> assertThrows(CompletionException.class, chain.get()::join)));
+    assertEquals(0, deadLettersOfAsync(order -> chain.get().handle((r, e) -> 0)));
+  }
+
+  @Test
+  void aRecoveryBeforeAComposedSendHasNotSeenItsFailure() {
+    assertEquals(
+        1,
+        deadLettersOf(
+            order ->
+                producer
+                    .send(COPY)
+                    .exceptionally(e -> null)
+                    .thenCompose(stored -> producer.send(TOO_LARGE))));
+  }
+
+  @Test
   void aConfirmedSendIsStoredBeforeItsMessageIsAcknowledged() {
     assertEquals(0, deadLettersOf(order -> producer.send(COPY)));
     assertEquals(0, deadLettersOfAsync(ignoring(() -> producer.send(COPY))));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.caller;
 
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -15,7 +16,7 @@ import java.util.function.Function;
  * upon itself: by waiting for the result, or by a stage that can recover.
  */
 final class ObservedFuture<T> extends CompletableFuture<T> {
-  private final Runnable onSeen;
+  private volatile Runnable onSeen;
 
   /** False for a batch, whose failures are in its value, where no recovery gets them. */
   private final boolean failsWithSend;
@@ -28,6 +29,30 @@ final class ObservedFuture<T> extends CompletableFuture<T> {
   @Override
   public <U> CompletableFuture<U> newIncompleteFuture() {
     return new ObservedFuture<>(onSeen, failsWithSend);
+  }
+
+  /** The result is also a stage of the send that the step returns. */
+  @Override
+  public <U> CompletableFuture<U> thenCompose(
+      Function<? super T, ? extends CompletionStage<U>> step) {
+    if (!failsWithSend) {
+      return super.thenCompose(step);
+    }
+    Objects.requireNonNull(step);
+    SeenLink link = new SeenLink(onSeen);
+    CompletableFuture<U> composed =
+        super.thenCompose(
+            value -> {
+              CompletionStage<U> next = step.apply(value);
+              if (next instanceof ObservedFuture<?> send && send.failsWithSend) {
+                link.redirectTo(send.onSeen);
+              }
+              return next;
+            });
+    if (composed instanceof ObservedFuture<?> observed) {
+      observed.onSeen = link;
+    }
+    return composed;
   }
 
   /** A wait that has timed out has seen nothing. */
