@@ -74,6 +74,25 @@ final class H2WriteDelayTest {
   }
 
   @Test
+  void theOutboxEndsItBeforeItsOwnTransactionChangesAnything() throws Exception {
+    run("create table purchase (id int)");
+    session.close();
+    session = database.getConnection();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "shop");
+
+    outbox.inTransaction(
+        connection -> {
+          try (Statement statement = connection.createStatement()) {
+            statement.execute("insert into purchase values (1)");
+          }
+          return outbox.append(connection, Message.to("orders").key("anna"));
+        });
+
+    assertEquals(0, writeDelay());
+    assertEquals(1, outbox.pending().rows());
+  }
+
+  @Test
   void anAppendAfterAChangeIsRefusedAndCommitsNothing() throws SQLException {
     run("set write_delay 500; create table purchase (id int)");
     session.setAutoCommit(false);

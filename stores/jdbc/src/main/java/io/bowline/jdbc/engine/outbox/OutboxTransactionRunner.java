@@ -98,6 +98,9 @@ public final class OutboxTransactionRunner {
       this.connection = transactions.openConnection();
       try {
         this.dialect = Dialects.of(connection.getMetaData());
+        dialect
+            .settingsCheck()
+            .prepareForApplicationWork(connection, new Transaction(connection, dialect));
       } catch (Throwable failure) {
         JdbcCalls.closeAfterFailure(connection, failure);
         throw failure;

@@ -30,6 +30,10 @@ public abstract class SettingsCheck {
   /** Changes what Bowline may change to make a database safe, when it creates the tables. */
   public void prepareDatabase(StatementRunner session) throws SQLException {}
 
+  /** Changes what Bowline may change only while a transaction has not written anything. */
+  public void prepareForApplicationWork(Connection connection, StatementRunner session)
+      throws SQLException {}
+
   /** Whether the account may read what the server knows about the properties of tables. */
   public boolean canReadCatalog(StatementRunner session) throws SQLException {
     return true;
