@@ -18,7 +18,7 @@ import javax.sql.DataSource;
  * JakartaTransactions transactions = JakartaTransactions.of(transactionManager, dataSource);
  * JdbcInbox inbox = JdbcInbox.in(dataSource, "billing").transactions(transactions).open();
  * JdbcOutbox outbox =
- *     JdbcOutbox.in(dataSource, "shop").keySequences("shop").transactions(transactions);
+ *     JdbcOutbox.in(dataSource, "shop").transactions(transactions);
  * }</pre>
  *
  * <p>An inbox calls its handler in a new transaction, at the isolation level of the data source.
