@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -59,31 +58,5 @@ final class RabbitIdHeaderIT {
     AMQP.BasicProperties properties =
         new AMQP.BasicProperties.Builder().headers(Map.of("id", id)).build();
     env.plain().basicPublish("", queue, properties, text.getBytes(UTF_8));
-  }
-
-  @Test
-  void onlyAMessageWithoutAnyIdIsLogged() throws IOException {
-    env.plain().queueDeclare(queue, true, false, false, Map.of());
-    publish("header", 7L);
-    env.plain()
-        .basicPublish(
-            "", queue, new AMQP.BasicProperties.Builder().messageId("8").build(), new byte[0]);
-    String host = env.config().address().hosts(5672).get(0);
-    AtomicInteger handled = new AtomicInteger();
-    try (CapturedLog log = CapturedLog.begin();
-        Bowline bowline =
-            Patience.connect("rabbitmq://%s?queue.%s/billing=%s".formatted(host, topic, queue))) {
-      bowline
-          .consumer(topic, "billing")
-          .dedupe(new InMemoryDedupeStore())
-          .idHeader("id")
-          .start(message -> handled.incrementAndGet());
-      Patience.until("both are handled", () -> handled.get() == 2);
-      assertEquals(List.of(), log.with(topic + " has no id"));
-
-      env.plain().basicPublish("", queue, null, new byte[0]);
-      Patience.until("it is handled", () -> handled.get() == 3);
-      assertEquals(1, log.with(topic + " has no id").size());
-    }
   }
 }

@@ -117,7 +117,7 @@ final class DamagedMessagesTest {
 
   /** The first damage is inside the message. The second also hits the page that holds it. */
   @ParameterizedTest
-  @ValueSource(ints = {20, 80})
+  @ValueSource(ints = {20, 44})
   void anUnreadableMessageIsReportedAndParksOnlyItsKey(int erasedBytes) throws IOException {
     List<Message> stored = store(6, i -> message(i, i % 2 == 0 ? "anna" : "ben", 100_000));
     eraseBefore(stored.get(2), erasedBytes);
