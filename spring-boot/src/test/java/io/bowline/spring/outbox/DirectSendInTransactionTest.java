@@ -107,13 +107,12 @@ final class DirectSendInTransactionTest {
     @BowlineListener(topic = Shop.TOPIC, group = "beans", inbox = true)
     public void forward(Received order) {
       Runnable send = () -> sender.send(Message.to("copies")).join();
-      assertRefused(send);
       runAfterTheEnd(send);
     }
   }
 
   @Test
-  void aListenerWithAnInboxMaySendOnlyAfterItsCommit() {
+  void aListenerWithAnInboxMaySendAfterItsCommit() {
     Shop shop = new Shop(false).with(Forwarder.class).property("bowline.topics[1].name", "copies");
     shop.run(
         context -> {

@@ -151,11 +151,17 @@ public final class HandlerSends {
   /**
    * Waits for the sends of the thread's call. An inbox does so before its commit, after which it
    * would skip the retry.
+   *
+   * @throws IllegalStateException if a send was refused, even if the handler has caught that
    */
   public static void awaitCurrent() throws Exception {
     HandlerSends call = CURRENT.get();
     if (call != null) {
       call.await();
+      RuntimeException refused = call.refusal;
+      if (refused != null) {
+        throw refused;
+      }
     }
   }
 

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A direct send in a transaction of an inbox or an outbox is refused, unless it is meant. */
@@ -89,8 +91,9 @@ final class SendInTransactionTest {
     }
   }
 
-  @Test
-  void aRefusalInAHandlerKeepsItsMessageWhateverTheHandlerThrows() {
+  @ParameterizedTest(name = "swallowed: {0}")
+  @ValueSource(booleans = {false, true})
+  void aRefusalInAHandlerKeepsItsMessageWhateverTheHandlerMakesOfIt(boolean swallows) {
     AtomicInteger calls = new AtomicInteger();
     ReliableConsumer consumer =
         handleOneOrder(
@@ -99,7 +102,9 @@ final class SendInTransactionTest {
               try {
                 producer.send(INVOICE).join();
               } catch (RuntimeException failure) {
-                throw new Unprocessable("no invoice");
+                if (!swallows) {
+                  throw new Unprocessable("no invoice");
+                }
               }
             });
     Patience.until(
