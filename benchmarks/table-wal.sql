@@ -23,7 +23,7 @@ create function id(n bigint) returns text
 
 create table work (name text, statement text, messages bigint default 0);
 insert into work values
-  ('inbox', $$insert into bowline_inbox select key(n), (select key(0)), 'orders', 'billing', id(n), n$$),
+  ('inbox', $$insert into bowline_inbox (message_key, group_key, topic, group_name, message_id, done_at) select key(n), (select key(0)), 'orders', 'billing', id(n), n$$),
   ('counters', $$insert into bowline_key_sequence select key(n), 'shop', 'orders', n, 1, now()$$),
   ('sent', $$insert into bowline_outbox_sent
      (outbox, lane, line_key, key_number, topic, key_name, message_id, message, appended_at, sent_at)

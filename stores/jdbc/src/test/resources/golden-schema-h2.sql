@@ -82,10 +82,46 @@ create table if not exists bowline_inbox (
   group_name varchar(255) not null,
   message_id varchar(255) not null,
   done_at bigint not null,
+  source varchar(255),
+  appended_at bigint,
+  written_by bigint,
   primary key (message_key)
 );
 
 create index if not exists bowline_inbox_old on bowline_inbox (group_key, done_at);
+
+-- Who first sent the message, when an outbox took it, and which transaction wrote the row.
+execute immediate (select case when count(*) = 0 then
+    'alter table bowline_inbox add column (source varchar(255), appended_at bigint, written_by bigint)' else 'set @bowline_alter 0' end
+  from information_schema.columns where table_schema = current_schema and lower(table_name) = 'bowline_inbox' and lower(column_name) = 'written_by');
+
+-- The groups that have an inbox here. It has the row of every message that took effect since
+-- complete_since, in milliseconds since 1970.
+create table if not exists bowline_inbox_group (
+  reader_key binary(16) not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  inbox_name varchar(255) not null,
+  dead_letter_topic varchar(255) not null,
+  complete_since bigint not null,
+  primary key (reader_key)
+);
+
+-- The numbers of the messages that a group has filtered, or skipped as unknown types: a bit for
+-- each number from first_number on.
+create table if not exists bowline_inbox_filtered (
+  row_key binary(16) not null,
+  chain_key binary(16) not null,
+  first_number bigint not null,
+  group_key binary(16) not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  numbers varbinary(1024) not null,
+  recorded bigint not null,
+  primary key (row_key)
+);
+create index if not exists bowline_inbox_filtered_chain on bowline_inbox_filtered (chain_key, first_number);
+create index if not exists bowline_inbox_filtered_old on bowline_inbox_filtered (group_key, recorded);
 
 -- Which messages took effect, and who is at work on one. Milliseconds since
 -- 1970 by the database's clock: until_at is when a lease ends, or when the message was done.

@@ -12,6 +12,45 @@ create table if not exists bowline_inbox (
   index bowline_inbox_old (group_key, done_at)
 ) character set utf8mb4;
 
+-- Who first sent the message, when an outbox took it, and which transaction wrote the row. Adding
+-- these columns does not rewrite the table, and waits at most a second for its lock.
+set @bowline_alter = (select if(count(*) = 0,
+    'alter table bowline_inbox add column source varchar(255), add column appended_at bigint, add column written_by bigint, algorithm = instant', 'do 0')
+  from information_schema.columns where table_schema = database() and table_name = 'bowline_inbox' and column_name = 'written_by');
+prepare bowline_alter from @bowline_alter;
+set @bowline_lock_wait = @@session.lock_wait_timeout, session lock_wait_timeout = 1;
+execute bowline_alter;
+set session lock_wait_timeout = @bowline_lock_wait;
+deallocate prepare bowline_alter;
+
+-- The groups that have an inbox here. It has the row of every message that took effect since
+-- complete_since, in milliseconds since 1970.
+create table if not exists bowline_inbox_group (
+  reader_key binary(16) not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  inbox_name varchar(255) not null,
+  dead_letter_topic varchar(255) not null,
+  complete_since bigint not null,
+  primary key (reader_key)
+) character set utf8mb4;
+
+-- The numbers of the messages that a group has filtered, or skipped as unknown types: a bit for
+-- each number from first_number on.
+create table if not exists bowline_inbox_filtered (
+  row_key binary(16) not null,
+  chain_key binary(16) not null,
+  first_number bigint not null,
+  group_key binary(16) not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  numbers varbinary(1024) not null,
+  recorded bigint not null,
+  primary key (row_key),
+  index bowline_inbox_filtered_chain (chain_key, first_number),
+  index bowline_inbox_filtered_old (group_key, recorded)
+) character set utf8mb4;
+
 -- The gap store of the inbox.
 create table if not exists bowline_gap_lane (
   lane_key binary(16) not null,

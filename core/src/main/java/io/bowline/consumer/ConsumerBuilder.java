@@ -33,6 +33,7 @@ import io.bowline.consumer.engine.settings.RedeliveryWindow;
 import io.bowline.consumer.engine.startup.BlockingRetryWarning;
 import io.bowline.consumer.engine.startup.ConsumerStartLogger;
 import io.bowline.consumer.engine.startup.EarlierReleaseCheck;
+import io.bowline.consumer.engine.startup.GroupRegistration;
 import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.consumer.engine.startup.RenamedGroupCheck;
 import io.bowline.dedupe.DedupeStore;
@@ -906,8 +907,10 @@ public final class ConsumerBuilder {
     HandlerCompatibilityCheck compatibility = new HandlerCompatibilityCheck(broker, settings);
     EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(settings);
     RenamedGroupCheck renaming = new RenamedGroupCheck(broker, settings, isStartChosen);
+    GroupRegistration registration = new GroupRegistration(settings, broker.machine().clock());
     Runnable closeChecks =
         () -> {
+          registration.close();
           renaming.close();
           earlierRelease.close();
           compatibility.close();
@@ -921,6 +924,9 @@ public final class ConsumerBuilder {
     } catch (RuntimeException | Error failure) {
       closeChecks.run();
       throw failure;
+    }
+    if (!broker.isInMemory() || settings.arrival().gaps().store() != null) {
+      registration.start();
     }
     boolean locksQueues = QueueLocking.isKnownOf(broker.transport());
     ConsumerStartLogger.logConsumerStarted(settings, locksQueues);

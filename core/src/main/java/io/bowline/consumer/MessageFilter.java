@@ -18,8 +18,18 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
     return new MessageFilter(predicate == null ? further : predicate.and(further));
   }
 
+  private static Predicate<Received> recordingRefusals(Predicate<Received> test) {
+    return message -> {
+      boolean passes = test.test(message);
+      if (!passes) {
+        HandlerCallContext.recordFiltered(message);
+      }
+      return passes;
+    };
+  }
+
   Handler wrapHandler(Handler handler) {
-    Predicate<Received> test = predicate;
+    Predicate<Received> test = predicate == null ? null : recordingRefusals(predicate);
     if (test == null) {
       return handler;
     }
@@ -33,7 +43,7 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
   }
 
   AsyncHandler wrapAsyncHandler(AsyncHandler handler) {
-    Predicate<Received> test = predicate;
+    Predicate<Received> test = predicate == null ? null : recordingRefusals(predicate);
     if (test == null) {
       return handler;
     }
@@ -47,7 +57,7 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
   }
 
   BatchHandler wrapBatchHandler(BatchHandler handler) {
-    Predicate<Received> test = predicate;
+    Predicate<Received> test = predicate == null ? null : recordingRefusals(predicate);
     if (test == null) {
       return handler;
     }

@@ -4,8 +4,10 @@ package io.bowline.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.CheckReturnValue;
+import io.bowline.engine.Internal;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
+import io.bowline.message.engine.AppendOrigin;
 import io.bowline.message.engine.BinaryHeaderCodec;
 import io.bowline.message.engine.BinaryKeyCodec;
 import io.bowline.message.engine.DeclaredEvent;
@@ -55,7 +57,12 @@ public final class Message {
    */
   private final @Nullable RawMessage raw;
 
-  private record TopicIdAndKey(String topic, @Nullable String id, @Nullable String key) {}
+  private record TopicIdAndKey(
+      String topic, @Nullable String id, @Nullable String key, @Nullable AppendOrigin origin) {
+    TopicIdAndKey(String topic, @Nullable String id, @Nullable String key) {
+      this(topic, id, key, null);
+    }
+  }
 
   private Message(
       TopicIdAndKey topicIdAndKey,
@@ -116,7 +123,8 @@ public final class Message {
             topicIdAndKey.topic,
             topicIdAndKey.id,
             Objects.requireNonNull(
-                key, "The key is null: leave out key() for a message without one"));
+                key, "The key is null: leave out key() for a message without one"),
+            topicIdAndKey.origin);
     Message text =
         new Message(keyed, headers, body, raw == null ? null : raw.withKey(key.getBytes(UTF_8)));
     return headers.containsKey(BinaryKeyCodec.KEY_FORMAT_HEADER)
@@ -336,6 +344,31 @@ public final class Message {
     DeclaredEvent declared = DeclaredEvent.require(event);
     KEYLESS_EVENTS.checkEvent(declared, declared.topic());
     return declared.newKeyedMessage(declared.topic(), event).body(event, codec);
+  }
+
+  /**
+   * A copy whose stamp names this append, or none. A new {@linkplain #id(String) id} ends that.
+   *
+   * @hidden for Bowline's outboxes and copies
+   */
+  @Internal
+  @CheckReturnValue
+  public Message withAppendOrigin(@Nullable AppendOrigin origin) {
+    return new Message(
+        new TopicIdAndKey(topicIdAndKey.topic, topicIdAndKey.id, topicIdAndKey.key, origin),
+        headers,
+        body,
+        raw);
+  }
+
+  /**
+   * The append that its stamp will name; null for none.
+   *
+   * @hidden for Bowline's producer
+   */
+  @Internal
+  public @Nullable AppendOrigin appendOrigin() {
+    return topicIdAndKey.origin;
   }
 
   /** The topic. */

@@ -37,7 +37,7 @@ public final class Received {
   private final Map<String, String> headers;
   private final byte[] body;
   private final Optional<Stamp> stamp;
-  private final boolean stampGarbled;
+  private final @Nullable String stampText;
   private final int attempt;
 
   /** Whether a handler has this message, and so gets a copy of the body. */
@@ -117,7 +117,7 @@ public final class Received {
     this.lendsBody = false;
     String text = allHeaders.get(StampCodec.HEADER);
     this.stamp = text == null ? Optional.empty() : StampCodec.read(text);
-    this.stampGarbled = text != null && stamp.isEmpty();
+    this.stampText = text;
     this.headers = text == null ? allHeaders : withoutStamp(allHeaders);
   }
 
@@ -188,7 +188,7 @@ public final class Received {
     this.body = body;
     this.receivedBody = original.receivedBody;
     this.stamp = original.stamp;
-    this.stampGarbled = original.stampGarbled;
+    this.stampText = original.stampText;
     this.attempt = attempt;
   }
 
@@ -453,7 +453,20 @@ public final class Received {
    * program. Such a message is delivered as one without that header.
    */
   public boolean stampGarbled() {
-    return stampGarbled;
+    return stampText != null && stamp.isEmpty();
+  }
+
+  /**
+   * The text of the stamp, if that was written for this message.
+   *
+   * @hidden for Bowline's stores and copies
+   */
+  @Internal
+  public Optional<String> matchingStampText() {
+    return switch (digestMatch()) {
+      case AS_SENT, RESPELLED -> Optional.ofNullable(stampText);
+      case UNSTAMPED, MIRRORED, NONE -> Optional.empty();
+    };
   }
 
   /**

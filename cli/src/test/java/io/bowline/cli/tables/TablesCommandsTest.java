@@ -50,7 +50,9 @@ final class TablesCommandsTest {
     String key = "secure_rand(16)";
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
-      String inbox = "insert into bowline_inbox values (%1$s, %1$s, 'beans', '%2$s', 'm', %3$d)";
+      String inbox =
+          "insert into bowline_inbox (message_key, group_key, topic, group_name, message_id,"
+              + " done_at) values (%1$s, %1$s, 'beans', '%2$s', 'm', %3$d)";
       statement.execute(inbox.formatted(key, "old", old));
       statement.execute(inbox.formatted(key, "new", now));
       statement.execute(

@@ -24,6 +24,8 @@ public final class HandlerCallContext {
 
     void recordHandlerSkipped();
 
+    void recordFiltered(Received message);
+
     void recordHandlerReturned();
 
     void recordDatabaseFailure(String description);
@@ -80,6 +82,14 @@ public final class HandlerCallContext {
     CallingConsumer consumer = CURRENT_CONSUMER.get();
     if (consumer != null) {
       consumer.recordHandlerSkipped();
+    }
+  }
+
+  /** Records that one of Bowline's filters keeps a message of this call from the user's handler. */
+  public static void recordFiltered(Received message) {
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    if (consumer != null) {
+      consumer.recordFiltered(message);
     }
   }
 

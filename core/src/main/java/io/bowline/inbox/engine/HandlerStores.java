@@ -167,6 +167,10 @@ public record HandlerStores(
     return Optional.ofNullable(database).map(Database::placements);
   }
 
+  public Optional<InboxLedger> ledger() {
+    return Optional.ofNullable(database).map(Database::gapStore).flatMap(InboxGapStore::ledger);
+  }
+
   public boolean allowsRetryStore() {
     return database == null || database.allowsRetryStore;
   }

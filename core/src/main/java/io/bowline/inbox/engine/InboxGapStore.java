@@ -2,6 +2,7 @@
 package io.bowline.inbox.engine;
 
 import io.bowline.gap.GapStore;
+import java.util.Optional;
 
 /** The gap store in the database of an inbox. Thread-safe. */
 public interface InboxGapStore {
@@ -15,6 +16,11 @@ public interface InboxGapStore {
 
   /** The store, which is not used before its first call. */
   GapStore store();
+
+  /** Empty if the inbox cannot be reconciled. */
+  default Optional<InboxLedger> ledger() {
+    return Optional.empty();
+  }
 
   /** Whether a store that the user has named is known to keep its state where this one does. */
   boolean isSameAs(GapStore other);

@@ -28,10 +28,7 @@ public final class FormerIdSuffix {
 
   /** Copies a message that a consumer has received, with the former id that it has there. */
   public static Message copyWithFormerId(Received message, String topic) {
-    return message
-        .formerId()
-        .map(former -> copyWithStampedId(message, topic, former))
-        .orElseGet(() -> Message.copyOf(message, topic));
+    return copyWithStampedId(message, topic, message.formerId().orElse(message.id()));
   }
 
   /**
@@ -50,6 +47,7 @@ public final class FormerIdSuffix {
   private static Message copyWithStampedId(Received message, String topic, String stampedId) {
     Message copy = Message.copyOf(message, topic);
     String suffix = stampedId.substring(message.id().length());
-    return suffix.isEmpty() ? copy : copy.id(stampedId).header(HEADER, suffix);
+    return AppendOrigin.passOn(
+        message, suffix.isEmpty() ? copy : copy.id(stampedId).header(HEADER, suffix));
   }
 }

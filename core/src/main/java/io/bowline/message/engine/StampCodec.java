@@ -82,7 +82,7 @@ public final class StampCodec {
      */
     public String write(
         String id, @Nullable KeyNumber number, @Nullable LaneNumber lane, long digest) {
-      return new String(write(new StampText(), id, number, lane, digest), US_ASCII);
+      return new String(write(new StampText(), id, number, lane, digest, null), US_ASCII);
     }
 
     /**
@@ -95,7 +95,8 @@ public final class StampCodec {
         String id,
         @Nullable KeyNumber number,
         @Nullable LaneNumber lane,
-        long digest) {
+        long digest,
+        @Nullable AppendOrigin origin) {
       buffer.reset().add(STAMP_PREFIX).add(percentEncode(id)).add(sourceAndEpochFields);
       if (number != null) {
         buffer.add(";k=").add(number.sequence()).add(formatOptionalFields(number));
@@ -110,6 +111,12 @@ public final class StampCodec {
       }
       if (digest != Stamp.NO_DIGEST) {
         buffer.add(";d=").add(digest);
+      }
+      if (origin != null) {
+        buffer.add(";a=").add(origin.appendedAtMillis());
+        if (!origin.source().isEmpty()) {
+          buffer.add(";b=").add(percentEncode(origin.source()));
+        }
       }
       return buffer.toByteArray();
     }

@@ -44,6 +44,7 @@ public final class StampParser {
   private long previousEpochSpan;
   private long digestSpan;
   private long writtenAtSpan;
+  private long firstSourceSpan;
   private long watermarkIntervalSpan;
   private boolean firstOfKey;
   private boolean isFinalWatermark;
@@ -89,6 +90,7 @@ public final class StampParser {
       case 'p' -> previousEpochSpan = place;
       case 'd' -> digestSpan = place;
       case 'a' -> writtenAtSpan = place;
+      case 'b' -> firstSourceSpan = place;
       case 't' -> watermarkIntervalSpan = place;
       case 'f' -> firstOfKey = true;
       case 'c' -> isFinalWatermark = true;
@@ -133,6 +135,19 @@ public final class StampParser {
     return Optional.of(
         new Watermark(
             name, parseEpoch(), number, parseOrZero(writtenAtSpan), millis, isFinalWatermark));
+  }
+
+  /**
+   * The append that the fields of a stamp name, if any.
+   *
+   * @throws IllegalArgumentException if a value is invalid for its field
+   */
+  public Optional<AppendOrigin> toAppendOrigin() {
+    if (writtenAtSpan == 0) {
+      return Optional.empty();
+    }
+    String source = percentDecode(textOf(firstSourceSpan == 0 ? sourceSpan : firstSourceSpan));
+    return Optional.of(new AppendOrigin(source, parseOrZero(writtenAtSpan)));
   }
 
   private long parseEpoch() {

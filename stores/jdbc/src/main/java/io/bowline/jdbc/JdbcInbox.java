@@ -8,9 +8,11 @@ import io.bowline.engine.store.OneGroupPerTopicCheck;
 import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
+import io.bowline.jdbc.engine.gap.FilteredNumberRows;
 import io.bowline.jdbc.engine.inbox.InboxCommits;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
+import io.bowline.jdbc.engine.inbox.JdbcInboxLedger;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
 import io.bowline.jdbc.engine.sql.purge.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
@@ -61,6 +63,7 @@ public final class JdbcInbox implements AutoCloseable {
   private final InboxCommits commits;
   private final InboxTransactionRunner transactionRunner;
   private final List<ExpiredRowSweeper> expiredRowSweepers;
+  private final ExpiredRowSweeper filteredNumberSweeper;
   private final PurgeScheduler purge = new PurgeScheduler();
   private final StoreRetention retention;
   private final OneGroupPerTopicCheck servedGroups;
@@ -79,6 +82,18 @@ public final class JdbcInbox implements AutoCloseable {
         StoreRetention.of(
             settings.retention, JdbcInboxBuilder.DEFAULT_REMEMBERS, DESCRIPTION_IN_ERRORS);
     this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, settings.group);
+    this.filteredNumberSweeper =
+        new ExpiredRowSweeper(
+            new JdbcTransactionRunner(settings.database, FilteredNumberRows.TABLE),
+            FilteredNumberRows.purgeableRows(settings.group),
+            retention,
+            PURGE_MARGIN_FOR_SLOW_HANDLERS,
+            ExpiredRowSweeper.DEFAULT_PAGE_SIZE);
+    JdbcInboxLedger ledger =
+        new JdbcInboxLedger(
+            settings.database,
+            settings.group,
+            () -> purge.addTask(FilteredNumberRows.TABLE.name(), filteredNumberSweeper));
     this.stores =
         HandlerStores.inbox(
             retention,
@@ -88,7 +103,7 @@ public final class JdbcInbox implements AutoCloseable {
                 purge,
                 HandlerStores.ConsumerRegistry.of(this::registerConsumer, this::hasRows),
                 /* allowsRetryStore= */ true,
-                new JdbcInboxGapStore(settings.database, settings.group)));
+                new JdbcInboxGapStore(settings.database, settings.group, ledger)));
     JdbcTransactionRunner purging = newTransactions(settings);
     this.expiredRowSweepers =
         rows.purgeableRows().stream()
@@ -124,6 +139,7 @@ public final class JdbcInbox implements AutoCloseable {
   private void addTopicToPurge(String topic) {
     String owner = RowKey.truncateName(topic);
     expiredRowSweepers.forEach(sweep -> sweep.includeRowsOfOwner(owner, topic));
+    filteredNumberSweeper.includeRowsOfOwner(owner, topic);
   }
 
   private static JdbcTransactionRunner newTransactions(JdbcInboxBuilder settings) {

@@ -6,6 +6,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.gap.GapStore;
 import io.bowline.inbox.engine.InboxGapStore;
+import io.bowline.inbox.engine.InboxLedger;
 import io.bowline.jdbc.engine.inbox.InboxGroupKeys;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
@@ -30,12 +31,14 @@ final class JdbcInboxGapStore implements InboxGapStore {
   private final JdbcTransactionRunner transactions;
   private final DataSource database;
   private final String group;
+  private final InboxLedger ledger;
   private final StartAnswers startAnswers = StartAnswers.current();
 
   /** A database that has passed the check during this start. */
   private record Checked(DataSource database) {}
 
-  JdbcInboxGapStore(DataSource database, String group) {
+  JdbcInboxGapStore(DataSource database, String group, InboxLedger ledger) {
+    this.ledger = ledger;
     this.store = JdbcGapStore.in(database);
     this.transactions = new JdbcTransactionRunner(database);
     this.database = database;
@@ -45,6 +48,11 @@ final class JdbcInboxGapStore implements InboxGapStore {
   @Override
   public GapStore store() {
     return store;
+  }
+
+  @Override
+  public Optional<InboxLedger> ledger() {
+    return Optional.of(ledger);
   }
 
   @Override

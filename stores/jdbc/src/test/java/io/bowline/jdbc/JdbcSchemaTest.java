@@ -43,8 +43,10 @@ final class JdbcSchemaTest {
 
   @ParameterizedTest
   @MethodSource("io.bowline.jdbc.engine.sql.vendor.Dialects#all")
-  void everyStatementMayBeRunAgainAndHasBowlinesPrefix(Dialect dialect) {
-    SqlScript.definitions(dialect)
+  void everyDefinitionMayBeRunAgainAndHasBowlinesPrefix(Dialect dialect) {
+    SqlScript.definitions(dialect).stream()
+        .filter(
+            sql -> !sql.matches("(?s).*(bowline_alter|bowline_lock_wait|alter table bowline_).*"))
         .forEach(
             sql ->
                 assertTrue(

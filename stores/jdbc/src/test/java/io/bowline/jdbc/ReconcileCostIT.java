@@ -63,7 +63,7 @@ final class ReconcileCostIT {
             + " 'shop', seq, seq"
             + rows);
     session.run(
-        "insert into bowline_inbox select unhex(left(sha2(seq, 256), 32)), x'%s', 'orders', 'billing', seq, seq%s"
+        "insert into bowline_inbox (message_key, group_key, topic, group_name, message_id, done_at) select unhex(left(sha2(seq, 256), 32)), x'%s', 'orders', 'billing', seq, seq%s"
             .formatted(HexFormat.of().formatHex(RowKey.of("billing", 2)), rows));
     session.analyze();
   }

@@ -133,6 +133,7 @@ public final class DeliveryDispatcher {
         log.debug("{} was replayed for another group than {}", message, spec.group());
         inFlight.finish(ProcessingOutcome.HANDLED);
       } else if (hasTagFilter && !passesTagFilter(message)) {
+        gapTracker.onMessageFiltered(message);
         inFlight.finish(ProcessingOutcome.FILTERED);
       } else {
         messages.add(inFlight);

@@ -10,6 +10,7 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.engine.AppendOrigin;
 import io.bowline.message.engine.StampCodec;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
@@ -125,7 +126,7 @@ public final class OutOfTurnResender {
           .ifPresent(
               first -> headers.put(DeadLetterHeaders.REPLAYED_STAMP, StampCodec.write(first)));
     }
-    return Message.copyOf(message, message.topic()).headers(headers);
+    return AppendOrigin.passOn(message, Message.copyOf(message, message.topic()).headers(headers));
   }
 
   private synchronized ReliableProducer getOrOpenProducer() {

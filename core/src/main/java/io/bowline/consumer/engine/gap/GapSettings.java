@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
+import io.bowline.gap.Gap;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.GapStore;
+import io.bowline.message.LaneNumber;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +19,27 @@ public record GapSettings(
   /** Where progress is saved; null if gaps are tracked in memory only. */
   public @Nullable GapStore store() {
     return storeChoice.store();
+  }
+
+  /** Notes that a message is filtered, for {@link #flushFiltered}. */
+  public void recordFiltered(Received message) {
+    FilteredNumberBuffer buffer = storeChoice.filteredNumbers;
+    Stamp stamp = message.stamp().orElse(null);
+    LaneNumber number = stamp == null ? null : stamp.lane();
+    if (buffer != null && stamp != null && number != null && !message.stampMismatched()) {
+      buffer.add(
+          new Gap.Chain(topic, group, stamp.source(), stamp.epoch(), number.lane()),
+          number.sequence(),
+          number.sequence());
+    }
+  }
+
+  /** Writes the numbers of filtered messages to the inbox's database, if there are any. */
+  void flushFiltered(long nowNanos) {
+    FilteredNumberBuffer buffer = storeChoice.filteredNumbers;
+    if (buffer != null) {
+      buffer.flush(nowNanos);
+    }
   }
 
   /** Whether the user has asked for the detection of gaps, and so is warned if there is none. */

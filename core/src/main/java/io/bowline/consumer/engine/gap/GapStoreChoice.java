@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.gap;
 import io.bowline.gap.GapStore;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.inbox.engine.InboxGapStore;
+import io.bowline.inbox.engine.InboxLedger;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +19,19 @@ public final class GapStoreChoice {
   /** The inbox in the store's database; null if none is known. */
   private final @Nullable InboxGapStore inbox;
 
+  /** Null without a store, or without an inbox that can be reconciled. */
+  final @Nullable FilteredNumberBuffer filteredNumbers;
+
   private final String whyNone;
   private volatile boolean readsSeveralBrokers;
 
   private GapStoreChoice(
-      @Nullable GapStore store, boolean isNamed, @Nullable InboxGapStore inbox, String whyNone) {
+      @Nullable GapStore store,
+      boolean isNamed,
+      @Nullable InboxGapStore inbox,
+      Optional<InboxLedger> ledger,
+      String whyNone) {
+    this.filteredNumbers = ledger.map(FilteredNumberBuffer::new).orElse(null);
     this.store = store;
     this.isNamed = isNamed;
     this.inbox = inbox;
@@ -32,7 +41,11 @@ public final class GapStoreChoice {
   /** The store that the user has named for a consumer with this handler. */
   public static GapStoreChoice named(GapStore store, HandlerStores handler) {
     return new GapStoreChoice(
-        store, true, inboxOf(handler).filter(inbox -> inbox.isSameAs(store)).orElse(null), "");
+        store,
+        true,
+        inboxOf(handler).filter(inbox -> inbox.isSameAs(store)).orElse(null),
+        handler.ledger(),
+        "");
   }
 
   /** No store, because the user wants none. */
@@ -61,11 +74,12 @@ public final class GapStoreChoice {
     }
     return brokerFilters
         ? none("it filters by tags")
-        : new GapStoreChoice(inbox.store(), false, inbox, "its group reads two brokers");
+        : new GapStoreChoice(
+            inbox.store(), false, inbox, handler.ledger(), "its group reads two brokers");
   }
 
   private static GapStoreChoice none(String reason) {
-    return new GapStoreChoice(null, false, null, reason);
+    return new GapStoreChoice(null, false, null, Optional.empty(), reason);
   }
 
   private static Optional<InboxGapStore> inboxOf(HandlerStores handler) {

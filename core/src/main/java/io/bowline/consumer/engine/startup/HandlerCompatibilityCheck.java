@@ -372,6 +372,11 @@ public final class HandlerCompatibilityCheck {
       }
 
       @Override
+      public void recordFiltered(Received message) {
+        settings.arrival().gaps().recordFiltered(message);
+      }
+
+      @Override
       public void recordHandlerReturned() {
         if (handlerDatabase == null && !call.handlerSkipped && !hasBypassedInbox) {
           hasBypassedInbox = true;

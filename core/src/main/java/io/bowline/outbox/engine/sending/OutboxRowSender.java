@@ -2,6 +2,7 @@
 package io.bowline.outbox.engine.sending;
 
 import io.bowline.message.LaneNumber;
+import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
@@ -84,9 +85,11 @@ public final class OutboxRowSender {
 
   private NumberedMessage toNumberedMessage(
       OutboxRow row, @Nullable KeyPipelinePosition positionInPipeline) {
+    // Its inbox row would be unknown to an outbox of the same source that keeps its messages.
+    Message message = storeKeepsSentMessages ? row.message() : row.message().withAppendOrigin(null);
     return needsKeyNumber(row)
-        ? new NumberedMessage(row.message(), row.number(), row.again(), positionInPipeline)
-        : new NumberedMessage(row.message(), 0, false, positionInPipeline);
+        ? new NumberedMessage(message, row.number(), row.again(), positionInPipeline)
+        : new NumberedMessage(message, 0, false, positionInPipeline);
   }
 
   /**

@@ -32,7 +32,12 @@ final class MessageStamper {
     Message message = send.message;
     byte[] stamp =
         stampWriter.write(
-            stampBuffer, send.id, send.keyNumber, send.stampedLaneNumber, send.digest);
+            stampBuffer,
+            send.id,
+            send.keyNumber,
+            send.stampedLaneNumber,
+            send.digest,
+            message.appendOrigin());
     return new Outgoing(
         send.id,
         laneId.topic(),

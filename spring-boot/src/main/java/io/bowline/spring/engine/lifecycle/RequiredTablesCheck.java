@@ -49,6 +49,10 @@ public final class RequiredTablesCheck
   public static final List<String> RELAY_TABLES = List.of(OUTBOX_TABLE, "bowline_outbox_number");
 
   public static final String INBOX_TABLE = "bowline_inbox";
+
+  /** The scripts create the last one after they have added the newest columns of the first. */
+  public static final List<String> INBOX_TABLES = List.of(INBOX_TABLE, "bowline_inbox_group");
+
   public static final String GAP_TABLE = "bowline_gap_lane";
 
   private static final Logger log = LoggerFactory.getLogger(RequiredTablesCheck.class);

@@ -60,7 +60,7 @@ public interface ListenerInboxFactory {
 
   /** The tables that a listener with an inbox waits for before it starts. */
   default List<String> requiredTables() {
-    return List.of(RequiredTablesCheck.INBOX_TABLE);
+    return RequiredTablesCheck.INBOX_TABLES;
   }
 
   Inbox open(Listener listener);

@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.engine.LogSafeText;
+import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.spring.engine.codec.EventClassRegistry;
@@ -41,6 +42,7 @@ final class SkippedTypeLog {
   }
 
   void report(Received message, String type) {
+    HandlerCallContext.recordFiltered(message);
     String shown = LogSafeText.truncateAndEscape(type, MAX_SHOWN_TYPE_LENGTH);
     if (logged.size() >= MAX_LOGGED_TYPES || !logged.add(shown)) {
       return;

@@ -95,7 +95,9 @@ final class DerivedIdsIT {
     if (update("update bowline_inbox set done_at = done_at + 1 where message_key = ?", key) > 0) {
       return false;
     }
-    String insert = "insert into bowline_inbox values (?, ?, ?, ?, ?, ?)";
+    String insert =
+        "insert into bowline_inbox (message_key, group_key, topic, group_name, message_id, done_at)"
+            + " values (?, ?, ?, ?, ?, ?)";
     return update(insert, key, RowKey.of(group), fixture.topic, group, id, doneAt) == 1;
   }
 

@@ -22,7 +22,6 @@ import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.engine.StampCodec;
-import io.bowline.testkit.Patience;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -156,12 +155,7 @@ final class EarlyCommitIT {
   void theRecordOfAnotherMemberStays() throws Exception {
     assumeTrue(place == Place.MANAGED_INBOX, "only a manager can act between rollback and check");
     Handler handler = failingOnceAfter("select 1");
-    manager.afterRollback =
-        unused -> {
-          long later = System.nanoTime() + Duration.ofSeconds(2).toNanos();
-          Patience.until("the two records differ in time", () -> System.nanoTime() - later > 0);
-          handler.handle(message(false));
-        };
+    manager.afterRollback = unused -> handler.handle(message(false));
 
     assertSame(planned, assertThrows(IOException.class, () -> handler.handle(message(false))));
     handler.handle(message(true));

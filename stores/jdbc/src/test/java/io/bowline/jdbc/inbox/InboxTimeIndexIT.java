@@ -66,8 +66,9 @@ final class InboxTimeIndexIT {
 
   private void addRowsOfRetiredGroup(int rows) throws SQLException {
     session.run(
-        ("insert into bowline_inbox select decode(md5(n::text), 'hex'), '', 'orders', 'retired',"
-                + " n / 7, n from generate_series(1, %d) n")
+        ("insert into bowline_inbox (message_key, group_key, topic, group_name, message_id,"
+                + " done_at) select decode(md5(n::text), 'hex'), '', 'orders', 'retired', n / 7, n"
+                + " from generate_series(1, %d) n")
             .formatted(rows));
   }
 

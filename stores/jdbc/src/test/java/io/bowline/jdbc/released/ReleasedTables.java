@@ -3,6 +3,7 @@ package io.bowline.jdbc.released;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,7 +26,7 @@ public final class ReleasedTables {
   static final int FIRST = 1;
 
   /** The newest released format that has changed the tables. */
-  static final int NEWEST = 8;
+  public static final int NEWEST = 8;
 
   /** The newest released format that has changed the file of a durable producer. */
   static final int NEWEST_FILE = 9;
@@ -78,8 +79,16 @@ public final class ReleasedTables {
     return version == FIRST ? TOKEN : prefix + TOKEN + "/" + FOREVER.toMillis();
   }
 
-  /** A new database with the tables and rows of a format version. */
+  /** As {@link #unmigrated}, after the script that an upgrade with an inbox requires. */
   public static DataSource restored(TestDatabases kind, int version)
+      throws SQLException, IOException {
+    DataSource database = unmigrated(kind, version);
+    JdbcSchema.of(database).only("inbox").create();
+    return database;
+  }
+
+  /** A new database with the tables and rows of a format version. */
+  public static DataSource unmigrated(TestDatabases kind, int version)
       throws SQLException, IOException {
     DataSource database = kind.empty();
     String script = "released/" + file(kind, version);

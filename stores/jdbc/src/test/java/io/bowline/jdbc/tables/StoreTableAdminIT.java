@@ -85,7 +85,8 @@ final class StoreTableAdminIT {
               "A test",
               t -> {
                 t.executeBatch(
-                    "insert into bowline_inbox values (?, ?, ?, ?, 'm', 1)",
+                    "insert into bowline_inbox (message_key, group_key, topic, group_name,"
+                        + " message_id, done_at) values (?, ?, ?, ?, 'm', 1)",
                     part,
                     row ->
                         List.of(RowKey.of(topic, group, row), RowKey.of(group, 2), topic, group));

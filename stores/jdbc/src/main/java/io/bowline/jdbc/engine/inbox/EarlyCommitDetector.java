@@ -10,10 +10,8 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
 import java.nio.ByteBuffer;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,9 +26,6 @@ final class EarlyCommitDetector {
 
   /** The most messages that are remembered as incomplete. This is more than a consumer holds. */
   private static final int MAX_INCOMPLETE_MESSAGES = 100_000;
-
-  /** Covers the rounding and the drift of the two clocks. */
-  private static final long CLOCK_TOLERANCE_MILLIS = 5;
 
   private final JdbcTransactionRunner transactions;
   private final String reason;
@@ -72,19 +67,16 @@ final class EarlyCommitDetector {
   /**
    * Checks a call after its rollback.
    *
-   * @param recordedNanos when the messages had been recorded, by {@link System#nanoTime}
+   * @param writer the {@link Transaction#id} under which the call has recorded the messages
    * @return the failure that the attempt ends with
    */
   AttemptFailure check(
-      AttemptFailure failure,
-      MessageRecorder recorder,
-      List<Received> messages,
-      long recordedNanos) {
+      AttemptFailure failure, MessageRecorder recorder, List<Received> messages, long writer) {
     boolean interrupted = Thread.interrupted(); // a pool gives an interrupted thread no connection
     try {
       if (!transactions.run(
           "Checking the rollback of a failed handler",
-          transaction -> withdrawOwnRecords(transaction, recorder, messages, recordedNanos))) {
+          transaction -> recorder.withdrawRecords(transaction, messages, writer))) {
         return failure;
       }
     } catch (JdbcStoreException unknown) {
@@ -105,17 +97,5 @@ final class EarlyCommitDetector {
         DatabaseFailureKind.OTHER,
         new Unprocessable(reason, failure.thrown()),
         failure.databaseInfo());
-  }
-
-  /** A later record is that of another member, which has processed the message meanwhile. */
-  private static boolean withdrawOwnRecords(
-      Transaction transaction,
-      MessageRecorder recorder,
-      List<Received> messages,
-      long recordedNanos)
-      throws SQLException {
-    long ageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - recordedNanos);
-    long recordedByMillis = transaction.queryNowMillis() - ageMillis + CLOCK_TOLERANCE_MILLIS;
-    return recorder.withdrawRecords(transaction, messages, recordedByMillis);
   }
 }

@@ -27,6 +27,7 @@ final class HandlerInvocation {
   private final InboxContext inbox;
   private final boolean hasTransactionManager;
   private final Connection connection;
+  private final long writer;
   private final DatabaseInfo databaseInfo;
   private final List<Received> newMessages;
   private final ProcessingTask task;
@@ -39,12 +40,14 @@ final class HandlerInvocation {
   private @Nullable Duration handlerDuration;
 
   /**
+   * @param writer the {@link Transaction#id} under which the messages are recorded
    * @param transactionAliveFlag shows without a round trip that the transaction goes on; if it does
    *     not, the record of the messages is read
    */
   HandlerInvocation(
       InboxContext inbox,
       Connection connection,
+      long writer,
       DatabaseInfo databaseInfo,
       List<Received> newMessages,
       ProcessingTask task,
@@ -57,6 +60,7 @@ final class HandlerInvocation {
     this.inbox = inbox;
     this.hasTransactionManager = hasTransactionManager;
     this.connection = connection;
+    this.writer = writer;
     this.databaseInfo = databaseInfo;
     this.newMessages = newMessages;
     this.task = task;
@@ -146,7 +150,7 @@ final class HandlerInvocation {
                     .transactionControl()
                     .commitsImplicitly("truncate", "table"));
     return hasMessageRecordRow && mayHaveCommitted && failure.phase() == TransactionPhase.HANDLER
-        ? inbox.earlyCommits().check(failure, task.messageRecorder(), newMessages, startNanos)
+        ? inbox.earlyCommits().check(failure, task.messageRecorder(), newMessages, writer)
         : failure;
   }
 

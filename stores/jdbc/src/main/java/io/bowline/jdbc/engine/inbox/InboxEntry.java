@@ -6,7 +6,10 @@ import io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch;
 import io.bowline.jdbc.engine.sql.schema.InboxTimeIndex.RowLocator;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.message.engine.AppendOrigin;
 import io.bowline.message.engine.DerivedMessageId;
+import io.bowline.message.engine.ReplayGroups;
 import java.util.Optional;
 
 /**
@@ -78,8 +81,18 @@ final class InboxEntry {
 
   /** The row that records this entry under one of its keys. */
   InboxInsertBatch.Row toRow(byte[] rowKey) {
+    Optional<AppendOrigin> append = AppendOrigin.of(message);
+    Optional<String> source =
+        append
+            .map(AppendOrigin::source)
+            .or(() -> message.stamp().map(Stamp::source))
+            .filter(name -> !ReplayGroups.isReplayGroup(name));
     return new InboxInsertBatch.Row(
-        rowKey, RowKey.truncateName(message.topic()), messageIdColumnValue());
+        rowKey,
+        RowKey.truncateName(message.topic()),
+        messageIdColumnValue(),
+        source.map(RowKey::truncateName).orElse(null),
+        append.map(AppendOrigin::appendedAtMillis).orElse(null));
   }
 
   /** Whether the row of the base id is the only one that records this message. */

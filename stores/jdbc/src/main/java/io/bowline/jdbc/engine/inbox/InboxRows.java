@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,8 @@ public final class InboxRows implements MessageRecorder {
                   dialect.nowMillisSql() + " + " + dialect.serverAsGeneratedKeySql().orElse("0")));
 
   private static final String SERIALIZATION_FAILURE_SQL_STATE = "40001";
-  private static final String READ_COLUMNS = "message_id, done_at, group_key, message_key";
+  private static final String READ_COLUMNS =
+      "message_id, done_at, group_key, message_key, written_by";
 
   private static final PurgeableRows PURGEABLE_ROWS_BY_AGE =
       PurgeableRows.of(TABLE_NAME, TimeColumn.millisColumn("done_at"), "message_key")
@@ -78,7 +80,11 @@ public final class InboxRows implements MessageRecorder {
   private final ThrottledLog throttledLog = new ThrottledLog(InboxRows.class);
 
   private record InboxRow(
-      String rowKeyHex, String messageId, long processedAtMillis, boolean writtenByOlderVersion) {
+      String rowKeyHex,
+      String messageId,
+      long processedAtMillis,
+      boolean writtenByOlderVersion,
+      long writer) {
     PurgeableRows.ExpiredRow toExpiredRow() {
       return new PurgeableRows.ExpiredRow(
           List.of(HexFormat.of().parseHex(rowKeyHex)), processedAtMillis, "", List.of(messageId));
@@ -326,7 +332,8 @@ public final class InboxRows implements MessageRecorder {
 
   private InboxRow toRow(ResultSet row) throws SQLException {
     boolean released = Arrays.equals(row.getBytes(3), legacyGroupKey);
-    return new InboxRow(toHex(row.getBytes(4)), row.getString(1), row.getLong(2), released);
+    return new InboxRow(
+        toHex(row.getBytes(4)), row.getString(1), row.getLong(2), released, row.getLong(5));
   }
 
   @Override
@@ -345,7 +352,7 @@ public final class InboxRows implements MessageRecorder {
   }
 
   @Override
-  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long upToMillis)
+  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long writer)
       throws SQLException {
     List<InboxEntry> entries =
         messages.stream()
@@ -357,10 +364,10 @@ public final class InboxRows implements MessageRecorder {
     List<PurgeableRows.ExpiredRow> own =
         entries.stream()
             .flatMap(entry -> findRowOf(entry, rows).stream())
-            .filter(row -> row.processedAtMillis <= upToMillis)
+            .filter(row -> row.writer == writer)
             .map(InboxRow::toExpiredRow)
             .toList();
-    return !own.isEmpty() && deleteExpired(transaction, own, upToMillis) > 0;
+    return !own.isEmpty() && deleteExpired(transaction, own, Long.MAX_VALUE) > 0;
   }
 
   /** When a message was processed; empty if no row records it. Changes nothing. */
@@ -408,9 +415,8 @@ public final class InboxRows implements MessageRecorder {
       Transaction transaction, List<InboxInsertBatch.Row> rows) throws SQLException {
     Dialect dialect = transaction.dialect();
     if (rows.size() > 1) {
-      InboxInsertBatch all =
-          new InboxInsertBatch(groupKeyOfCaller(), RowKey.truncateName(group), rows);
-      Set<String> keys = dialect.insertAbsentAndReturnKeys(transaction, all).orElse(null);
+      Set<String> keys =
+          dialect.insertAbsentAndReturnKeys(transaction, toInsert(transaction, rows)).orElse(null);
       if (keys != null) {
         return rows.stream().filter(row -> keys.contains(toHex(row.key()))).toList();
       }
@@ -424,15 +430,14 @@ public final class InboxRows implements MessageRecorder {
     return inserted;
   }
 
-  private byte[] groupKeyOfCaller() {
-    return HandlerCallContext.savesProgress() ? savedGroupKey : unsavedGroupKey;
+  private InboxInsertBatch toInsert(Transaction transaction, List<InboxInsertBatch.Row> rows) {
+    byte[] groupKey = HandlerCallContext.savesProgress() ? savedGroupKey : unsavedGroupKey;
+    return new InboxInsertBatch(groupKey, RowKey.truncateName(group), transaction.id(), rows);
   }
 
   private boolean insertIfAbsent(Transaction transaction, InboxInsertBatch.Row row)
       throws SQLException {
-    Object[] values = {
-      row.key(), groupKeyOfCaller(), row.topic(), RowKey.truncateName(group), row.messageId()
-    };
+    Object[] values = toInsert(transaction, List.of(row)).parametersOf(row);
     Dialect dialect = transaction.dialect();
     return transaction.awaitsServerNameFromInsert()
         ? transaction.insertIfAbsentAndLearnServer(
@@ -441,17 +446,26 @@ public final class InboxRows implements MessageRecorder {
   }
 
   private static String insertRowSql(String timeSql) {
-    return "insert into %s (%s) values (?, ?, ?, ?, ?, %s)"
-        .formatted(TABLE_NAME, TABLE.columns(), timeSql);
+    return "insert into %s (%s) values (%s, %s)"
+        .formatted(TABLE_NAME, TABLE.columns(), InboxInsertBatch.PLACEHOLDERS, timeSql);
   }
 
   /** Describes the group's inbox rows for the purge, as a set for each group key. */
   public List<PurgeableRows> purgeableRows() {
     PurgeableRows all =
-        PURGEABLE_ROWS_BY_AGE.withExtraColumns("message_id").withDeletion(InboxRows::deleteExpired);
+        PURGEABLE_ROWS_BY_AGE.withExtraColumns("message_id").withDeletion(this::purge);
     return Stream.of(legacyGroupKey, unsavedGroupKey, savedGroupKey)
         .map(key -> all.where("group_key = ?", key))
         .toList();
+  }
+
+  private int purge(Transaction transaction, List<PurgeableRows.ExpiredRow> rows, long cutoffMillis)
+      throws SQLException {
+    int deleted = deleteExpired(transaction, rows, cutoffMillis);
+    Map<String, Long> newestByTopic = new TreeMap<>();
+    rows.forEach(row -> newestByTopic.merge(row.owner(), row.timeMillis(), Math::max));
+    InboxGroupRows.recordPurge(transaction, group, newestByTopic);
+    return deleted;
   }
 
   private static int deleteExpired(

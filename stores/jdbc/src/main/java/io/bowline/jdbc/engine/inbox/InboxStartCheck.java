@@ -2,11 +2,15 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.engine.Threads;
+import io.bowline.engine.store.UnreadableTable;
 import io.bowline.jdbc.JakartaTransactions;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.vendor.UnsupportedDatabase;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class InboxStartCheck {
   /** How long a consumer's start waits for the check of the database: 5 s. */
   private static final Duration START_CHECK_TIMEOUT = Duration.ofSeconds(5);
+
+  /** A table that lacks a column belongs to an earlier version, so waiting for it is in vain. */
+  private static final List<String> MISSING_COLUMN_SQL_STATES = Arrays.asList("42703", "42S22");
 
   private final InboxContext inbox;
   private final @Nullable ManagedTransactions manager;
@@ -52,6 +59,10 @@ final class InboxStartCheck {
       return Optional.empty();
     } catch (UnsafeDatabase | UnsupportedDatabase unsafe) {
       return Optional.of(unsafe);
+    } catch (UnreadableTable unreadable) {
+      return SqlFailureClassifier.findSqlException(unreadable)
+          .filter(cause -> MISSING_COLUMN_SQL_STATES.contains(cause.getSQLState()))
+          .map(any -> unreadable);
     }
   }
 }

@@ -142,6 +142,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
           new HandlerInvocation(
               inbox,
               connection,
+              transaction.id(),
               databaseInfo,
               newMessages,
               task,

@@ -46,10 +46,11 @@ public interface MessageRecorder {
   /**
    * Withdraws the committed records of these new messages, so that they can take effect again.
    *
-   * @param upToMillis records that were written later stay, by the database's clock
+   * @param writer the {@link Transaction#id} of the attempt. The records of others stay, since they
+   *     have processed the message meanwhile
    * @return false if there were none
    */
-  default boolean withdrawRecords(Transaction transaction, List<Received> messages, long upToMillis)
+  default boolean withdrawRecords(Transaction transaction, List<Received> messages, long writer)
       throws SQLException {
     return false;
   }

@@ -85,6 +85,7 @@ final class OwnTransactionAttempt {
         new HandlerInvocation(
             inbox,
             connection,
+            transaction.id(),
             databaseInfo,
             newMessages,
             task,

@@ -79,9 +79,9 @@ final class ServerCheckingRecorder implements MessageRecorder {
   }
 
   @Override
-  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long upToMillis)
+  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long writer)
       throws SQLException {
-    return commits.rows().withdrawRecords(transaction, messages, upToMillis);
+    return commits.rows().withdrawRecords(transaction, messages, writer);
   }
 
   @Override

@@ -50,8 +50,8 @@ final class OutboxLaneQueries {
           + " case when exists (select 1 from bowline_outbox_parked where outbox = ?) then "
           + ParkedKeySql.PARKED_AFTER_ROW_ID_SUBQUERY
           + " end as parked, (select epoch from bowline_outbox_lane where outbox = ? and lane ="
-          + " %1$s) as epoch, case when id <= %2$s then message_id end as shown from bowline_outbox"
-          + " where outbox %4$s and lane = %1$s and id > %3$s%5$s"
+          + " %1$s) as epoch, case when id <= %2$s then message_id end as shown, appended_at from"
+          + " bowline_outbox where outbox %4$s and lane = %1$s and id > %3$s%5$s"
           + OutboxRows.ORDER_BY_LANE_INDEX;
 
   private static final String SELECT_LANE_ROWS_BY_ARRAYS =
@@ -114,7 +114,8 @@ final class OutboxLaneQueries {
       OutboxRow whole =
           small == null
               ? null
-              : OutboxRowDecodeResult.decode(id, row.getLong(2), small).decodedRow();
+              : OutboxRowDecodeResult.decode(id, row.getLong(2), small, row.getLong("appended_at"))
+                  .decodedRow();
       long size = whole == null ? row.getLong(5) : whole.message().body().length;
       ByteBuffer keyDigest = ByteBuffer.wrap(row.getBytes(3));
       return new FetchedRow(

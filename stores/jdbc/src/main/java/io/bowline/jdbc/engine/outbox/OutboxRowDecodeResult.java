@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.outbox;
 import io.bowline.engine.CauseChain;
 import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.message.engine.AppendOrigin;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import java.sql.SQLException;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 record OutboxRowDecodeResult(long id, @Nullable OutboxRow decodedRow, String decodingError) {
   /** Selects rows by id. The order makes PostgreSQL use the primary key despite its statistics. */
   static final String SELECT_BY_IDS =
-      "select id, key_number, message from bowline_outbox where id in (%s) order by id";
+      "select id, key_number, message, appended_at from bowline_outbox where id in (%s) order by"
+          + " id";
 
   /** H2's storage engine ends its messages with their code, which is 6 for a corrupt file. */
   private static final String H2_CORRUPT_PAGE_SUFFIX = "/6]";
@@ -31,12 +33,17 @@ record OutboxRowDecodeResult(long id, @Nullable OutboxRow decodedRow, String dec
    * @param signedKeyNumber the key number; negative if the message was sent before under that
    *     number
    */
-  static OutboxRowDecodeResult decode(long id, long signedKeyNumber, byte[] message) {
+  static OutboxRowDecodeResult decode(
+      long id, long signedKeyNumber, byte[] message, long appendedAtMillis) {
     try {
       return new OutboxRowDecodeResult(
           id,
           new OutboxRow(
-              id, Math.abs(signedKeyNumber), OutboxCodec.decode(message), signedKeyNumber < 0),
+              id,
+              Math.abs(signedKeyNumber),
+              OutboxCodec.decode(message)
+                  .withAppendOrigin(AppendOrigin.appendedAt(appendedAtMillis)),
+              signedKeyNumber < 0),
           "");
     } catch (IllegalStateException | IllegalArgumentException unreadable) {
       return new OutboxRowDecodeResult(id, null, String.valueOf(unreadable.getMessage()));
@@ -51,7 +58,7 @@ record OutboxRowDecodeResult(long id, @Nullable OutboxRow decodedRow, String dec
       SqlInClause.queryInParts(
               transaction,
               SELECT_BY_IDS,
-              row -> decode(row.getLong(1), row.getLong(2), row.getBytes(3)),
+              row -> decode(row.getLong(1), row.getLong(2), row.getBytes(3), row.getLong(4)),
               ids)
           .forEach(row -> rows.put(row.id, row));
     } catch (SQLException failure) {

@@ -185,7 +185,7 @@ public final class OutboxSearch {
 
   /** Decodes a stored message. If this version cannot, all its bytes stand for the body. */
   private static Received decode(String topic, Found found, byte[] stored) {
-    OutboxRow decoded = OutboxRowDecodeResult.decode(0, 0, stored).decodedRow();
+    OutboxRow decoded = OutboxRowDecodeResult.decode(0, 0, stored, 0).decodedRow();
     if (decoded == null) {
       return SearchedRow.toMessage(topic, found.id(), found.key().orElse(null), Map.of(), stored);
     }

@@ -113,9 +113,9 @@ public final class VersionGuardCheck implements MessageRecorder {
   }
 
   @Override
-  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long upToMillis)
+  public boolean withdrawRecords(Transaction transaction, List<Received> messages, long writer)
       throws SQLException {
-    return processedMessageRecords.readmitApplied(transaction, messages.get(0), upToMillis);
+    return processedMessageRecords.readmitApplied(transaction, messages.get(0), writer);
   }
 
   private Verdict decideAndRecord(Transaction transaction, Received message) throws SQLException {

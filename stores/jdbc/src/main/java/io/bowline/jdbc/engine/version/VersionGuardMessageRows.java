@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * The messages that one group's version guard has applied or refused, a row for each. The rows are
  * in table {@code bowline_version}, since the account of a service may have no right to another.
  * Their {@code waits_since} is their time, negated: it is indexed, and no key has a negative one.
+ * Their {@code epoch} is the {@link Transaction#id} of their writer.
  */
 public final class VersionGuardMessageRows {
   private static final String INSERT =
@@ -24,15 +25,13 @@ public final class VersionGuardMessageRows {
           + VersionGuardKeyRows.TABLE_NAME
           + " ("
           + VersionGuardKeyRows.TABLE.columns()
-          + ") values (?, ?, ?, ?, '', 0, ?, ?, '', 0, 0, -(%1$s), %1$s)";
+          + ") values (?, ?, ?, ?, '', ?, ?, ?, '', 0, 0, -(%1$s), %1$s)";
   private static final String SELECT_STATE =
       "select last_number from " + VersionGuardKeyRows.TABLE_NAME + " where version_key = ?";
   private static final String UPDATE_STATE =
       "update " + VersionGuardKeyRows.TABLE_NAME + " set last_number = ? where version_key = ?";
   private static final String DELETE_IF_WRITTEN_BY =
-      "delete from "
-          + VersionGuardKeyRows.TABLE_NAME
-          + " where version_key = ? and touched_at <= ?";
+      "delete from " + VersionGuardKeyRows.TABLE_NAME + " where version_key = ? and epoch = ?";
   private static final String RENEW_TIMESTAMP =
       "update "
           + VersionGuardKeyRows.TABLE_NAME
@@ -141,23 +140,21 @@ public final class VersionGuardMessageRows {
   }
 
   /**
-   * Allows a message to be processed again that was recorded as applied up to this time.
+   * Allows a message to be processed again that this transaction has recorded as applied.
    *
    * @return false if there is no such record
    */
-  boolean readmitApplied(Transaction transaction, Received message, long upToMillis)
+  boolean readmitApplied(Transaction transaction, Received message, long writer)
       throws SQLException {
     byte[] row = appliedMessageRowKey(message, message.id());
     // The read waits for no lock of a statement that was cut off.
     if (readState(transaction, row) != MessageState.APPLIED
-        || transaction.update(DELETE_IF_WRITTEN_BY, row, upToMillis) == 0) {
+        || transaction.update(DELETE_IF_WRITTEN_BY, row, writer) == 0) {
       return false;
     }
     if (message.formerId().isPresent()) {
       transaction.update(
-          DELETE_IF_WRITTEN_BY,
-          appliedMessageRowKey(message, message.formerId().get()),
-          upToMillis);
+          DELETE_IF_WRITTEN_BY, appliedMessageRowKey(message, message.formerId().get()), writer);
     }
     recordRefused(transaction, message);
     return admitRefusedMessage(transaction, message.id());
@@ -194,6 +191,7 @@ public final class VersionGuardMessageRows {
         groupKey,
         RowKey.truncateName(message.topic()),
         RowKey.truncateName(group),
+        transaction.id(),
         RowKey.truncateName(message.id()),
         state.storedCode);
   }

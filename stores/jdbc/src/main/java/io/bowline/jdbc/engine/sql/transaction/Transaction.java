@@ -26,6 +26,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +36,7 @@ import org.slf4j.LoggerFactory;
 public final class Transaction implements StatementRunner {
   private static final Logger log = LoggerFactory.getLogger(Transaction.class);
 
+  private final long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
   private final Connection connection;
   private final Dialect dialect;
   private final int statementTimeoutSeconds;
@@ -422,6 +424,11 @@ public final class Transaction implements StatementRunner {
   public PreparedStatement prepareReturningGeneratedKeys(String sql) throws SQLException {
     flushDeferredStatements();
     return bindAndSetTimeout(connection.prepareStatement(sql, Statement.RETURN_GENERATED_KEYS));
+  }
+
+  /** A random number above 0, by which the rows that this object has written can be recognised. */
+  public long id() {
+    return id;
   }
 
   /** The database's time in milliseconds since 1970: not before the transaction began. */

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.startup;
+
+import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.engine.Threads;
+import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.store.UnreadableTable;
+import io.bowline.inbox.engine.InboxLedger;
+import java.time.Duration;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Records a consumer's group beside its inbox, for reconciliations. Thread-safe. */
+public final class GroupRegistration {
+  private static final Logger log = LoggerFactory.getLogger(GroupRegistration.class);
+
+  /** The wait after a failure: 1 minute. */
+  private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
+
+  /** One thread, so that many consumers take one connection. */
+  private static final ScheduledExecutorService WRITER =
+      Threads.newTimer("bowline-group-record", 1, Duration.ofSeconds(1));
+
+  private final ConsumerSettings settings;
+  private final SteadyClock clock;
+  private final long startedAtNanos;
+  private volatile boolean closed;
+  private boolean hasWarned;
+
+  /** Must be created before the consumer joins its group, and be followed by {@link #close}. */
+  public GroupRegistration(ConsumerSettings settings, SteadyClock clock) {
+    this.settings = settings;
+    this.clock = clock;
+    this.startedAtNanos = clock.nanos();
+  }
+
+  /** Records the group in the background, if its inbox has a place for that. */
+  public void start() {
+    settings
+        .invocation()
+        .handlerStores()
+        .ledger()
+        .ifPresent(ledger -> WRITER.execute(() -> recordOrRetry(ledger)));
+  }
+
+  private void recordOrRetry(InboxLedger ledger) {
+    if (!closed && !tryRecordGroup(ledger)) {
+      var unused =
+          WRITER.schedule(() -> recordOrRetry(ledger), RETRY_DELAY.toSeconds(), TimeUnit.SECONDS);
+    }
+  }
+
+  private boolean tryRecordGroup(InboxLedger ledger) {
+    try {
+      ledger.recordGroup(
+          settings.topic(),
+          settings.group(),
+          settings.disposition().deadLetterTopic(),
+          Duration.ofNanos(clock.nanos() - startedAtNanos));
+      return true;
+    } catch (UnreadableTable refused) {
+      if (!hasWarned) {
+        hasWarned = true;
+        log.warn(
+            "Group {} of {} is not checked for lost messages. {}",
+            settings.group(),
+            settings.topic(),
+            refused.getMessage());
+      }
+    } catch (RuntimeException outage) {
+      log.debug(
+          "Group {} of {} cannot be recorded now", settings.group(), settings.topic(), outage);
+    }
+    return false;
+  }
+
+  public void close() {
+    closed = true;
+  }
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.inbox.engine;
+
+import io.bowline.gap.Gap;
+import io.bowline.message.engine.NumberRangeSet;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a group records beside its inbox, so that a reconciliation need not guess why a message has
+ * no row. Each method waits for the database, and throws a {@link RuntimeException} that says what
+ * to do if that fails. Thread-safe.
+ */
+public interface InboxLedger {
+  /**
+   * Records that a group reads a topic into this inbox.
+   *
+   * @param deadLetterTopic null if it has none
+   * @param sinceStart how long ago the consumer was started
+   */
+  void recordGroup(
+      String topic, String group, @Nullable String deadLetterTopic, Duration sinceStart);
+
+  /** Records the numbers of messages that the group has filtered, or skipped as unknown types. */
+  void recordFiltered(Map<Gap.Chain, NumberRangeSet> numbers);
+}
