@@ -4,6 +4,8 @@ package io.bowline.retrystore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The keys of one group and topic that have messages in a {@link RetryStore}. A key either waits
@@ -62,6 +64,16 @@ public interface StoredKeys {
    * @return false if the key has no stored message, or a member is handling it at this moment
    */
   boolean retry(String key);
+
+  /**
+   * {@linkplain #retry Retries} several keys, in fewer round trips where the store can do that. If
+   * it throws, some of the keys may have been retried.
+   *
+   * @return the keys that are due now
+   */
+  default Set<String> retryAll(List<String> keys) {
+    return keys.stream().distinct().filter(this::retry).collect(Collectors.toSet());
+  }
 
   /**
    * Gives up the first message of a parked key, and continues with the next ones. A member sends

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 /**
  * Administration of a broker: topics, groups, backlog and settings. Thread-safe; each call may wait
@@ -296,6 +297,16 @@ public interface BrokerAdmin {
   default List<String> groups(String topic) {
     throw new TransportException(
         Verdict.REFUSED, "This transport cannot list the groups of topic " + topic);
+  }
+
+  /**
+   * The {@link #groups(String) groups} of each of these topics, in fewer requests where the broker
+   * allows that.
+   *
+   * @throws TransportException as {@link #groups(String)} for any of them
+   */
+  default Map<String, List<String>> groupsByTopic(List<String> topics) {
+    return topics.stream().distinct().collect(Collectors.toMap(topic -> topic, this::groups));
   }
 
   /**

@@ -314,8 +314,17 @@ public class TransactionalOutbox {
    * @throws DataAccessException if the database fails
    */
   public String schedule(Message message, Instant due) {
-    TrackedTransaction.currentEvents().takeEventOf(message); // it is not kept until the commit
-    return requireWritableTransaction().schedule(message, due);
+    return schedule(List.of(message), due).get(0);
+  }
+
+  /**
+   * Schedules messages for one time, in a few round trips, and returns their ids in order; see
+   * {@link #schedule(Message, Instant)}. If an id is in use, none is scheduled.
+   */
+  public List<String> schedule(List<Message> messages, Instant due) {
+    // Their events are not kept until the commit.
+    messages.forEach(TrackedTransaction.currentEvents()::takeEventOf);
+    return requireWritableTransaction().schedule(messages, due);
   }
 
   /**

@@ -11,6 +11,7 @@ import io.bowline.outbox.Parked;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -77,14 +78,21 @@ public final class OutboxRetryCommand extends OutboxCommand {
     }
     boolean complete = all.size() <= MAX_PARKED_KEYS_READ;
     boolean fine = complete && !done.containsValue(false);
-    for (Parked one : complete ? all : all.subList(0, MAX_PARKED_KEYS_READ)) {
+    List<Parked> listed = complete ? all : all.subList(0, MAX_PARKED_KEYS_READ);
+    Set<String> released =
+        keySequenceSource != null
+            ? Set.of()
+            : openRepair()
+                .retryWithoutRenumbering(
+                    listed.stream().filter(one -> !one.held()).toList(), changeOptions.operator());
+    for (Parked one : listed) {
       if (one.held()) {
         output.printToStderr(
             "Key %s stays parked, since it was parked by hand (%s). Release it with --token %s"
                 .formatted(one.key(), one.reason(), one.token()));
         done.put(one.token(), false);
       } else {
-        done.put(one.token(), retryKey(one));
+        done.put(one.token(), released.contains(one.token()) || retryKey(one));
       }
     }
     if (!complete) {

@@ -5,7 +5,9 @@ import io.bowline.engine.Plural;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -46,12 +48,19 @@ public final class KeyRepair {
 
   /** Makes a key due now; see {@link StoredKeys#retry}. */
   public Outcome retry(String key) {
+    return retry(key, () -> keys.retry(key));
+  }
+
+  /** Makes keys due now; see {@link StoredKeys#retryAll}. */
+  public List<Outcome> retryAll(List<String> names) {
+    Set<String> due = operator.dryRun() ? Set.of() : keys.retryAll(names);
+    return names.stream().map(key -> retry(key, () -> due.contains(key))).toList();
+  }
+
+  private Outcome retry(String key, BooleanSupplier change) {
     String running = "A member is handling key %s: wait for the outcome".formatted(key);
     return changeAndLog(
-        key,
-        "due now",
-        () -> keys.retry(key),
-        found -> found.running() ? Optional.of(running) : Optional.empty());
+        key, "due now", change, found -> found.running() ? Optional.of(running) : Optional.empty());
   }
 
   /** Gives up the first message of a parked key; see {@link StoredKeys#skip}. */

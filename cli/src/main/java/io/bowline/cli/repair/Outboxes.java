@@ -5,6 +5,7 @@ import io.bowline.jdbc.OutboxLedger;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.engine.store.RelayRegistration;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,13 @@ public interface Outboxes {
    * have no key numbers, or the source has a counter for the key.
    */
   boolean canContinueKeyNumbers(String outboxName, String keyToken, @Nullable String source);
+
+  /**
+   * Unparks at once those keys that need no new key numbers, if it can, and returns their tokens.
+   */
+  default Set<String> unparkWithoutRenumbering(String outboxName, List<String> tokens) {
+    return Set.of();
+  }
 
   /** The sources that have counters of key numbers. Reads all counters, so it may be slow. */
   List<String> keySequenceSources();

@@ -89,9 +89,7 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
   }
 
   private List<Outcome> retryKeys(StoredKeys keys, List<String> names) {
-    return names.stream()
-        .distinct()
-        .map(newKeyRepair(keys)::retry)
+    return newKeyRepair(keys).retryAll(names.stream().distinct().toList()).stream()
         .map(this::printOutcome)
         .toList();
   }

@@ -63,11 +63,12 @@ public final class TopicsCommand extends Subcommand.BrokerCommand {
     List<TopicRow> topics;
     try (Bowline bowline = brokerOptions.connect()) {
       List<String> all = names.isEmpty() ? bowline.admin().topics() : names;
+      Map<String, List<String>> groups = tryReadAllGroups(bowline.admin(), all);
       topics =
           all.stream()
               .distinct()
               .sorted()
-              .map(name -> describeTopic(bowline.admin(), name))
+              .map(name -> describeTopic(bowline.admin(), name, groups.get(name)))
               .toList();
     }
     output.printResult(
@@ -79,12 +80,31 @@ public final class TopicsCommand extends Subcommand.BrokerCommand {
     return ExitStatus.of(refusedQueries.isEmpty());
   }
 
-  private TopicRow describeTopic(BrokerAdmin admin, String name) {
+  /**
+   * After a refusal it is empty, so that each topic is asked for, and the refused ones are named.
+   */
+  private static Map<String, List<String>> tryReadAllGroups(
+      BrokerAdmin admin, List<String> topics) {
+    try {
+      return admin.groupsByTopic(topics);
+    } catch (TransportException failure) {
+      if (failure.verdict() != Verdict.REFUSED) {
+        throw failure;
+      }
+      return Map.of();
+    }
+  }
+
+  private TopicRow describeTopic(BrokerAdmin admin, String name, @Nullable List<String> groups) {
     Integer lanes = queryOrRecordRefusal("topic " + name, () -> readLaneCount(admin, name));
     return lanes == null
         ? new TopicRow(name, null, null)
         : new TopicRow(
-            name, lanes, queryOrRecordRefusal("the groups of " + name, () -> admin.groups(name)));
+            name,
+            lanes,
+            groups != null
+                ? groups
+                : queryOrRecordRefusal("the groups of " + name, () -> admin.groups(name)));
   }
 
   private static int readLaneCount(BrokerAdmin admin, String topic) {

@@ -13,6 +13,8 @@ import io.bowline.cli.access.UrlDatabase;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.message.Message;
 import io.bowline.outbox.Parked;
 import java.sql.Connection;
 import java.sql.Statement;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
@@ -87,6 +90,34 @@ final class OutboxCommandsTest {
     assertEquals(0, JdbcOutbox.in(database, "trades").pending().parked());
   }
 
+  /** A command logs in for each transaction, and H2 numbers its sessions. */
+  @Test
+  void manyKeysAreSentAgainInFewTransactions() throws Exception {
+    JdbcSchema.of(database).create();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "trades").keySequences("trade");
+    List<Message> messages =
+        IntStream.range(0, 100).mapToObj(at -> Message.to("beans").key("user-" + at)).toList();
+    outbox.inTransaction(connection -> outbox.append(connection, messages));
+    JdbcTransactionRunner sql = new JdbcTransactionRunner(database);
+    long sessionsBefore =
+        sql.run(
+            "Parking",
+            t -> {
+              t.update(
+                  "insert into bowline_outbox_parked select outbox, line_key, lane, topic,"
+                      + " key_name, message_id, 'refused', 1 from bowline_outbox");
+              t.update("update bowline_outbox set lane = -1 - lane");
+              return t.queryLong("select session_id()");
+            });
+
+    Result retry = Shell.run("outbox", "retry", address, "trades", "--all");
+
+    long sessions = sql.run("Counting", t -> t.queryLong("select session_id()")) - sessionsBefore;
+    assertTrue(retry.out().contains("100 of 100"), retry::toString);
+    assertTrue(sessions < 10, sessions + " logins");
+    assertEquals(0, outbox.pending().parked());
+  }
+
   @Test
   void aKeyThatWasParkedByHandIsReleasedOnlyByItsToken() throws Exception {
     JdbcSchema.of(database).create();
@@ -121,7 +152,8 @@ final class OutboxCommandsTest {
     JdbcOutbox outbox = JdbcOutbox.in(database, "trades").keySequences("shop");
     Stores.parkOne(outbox);
     Stores.parkOne(JdbcOutbox.in(database, "other").keySequences("web"));
-    String error = Shell.run("outbox", "retry", address, "trades", "--all").err();
+    String token = outbox.parked(1).get(0).token();
+    String error = Shell.run("outbox", "retry", address, "trades", "--token", token).err();
     assertTrue(error.contains("shop, web") && error.contains("--key-sequences"), error);
     String[] retry = {"outbox", "retry", address, "trades", "--all", "--key-sequences", "shpo"};
     assertEquals(ExitStatus.PROBLEMS_FOUND, Shell.run(retry).status());

@@ -8,15 +8,20 @@ import io.bowline.jdbc.engine.outbox.OutboxLeaseRows;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSearch;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.outbox.ParkedKeyBatch;
 import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
 import io.bowline.jdbc.engine.outbox.ParkedMessageRows;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import io.bowline.outbox.engine.store.RelayRegistration;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +91,32 @@ public final class OutboxKeys {
     return transactions.run(
         "Parking a key of outbox " + outboxName,
         t -> new ParkedKeyRows(t, outboxName).park(topic, key, reason));
+  }
+
+  /**
+   * Unparks those of these keys whose messages need no new key numbers, many in one transaction.
+   *
+   * @return the tokens of the unparked keys
+   * @hidden for the command line, which unparks the others one by one
+   */
+  @Internal
+  public Set<String> unparkWithoutRenumbering(List<String> tokens) {
+    Set<String> unparked = new HashSet<>();
+    SqlInClause.partition(tokens, ParkedKeyBatch.MAX_KEYS)
+        .forEach(some -> unparkOrSplit(some, unparked));
+    return unparked;
+  }
+
+  private void unparkOrSplit(List<String> tokens, Set<String> unparked) {
+    Optional<Set<String>> done =
+        transactions.run(
+            "Unparking in outbox " + outboxName,
+            t -> new ParkedKeyBatch(t, outboxName).unparkKeys(tokens));
+    done.ifPresent(unparked::addAll);
+    if (done.isEmpty() && tokens.size() > 1) {
+      SqlInClause.partition(tokens, (tokens.size() + 1) / 2)
+          .forEach(half -> unparkOrSplit(half, unparked));
+    }
   }
 
   /**

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.bson.Document;
 import org.bson.conversions.Bson;
@@ -80,6 +81,30 @@ final class MongoCostIT {
         List.of(rows.get(0).id(), rows.get(SOME - 2).id()),
         found.getOrDefault(lane.getKey(), List.of()).stream().map(OutboxRow::id).toList());
     assertTrue(fetched < SOME / 4, fetched + " documents");
+  }
+
+  @Test
+  void theKeysOfAListAreNumberedByFewCommands() throws Exception {
+    MongoOutbox numbered = outbox.keySequences(name);
+    List<Message> messages =
+        IntStream.range(0, SOME).mapToObj(at -> Message.to("orders").key("k" + at / 2)).toList();
+    numbered.inTransaction(session -> numbered.append(session, messages));
+
+    long before = TestDatabase.requests();
+    numbered.inTransaction(session -> numbered.append(session, messages));
+    long commands = TestDatabase.requests() - before;
+
+    assertEquals(
+        List.of(1L, 2L, 3L, 4L),
+        TestDatabase.collection("bowline_outbox")
+            .find(eq("outbox", name))
+            .map(row -> row.getLong("number"))
+            .into(new ArrayList<>())
+            .stream()
+            .distinct()
+            .sorted()
+            .toList());
+    assertTrue(commands < SOME / 10, commands + " commands");
   }
 
   @Test

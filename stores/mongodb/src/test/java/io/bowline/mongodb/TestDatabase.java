@@ -59,6 +59,11 @@ final class TestDatabase {
     return queryCount("scannedObjects");
   }
 
+  static long requests() {
+    Document status = lenient().getDatabase("admin").runCommand(new Document("serverStatus", 1));
+    return status.getEmbedded(List.of("network", "numRequests"), Number.class).longValue();
+  }
+
   private static long queryCount(String name) {
     Document status = lenient().getDatabase("admin").runCommand(new Document("serverStatus", 1));
     return status.getEmbedded(List.of("metrics", "queryExecutor", name), Number.class).longValue();

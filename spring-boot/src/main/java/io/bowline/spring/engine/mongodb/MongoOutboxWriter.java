@@ -56,7 +56,7 @@ public record MongoOutboxWriter(MongoOutbox outbox, SpringMongoDatabase database
   }
 
   @Override
-  public String schedule(Message message, Instant due) {
+  public List<String> schedule(List<Message> messages, Instant due) {
     throw refuseScheduling();
   }
 

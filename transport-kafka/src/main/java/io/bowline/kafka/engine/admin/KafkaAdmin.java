@@ -5,6 +5,7 @@ import io.bowline.audit.Audited;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.LogSafeText;
 import io.bowline.kafka.engine.audit.DeadLetterRetention;
 import io.bowline.kafka.engine.audit.KafkaAudit;
 import io.bowline.kafka.engine.connect.BatchedAdminLookups;
@@ -332,25 +333,34 @@ public final class KafkaAdmin
 
   /** The groups with a commit for the topic, as far as the user may describe them. */
   @Override
-  @SuppressWarnings({"deprecation", "removal"}) // clients before 4.1 have no listGroups
   public List<String> groups(String topic) {
-    String tried = "Listing the groups of topic " + topic + " on Kafka";
+    return groupsByTopic(List.of(topic)).getOrDefault(topic, List.of());
+  }
+
+  @Override
+  @SuppressWarnings({"deprecation", "removal"}) // clients before 4.1 have no listGroups
+  public Map<String, List<String>> groupsByTopic(List<String> topics) {
+    String tried = "Listing the groups of topic " + LogSafeText.formatList(topics) + " on Kafka";
     Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
     KafkaAdminCalls.await(admin.get().listConsumerGroups().all(), requestTimeout, tried)
         .forEach(group -> all.put(group.groupId(), new ListConsumerGroupOffsetsSpec()));
-    all.remove(KafkaTopicGrowth.growthRecordGroupOf(topic));
-    if (all.isEmpty()) {
-      return List.of();
+    topics.forEach(topic -> all.remove(KafkaTopicGrowth.growthRecordGroupOf(topic)));
+    Map<String, Set<String>> readers = new HashMap<>();
+    if (!all.isEmpty()) {
+      KafkaAdminCalls.await(admin.get().listConsumerGroupOffsets(all).all(), requestTimeout, tried)
+          .forEach(
+              (group, offsets) ->
+                  offsets
+                      .keySet()
+                      .forEach(
+                          at ->
+                              readers
+                                  .computeIfAbsent(at.topic(), any -> new TreeSet<>())
+                                  .add(group)));
     }
-    return KafkaAdminCalls.await(
-            admin.get().listConsumerGroupOffsets(all).all(), requestTimeout, tried)
-        .entrySet()
-        .stream()
-        .filter(
-            group -> group.getValue().keySet().stream().anyMatch(at -> at.topic().equals(topic)))
-        .map(Map.Entry::getKey)
-        .sorted()
-        .toList();
+    Map<String, List<String>> groups = new HashMap<>();
+    topics.forEach(topic -> groups.put(topic, List.copyOf(readers.getOrDefault(topic, Set.of()))));
+    return groups;
   }
 
   /** Whether the group exists, which on Kafka means that it has members or committed offsets. */

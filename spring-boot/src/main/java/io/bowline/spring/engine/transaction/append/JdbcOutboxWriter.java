@@ -99,13 +99,13 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   @Override
-  public String schedule(Message message, Instant due) {
+  public List<String> schedule(List<Message> messages, Instant due) {
     return changeInTransaction(
         "Scheduling in",
         (outbox, connection) -> {
-          String id = outbox.schedule(connection, message, due);
-          recordWrites(outbox, OutboxWrites.ofDueTime(connection, id, due));
-          return id;
+          List<String> ids = outbox.schedule(connection, messages, due);
+          ids.forEach(id -> recordWrites(outbox, OutboxWrites.ofDueTime(connection, id, due)));
+          return ids;
         });
   }
 

@@ -24,7 +24,7 @@ public interface OutboxWriter {
     return append(List.of(event)).get(0);
   }
 
-  String schedule(Message message, Instant due);
+  List<String> schedule(List<Message> messages, Instant due);
 
   boolean reschedule(String id, Instant due);
 

@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Message;
 import io.bowline.outbox.Scheduled;
@@ -14,8 +15,11 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +35,8 @@ public final class ScheduledMessageRows {
   private static final String UPDATE_DUE_TIME =
       "update bowline_outbox_scheduled set due_at = ?, scheduled_at = %s where message_key = ?";
   static final String DELETE = "delete from bowline_outbox_scheduled where message_key = ?";
+  private static final String SELECT_IDS =
+      "select message_id from bowline_outbox_scheduled where message_key in (%s)";
   private static final String SELECT_DUE_TIME =
       "select due_at from bowline_outbox_scheduled where message_key = ?";
 
@@ -59,39 +65,67 @@ public final class ScheduledMessageRows {
   }
 
   /**
-   * Schedules a message that has an id, and returns the id.
+   * Schedules at least one message that has an id, and returns the ids.
    *
    * @param source the source of the key numbers; null for none. The counter of the key is created
    *     now, since the relay that moves the due message into the outbox can lock only an existing
    *     one without waiting
    * @throws IllegalArgumentException if a message with this id is scheduled
    */
-  public String schedule(Message message, long dueAtMillis, @Nullable String source)
+  public List<String> schedule(List<Message> messages, long dueAtMillis, @Nullable String source)
       throws SQLException {
+    List<String> ids = messages.stream().map(message -> message.id().orElseThrow()).toList();
+    if (ids.size() > 1) {
+      requireUnusedIds(ids);
+    }
+    if (source != null) {
+      KeySequenceRows.createMissingCounters(
+          transaction,
+          source,
+          messages.stream()
+              .flatMap(one -> one.key().map(key -> new SequenceKey(one.topic(), key)).stream())
+              .toList());
+    }
+    String insert =
+        transaction.withoutSnapshotCheck(INSERT.formatted(transaction.dialect().nowMillisSql()));
+    if (ids.size() > 1) {
+      transaction.executeBatch(insert, messages, message -> toColumnValues(message, dueAtMillis));
+    } else if (!transaction.insertIfAbsent(
+        insert, toColumnValues(messages.get(0), dueAtMillis).toArray())) {
+      throw ScheduledSends.idInUseError(outboxName, RowKey.truncateName(ids.get(0)));
+    }
+    return ids;
+  }
+
+  /** Refuses a list before any of it is written. */
+  private void requireUnusedIds(List<String> ids) throws SQLException {
+    Set<String> seen = new HashSet<>();
+    List<String> used = new ArrayList<>(ids.stream().filter(id -> !seen.add(id)).toList());
+    used.addAll(
+        SqlInClause.queryInParts(
+            transaction,
+            SELECT_IDS,
+            row -> row.getString(1),
+            ids.stream().map(this::rowKey).toList()));
+    if (!used.isEmpty()) {
+      throw ScheduledSends.idInUseError(outboxName, RowKey.truncateName(used.get(0)));
+    }
+  }
+
+  private List<?> toColumnValues(Message message, long dueAtMillis) {
     String id = message.id().orElseThrow();
-    if (source != null && message.key().isPresent()) {
-      SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
-      KeySequenceRows.createCounterIfMissing(transaction, source, key);
-    }
     byte[] encoded = OutboxCodec.encode(message);
-    boolean inserted =
-        transaction.insertIfAbsent(
-            transaction.withoutSnapshotCheck(
-                INSERT.formatted(transaction.dialect().nowMillisSql())),
-            rowKey(id),
-            outboxName,
-            OutboxMessages.lane(message),
-            OutboxMessages.keyDigest(message),
-            RowKey.truncateName(message.topic()),
-            RowKey.truncateName(message.key().orElse("")),
-            RowKey.truncateName(id),
-            encoded.length,
-            encoded,
-            dueAtMillis);
-    if (!inserted) {
-      throw ScheduledSends.idInUseError(outboxName, RowKey.truncateName(id));
-    }
-    return id;
+    return List.of(
+        rowKey(id),
+        outboxName,
+        OutboxMessages.lane(message),
+        OutboxMessages.keyDigest(message),
+        RowKey.truncateName(message.topic()),
+        RowKey.truncateName(message.key().orElse("")),
+        RowKey.truncateName(id),
+        encoded.length,
+        encoded,
+        dueAtMillis);
   }
 
   public boolean reschedule(String messageId, long dueAtMillis) throws SQLException {

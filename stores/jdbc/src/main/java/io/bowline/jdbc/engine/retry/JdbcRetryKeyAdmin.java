@@ -17,9 +17,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The operations by which operators inspect and change a group's keys in the retry store. Each is
@@ -45,6 +50,9 @@ public final class JdbcRetryKeyAdmin implements StoredKeys {
   private static final String SELECT_WAITING =
       SELECT_KEYS_WHERE + "group_key = ? and due_at >= 0 order by group_key, due_at";
   private static final String SELECT_BY_QUEUE_KEYS = SELECT_KEYS_WHERE + "queue_key in (%s)";
+
+  private static final int MAX_KEYS_PER_TRANSACTION = 512;
+  private static final QueueChange RETRY = (transaction, queue, now) -> !queue.hasActiveLease(now);
 
   private final JdbcTransactionRunner transactions;
   private final RetryGroupKeys group;
@@ -183,8 +191,16 @@ public final class JdbcRetryKeyAdmin implements StoredKeys {
 
   @Override
   public boolean retry(String key) {
-    return changeAndMakeDue(
-        "Retrying ", key, (transaction, queue, now) -> !queue.hasActiveLease(now));
+    return changeAndMakeDue("Retrying ", key, RETRY);
+  }
+
+  @Override
+  public Set<String> retryAll(List<String> keys) {
+    Set<String> due = new HashSet<>();
+    for (List<String> some : SqlInClause.partition(keys, MAX_KEYS_PER_TRANSACTION)) {
+      due.addAll(changeAndMakeDue("Retrying " + some.size() + " keys of " + group, some, RETRY));
+    }
+    return due;
   }
 
   @Override
@@ -233,25 +249,37 @@ public final class JdbcRetryKeyAdmin implements StoredKeys {
    * immediate retry.
    */
   private boolean changeAndMakeDue(String descriptionPrefix, String key, QueueChange change) {
+    return !changeAndMakeDue(descriptionPrefix + describeKey(key), List.of(key), change).isEmpty();
+  }
+
+  private Set<String> changeAndMakeDue(String description, List<String> keys, QueueChange change) {
     return transactions.run(
-        descriptionPrefix + describeKey(key),
+        description,
         transaction -> {
           transaction.requireDurableCommit();
           transaction.forceIndexes();
+          Map<String, String> keysByQueueId = new HashMap<>();
+          RetryLaneRows.readAll(transaction, group)
+              .forEach(
+                  lane ->
+                      keys.forEach(
+                          key -> keysByQueueId.put(group.queueId(lane.number(), key), key)));
           Collection<LockedRetryQueue> queues =
-              RetryQueueRows.lockQueues(transaction, possibleQueueIds(transaction, key)).values();
+              RetryQueueRows.lockQueues(transaction, keysByQueueId.keySet()).values();
           long now = transaction.queryNowMillis();
           List<LockedRetryQueue> changed = new ArrayList<>();
           for (LockedRetryQueue queue : queues) {
             if (change.apply(transaction, queue, now)) {
-              RetryMessageRows.resetAttemptsOfFirstMessage(transaction, queue);
               queue.releaseAndScheduleOrPark(
                   new Wait(Optional.of(Duration.ZERO), queue.waitReason), now);
               changed.add(queue);
             }
           }
+          RetryMessageRows.resetAttemptsOfFirstMessages(transaction, changed);
           RetryQueueRows.saveOrDeleteIfEmpty(transaction, changed);
-          return !changed.isEmpty();
+          return changed.stream()
+              .map(queue -> keysByQueueId.get(queue.id))
+              .collect(Collectors.toSet());
         });
   }
 }

@@ -264,9 +264,10 @@ public final class RetryMessageRows {
    * Resets the attempts and deferrals of a queue's first message. A skipped message keeps its
    * counts, since its dead letter says how often it was tried.
    */
-  static void resetAttemptsOfFirstMessage(Transaction transaction, LockedRetryQueue queue)
+  static void resetAttemptsOfFirstMessages(Transaction transaction, List<LockedRetryQueue> queues)
       throws SQLException {
-    transaction.update(RESET_ATTEMPTS_AND_DEFERRALS, queue.rowKey, queue.firstRowNumber);
+    transaction.executeBatch(
+        RESET_ATTEMPTS_AND_DEFERRALS, queues, queue -> List.of(queue.rowKey, queue.firstRowNumber));
   }
 
   static boolean isFirstInQueue(Transaction transaction, LockedRetryQueue queue, String messageId)

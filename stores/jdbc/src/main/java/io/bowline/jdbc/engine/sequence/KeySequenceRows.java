@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 
 /** The counters of keys in table {@code bowline_key_sequence}. */
@@ -127,21 +128,34 @@ public final class KeySequenceRows {
   }
 
   /** Creates the row of a key if it is missing; one that exists is not locked. */
-  public static void createCounterIfMissing(Transaction transaction, String source, SequenceKey key)
-      throws SQLException {
-    KeyNumberRequest none = new KeyNumberRequest(source, key);
-    if (transaction
-        .queryFirst(SELECT_LAST_NUMBERS.formatted("?"), row -> true, none.rowKey)
-        .isPresent()) {
-      return;
+  public static void createMissingCounters(
+      Transaction transaction, String source, Collection<SequenceKey> keys) throws SQLException {
+    Map<byte[], KeyNumberRequest> missing = new TreeMap<>(Arrays::compare);
+    keys.stream()
+        .map(key -> new KeyNumberRequest(source, key))
+        .forEach(none -> missing.put(none.rowKey, none));
+    SqlInClause.queryInParts(
+            transaction, SELECT_LAST_NUMBERS, row -> row.getBytes(1), List.copyOf(missing.keySet()))
+        .forEach(missing::remove);
+    for (List<KeyNumberRequest> some :
+        SqlInClause.partition(List.copyOf(missing.values()), MAX_KEYS_PER_STATEMENT)) {
+      createCounters(transaction, source, some);
     }
+  }
+
+  private static void createCounters(
+      Transaction transaction, String source, List<KeyNumberRequest> inLockOrder)
+      throws SQLException {
     try {
-      incrementCounters(transaction, source, List.of(none));
+      incrementCounters(transaction, source, inLockOrder);
     } catch (SQLException failure) {
       Dialect dialect = transaction.dialect();
       if (dialect.transactionControl().failureEndsTransaction()
           || !dialect.errors().isDuplicateKey(failure)) {
         throw failure;
+      }
+      for (int at = 0; inLockOrder.size() > 1 && at < inLockOrder.size(); at++) {
+        createCounters(transaction, source, List.of(inLockOrder.get(at))); // the others are missing
       }
     }
   }
