@@ -24,6 +24,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -571,7 +572,7 @@ public final class Transaction implements StatementRunner {
     try {
       insertBatch(
           insert,
-          List.of(List.of(values)),
+          List.of(Arrays.asList(values)),
           row -> row,
           key -> recordServerName(Long.toString(key.getLong(1) - 1)));
       return true;
