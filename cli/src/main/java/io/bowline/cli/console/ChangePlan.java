@@ -23,10 +23,22 @@ record ChangePlan(
     boolean irreversible,
     @Nullable Supplier<Result> applyChange) {
 
-  /** The outcome of an applied change. If it has no warnings, the change was applied completely. */
-  record Result(String summary, List<String> warnings) {
+  /**
+   * The outcome of an applied change. If it has no warnings, the change was applied completely.
+   *
+   * @param setback the title for a change that was made and has not helped; null for any other
+   */
+  record Result(String summary, List<String> warnings, @Nullable String setback) {
+    Result(String summary, List<String> warnings) {
+      this(summary, warnings, null);
+    }
+
     static Result of(String summary) {
       return new Result(summary, List.of());
+    }
+
+    static Result withoutSuccess(String title, String summary) {
+      return new Result(summary, List.of(), title);
     }
   }
 

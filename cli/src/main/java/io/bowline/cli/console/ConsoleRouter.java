@@ -161,6 +161,9 @@ final class ConsoleRouter implements AutoCloseable {
     if (form != null && status != 403 && status != 405) { // no other input would cure those
       view.model().put("form", form);
     }
+    if (state == ConnectionState.CONNECTING) { // the page may have waited for the first count
+      state = monitor.reportConnectionState(page);
+    }
     return ConsoleResponse.of(status, "text/html", renderInLayout(view, page, path, state));
   }
 

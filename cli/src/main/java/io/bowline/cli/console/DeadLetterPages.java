@@ -2,6 +2,7 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.console.DeadLetterAccess.LetterFilter;
+import io.bowline.cli.text.TypedSpellings;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -20,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The pages of dead letters: the groups, their causes, a list, and one letter. Thread-safe. */
 final class DeadLetterPages {
@@ -214,10 +216,66 @@ final class DeadLetterPages {
   PageView listView(PageContext page) {
     LetterFilter choice = LetterFilter.of(page.parameters);
     int number = page.parameters.parseIndex("page", MAX_PAGES);
+    Optional<PageReadResult> read = readListPage(page, choice, number);
+    if (read.filter(none -> none.summary.letters() == 0).isPresent()) {
+      Optional<LetterFilter> meant = findMeantFilter(page, choice);
+      choice = meant.orElse(choice);
+      read = meant.isPresent() ? readListPage(page, choice, number) : read;
+    }
+    if (number > 0 && read.filter(pastEnd -> pastEnd.pageRows.isEmpty()).isPresent()) {
+      number = (int) Math.max(0, (read.get().summary.letters() - 1) / PAGE_SIZE);
+      read = readListPage(page, choice, number);
+    }
+    return listView(page, choice, number, read.map(PageReadResult::pageRows).orElse(List.of()));
+  }
+
+  private Optional<PageReadResult> readListPage(PageContext page, LetterFilter choice, int number) {
+    return readPage(
+        page, choice, number * PAGE_SIZE, PAGE_SIZE + 1, letter -> letterRow(page, choice, letter));
+  }
+
+  /**
+   * Looks for a letter whose key and id only look like the typed ones. The filter then has its
+   * exact names, so that a change takes what the list shows.
+   */
+  private Optional<LetterFilter> findMeantFilter(PageContext page, LetterFilter typed) {
+    if (typed.key() == null && typed.id() == null) {
+      return Optional.empty();
+    }
+    Supplier<List<LetterFilter>> question =
+        () -> {
+          List<LetterFilter> meant = new ArrayList<>();
+          letters.read(
+              new LetterFilter(typed.group(), typed.cause(), null, null),
+              all ->
+                  all.where(
+                          letter ->
+                              looksLike(typed.key(), letter.key().orElse(""))
+                                  && looksLike(typed.id(), letter.id()))
+                      .limit(1)
+                      .read(
+                          DeadLetterAccess.OPERATION_TIMEOUT,
+                          letter ->
+                              meant.add(
+                                  new LetterFilter(
+                                      typed.group(),
+                                      typed.cause(),
+                                      typed.key() == null ? null : letter.key().orElse(typed.key()),
+                                      typed.id() == null ? null : letter.id()))));
+          return meant;
+        };
+    return page.queryWithCache(
+            brokerQueryCache, List.of("meant", typed), PageContext.DEFAULT_CACHE_TIME, question)
+        .flatMap(meant -> meant.stream().findFirst());
+  }
+
+  private static boolean looksLike(@Nullable String typed, String name) {
+    return typed == null || TypedSpellings.canonical(typed).equals(TypedSpellings.canonical(name));
+  }
+
+  private PageView listView(
+      PageContext page, LetterFilter choice, int number, List<Map<String, Object>> rows) {
     int skipped = number * PAGE_SIZE;
-    List<Map<String, Object>> rows =
-        readPageRows(
-            page, choice, skipped, PAGE_SIZE + 1, letter -> letterRow(page, choice, letter));
     ConsoleLink self = choice.link("/dead-letters/list");
     int count = Math.min(PAGE_SIZE, rows.size());
     String total =
@@ -270,7 +328,7 @@ final class DeadLetterPages {
    * Reads dead letters, and keeps only those of one page, reduced to the values that the page
    * shows.
    */
-  private List<Map<String, Object>> readPageRows(
+  private Optional<PageReadResult> readPage(
       PageContext page,
       LetterFilter choice,
       int rowsToSkip,
@@ -301,7 +359,7 @@ final class DeadLetterPages {
             PageContext.DEFAULT_CACHE_TIME,
             question);
     read.ifPresent(done -> addReadNotices(page, done.summary));
-    return read.map(PageReadResult::pageRows).orElse(List.of());
+    return read;
   }
 
   private static Map<String, Object> letterRow(
@@ -334,7 +392,9 @@ final class DeadLetterPages {
     model.put("correct", choice.link("/dead-letters/correct"));
     model.put(
         "letter",
-        readPageRows(page, choice, 0, 1, letter -> letterDetailsModel(page, choice, letter)));
+        readPage(page, choice, 0, 1, letter -> letterDetailsModel(page, choice, letter))
+            .map(PageReadResult::pageRows)
+            .orElse(List.of()));
     return new PageView("letter", "Dead letter", model);
   }
 

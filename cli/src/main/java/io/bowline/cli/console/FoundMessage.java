@@ -9,6 +9,7 @@ import io.bowline.cli.find.Place.State;
 import io.bowline.cli.find.SearchResult;
 import io.bowline.cli.find.Sighting;
 import io.bowline.cli.text.CredentialHeaders;
+import io.bowline.cli.text.TypedSpellings;
 import io.bowline.engine.LogSafeText;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,8 +55,9 @@ record FoundMessage(
 
   /** Whether the term is the id or the key, and not only a piece of the body. */
   boolean isExact() {
-    return id.equalsIgnoreCase(term)
-        || sightings.stream().flatMap(one -> one.key().stream()).anyMatch(term::equalsIgnoreCase);
+    return Stream.concat(Stream.of(id), sightings.stream().flatMap(one -> one.key().stream()))
+        .map(TypedSpellings::canonical)
+        .anyMatch(TypedSpellings.canonical(term)::equalsIgnoreCase);
   }
 
   /** Whether only a header has the term, in each place that stores the message. */

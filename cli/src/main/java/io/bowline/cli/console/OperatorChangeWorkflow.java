@@ -157,12 +157,16 @@ final class OperatorChangeWorkflow implements AutoCloseable {
               "form",
               plan.applyChange() == null ? change.form : null));
     } else if (answer.value() instanceof ChangePlan.Result result) {
-      title = result.warnings().isEmpty() ? "Done" : "Done, with warnings";
+      title =
+          Objects.requireNonNullElse(
+              result.setback(), result.warnings().isEmpty() ? "Done" : "Done, with warnings");
       model.put(
           "result",
           PageView.model(
               "summary",
-              result.summary(),
+              page.formatter.formatLine(result.summary()),
+              "level",
+              result.setback() == null ? "good" : "bad",
               "warnings",
               page.formatter.formatEachLine(result.warnings())));
     } else {

@@ -147,30 +147,41 @@ final class OutboxPages {
     OverviewTile tile = new OverviewTile(page);
     List<OutboxSnapshot> all = readAllOutboxes(page);
     long parked = all.stream().mapToLong(one -> one.pending.parked()).sum();
-    long waiting = all.stream().mapToLong(one -> one.pending.rows()).sum();
-    String unsent = PageFormatter.formatNumber(waiting) + " unsent";
     List<OutboxSnapshot> stalled = all.stream().filter(OutboxSnapshot::isStalled).toList();
     if (!stalled.isEmpty()) {
-      String detail = parked == 0 ? "" : ", " + PageFormatter.formatNumber(parked) + " parked";
       return OverviewTile.of(
           "Outbox",
           "/outbox",
           "No relay",
-          "for " + describeOutboxes(stalled) + "; " + unsent + detail,
+          "for %s; %s%s"
+              .formatted(describeOutboxes(stalled), describeUnsent(stalled), describeParked(all)),
           "bad");
     }
-    Optional<String> doubt =
-        all.stream()
-            .flatMap(
-                one ->
-                    one.doubt().map(why -> why + " in " + describeOutboxes(List.of(one))).stream())
-            .findFirst();
-    if (parked == 0 && doubt.isPresent()) {
-      return OverviewTile.of("Outbox", "/outbox", unsent, doubt.get(), "warn");
+    Optional<OutboxSnapshot> doubtful =
+        all.stream().filter(one -> one.doubt().isPresent()).findFirst();
+    if (parked == 0 && doubtful.isPresent()) {
+      List<OutboxSnapshot> named = List.of(doubtful.get());
+      String why = doubtful.get().doubt().orElseThrow() + " in " + describeOutboxes(named);
+      return OverviewTile.of("Outbox", "/outbox", describeUnsent(named), why, "warn");
     }
     return all.isEmpty()
         ? tile.unknownCountModel("Parked in outbox", "/outbox", "no outbox")
-        : tile.problemCountModel("Parked in outbox", "/outbox", parked, unsent);
+        : tile.problemCountModel("Parked in outbox", "/outbox", parked, describeUnsent(all));
+  }
+
+  private static String describeUnsent(List<OutboxSnapshot> outboxes) {
+    long waiting = outboxes.stream().mapToLong(one -> one.pending.rows()).sum();
+    return PageFormatter.formatNumber(waiting) + " unsent";
+  }
+
+  /** Names the outboxes with parked keys, which need not be those without a relay. */
+  private static String describeParked(List<OutboxSnapshot> all) {
+    List<OutboxSnapshot> parking = all.stream().filter(one -> one.pending.parked() > 0).toList();
+    long parked = parking.stream().mapToLong(one -> one.pending.parked()).sum();
+    return parked == 0
+        ? ""
+        : "; %s parked in %s"
+            .formatted(PageFormatter.formatNumber(parked), describeOutboxes(parking));
   }
 
   /** Names the first of some outboxes, since a tile has little room. */
@@ -346,13 +357,16 @@ final class OutboxPages {
         path ->
             linkToKey(path, store.index(), name, key.token()).withParameter("id", key.messageId());
     List<Map<String, Object>> first = new ArrayList<>();
-    for (Message message : messages.first().stream().limit(MAX_MESSAGES_SHOWN).toList()) {
-      Map<String, Object> model = page.formatter.messageModel(message.headers(), message.body());
-      model.put("id", PageFormatter.formatName(message.id().orElse(null)));
-      if (message.id().equals(Optional.of(key.messageId()))) {
-        model.put("correct", action.apply("/outbox/correct"));
+    for (Message message : messages.first()) {
+      boolean isRefused = message.id().equals(Optional.of(key.messageId()));
+      if (isRefused || first.size() < MAX_MESSAGES_SHOWN) {
+        Map<String, Object> model = page.formatter.messageModel(message.headers(), message.body());
+        model.put("id", PageFormatter.formatName(message.id().orElse(null)));
+        if (isRefused) {
+          model.put("change", action.apply("/outbox/correct"));
+        }
+        first.add(model);
       }
-      first.add(model);
     }
     Map<String, Object> model = parkedKeyRow(page, store, name, key);
     model.putAll(
@@ -379,6 +393,7 @@ final class OutboxPages {
     OutboxRepair repair = openRepair(parameters);
     String token = parameters.required("parked");
     String source = parameters.optional("source");
+    ReleasedKeyWatch watch = watchOf(parameters);
     return changeRequest(
         who -> {
           Parked key = repair.parked(token);
@@ -389,6 +404,7 @@ final class OutboxPages {
                   resultOrFail(
                       isUnchangedSinceDryRun(repair, key)
                           && repair.retry(key, source, new Operator(who, false)),
+                      watch,
                       "The key is released.");
           String effect =
               "Key %s of topic %s is released: a relay sends its messages in their order."
@@ -409,6 +425,7 @@ final class OutboxPages {
     OutboxRepair repair = openRepair(parameters);
     String token = parameters.required("parked");
     String id = parameters.requiredAllowingBlank("id");
+    ReleasedKeyWatch watch = watchOf(parameters);
     String effect =
         "Message %s is deleted: no group receives it, although its change is committed. The later messages of its key are sent."
             .formatted(PageFormatter.formatName(id));
@@ -423,6 +440,7 @@ final class OutboxPages {
                   () ->
                       resultOrFail(
                           isUnchangedSinceDryRun(repair, key) && outbox.drop(token, id, who),
+                          watch,
                           "1 message dropped."))
               .asIrreversible();
         });
@@ -432,15 +450,16 @@ final class OutboxPages {
     OutboxRepair repair = openRepair(parameters);
     String token = parameters.required("parked");
     String id = parameters.requiredAllowingBlank("id");
-    byte[] body = parameters.editedBody();
+    OutboxCorrection correction = OutboxCorrection.of(parameters);
+    ReleasedKeyWatch watch = watchOf(parameters);
     String effect =
-        "Message %s is sent with this body, and then the later messages of its key."
-            .formatted(PageFormatter.formatName(id));
+        "Message %s is sent %s, and then the later messages of its key."
+            .formatted(PageFormatter.formatName(id), correction.describe());
     return changeRequest(
         who -> {
           Parked key = repair.refused(token, id);
           OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
-          Message corrected = repair.messages(key).withId(id).body(body);
+          Message corrected = correction.applyTo(repair.messages(key).withId(id));
           return ChangePlan.of(
                   "Correct and send",
                   1,
@@ -449,8 +468,9 @@ final class OutboxPages {
                       resultOrFail(
                           isUnchangedSinceDryRun(repair, key)
                               && outbox.correct(token, corrected, who),
+                          watch,
                           "1 message corrected."))
-              .withBody(body);
+              .withBody(correction.body);
         });
   }
 
@@ -462,14 +482,22 @@ final class OutboxPages {
     return repair.parked(key.token()).equals(key);
   }
 
+  private ReleasedKeyWatch watchOf(HttpRequestParameters parameters) {
+    return new ReleasedKeyWatch(
+        stores.selectedBy(parameters).store().outboxes(),
+        parameters.required("outbox"),
+        parameters.required("parked"));
+  }
+
   private static ChangePlan.Request changeRequest(ChangePlan.DryRun dryRun) {
     return new ChangePlan.Request(new ConsoleLink("/outbox"), dryRun);
   }
 
-  private static ChangePlan.Result resultOrFail(boolean succeeded, String summary) {
+  private static ChangePlan.Result resultOrFail(
+      boolean succeeded, ReleasedKeyWatch watch, String summary) {
     if (!succeeded) {
       throw new IllegalStateException("The key has changed since the dry run: look at it again");
     }
-    return ChangePlan.Result.of(summary);
+    return watch.awaitOutcome(summary);
   }
 }

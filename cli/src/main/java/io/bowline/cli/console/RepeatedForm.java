@@ -13,6 +13,8 @@ final class RepeatedForm {
   private record Form(String button, List<Field> fields) {}
 
   private static final Field BODY = new Field("body", "Corrected body", "{\"amount\": 100}");
+  private static final Field HEADER = new Field("header", "Header to set", "bowline-tag=placed");
+  private static final Field WITHOUT = new Field("without", "Header to remove", "bowline-tag");
   private static final Field SOURCE =
       new Field("source", "Source of the key numbers", "order-service");
   private static final Field REASON =
@@ -28,7 +30,7 @@ final class RepeatedForm {
           "/dead-letters/correct", new Form("Correct", List.of(BODY)),
           "/keys/key", new Form("Open", List.of(KEY)),
           "/keys/edit", new Form("Correct", List.of(BODY)),
-          "/outbox/correct", new Form("Correct", List.of(BODY, SOURCE)),
+          "/outbox/correct", new Form("Correct", List.of(BODY, HEADER, WITHOUT, SOURCE)),
           "/outbox/retry", new Form("Retry", List.of(SOURCE)),
           "/outbox/drop", new Form("Drop", List.of(SOURCE)),
           "/gaps/dismiss", new Form("Dismiss", List.of(REASON)));

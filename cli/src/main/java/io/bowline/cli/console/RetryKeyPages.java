@@ -4,6 +4,7 @@ package io.bowline.cli.console;
 import io.bowline.cli.repair.KeyRepair;
 import io.bowline.cli.repair.Operator;
 import io.bowline.cli.text.Spans;
+import io.bowline.cli.text.TypedSpellings;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.message.Received;
 import io.bowline.retrystore.RetryStore;
@@ -18,6 +19,7 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The console pages for the keys in retry stores, with their actions to retry, skip or edit.
@@ -162,9 +164,15 @@ final class RetryKeyPages {
     String key = page.parameters.requiredAllowingBlank("key");
     Supplier<Optional<Map<String, Object>>> question =
         () ->
-            openStoredKeys(store, group)
-                .find(key)
-                .map(found -> keyDetailsModel(page, store, group, key, found));
+            Stream.concat(Stream.of(key), TypedSpellings.of(key.strip()))
+                .distinct()
+                .map(
+                    spelling ->
+                        openStoredKeys(store, group)
+                            .find(spelling)
+                            .map(found -> keyDetailsModel(page, store, group, spelling, found)))
+                .flatMap(Optional::stream)
+                .findFirst();
     Optional<Map<String, Object>> found =
         page.queryWithCache(
                 store.queryCache(),

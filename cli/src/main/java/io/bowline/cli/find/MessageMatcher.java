@@ -7,6 +7,7 @@ import io.bowline.cli.text.BodyExcerpt;
 import io.bowline.cli.text.BodyText;
 import io.bowline.cli.text.HexSearchText;
 import io.bowline.cli.text.SearchText;
+import io.bowline.cli.text.TypedSpellings;
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
@@ -78,10 +79,16 @@ public final class MessageMatcher {
     Set<SearchRequest.Leniency> leniency = criteria.leniency();
     this.searchesHeaders = leniency.contains(SearchRequest.Leniency.HEADERS);
     String text = criteria.text();
-    this.spellings =
+    Stream<String> typed =
         text != null && criteria.anyOf()
-            ? Stream.of(text, undoDisplay(text)).filter(one -> !one.isEmpty()).distinct().toList()
-            : Stream.ofNullable(text).toList();
+            ? Stream.of(text, undoDisplay(text)).filter(one -> !one.isEmpty())
+            : Stream.ofNullable(text);
+    this.spellings =
+        (leniency.contains(SearchRequest.Leniency.IGNORE_CASE)
+                ? typed.flatMap(TypedSpellings::of)
+                : typed)
+            .distinct()
+            .toList();
     this.texts =
         spellings.stream()
             .map(
@@ -135,12 +142,16 @@ public final class MessageMatcher {
 
   private boolean hasTermAsIdOrKey(Received message) {
     for (String term : spellings) {
-      if (term.equalsIgnoreCase(message.id())
-          || term.equalsIgnoreCase(message.key().orElse(null))) {
+      if (isName(term, message.id()) || isName(term, message.key().orElse(""))) {
         return true;
       }
     }
     return false;
+  }
+
+  /** A typed term has no blanks at its ends, and nobody sees those of a name. */
+  private static boolean isName(String term, String name) {
+    return term.equalsIgnoreCase(name) || term.equalsIgnoreCase(name.strip());
   }
 
   private boolean isInBody(byte[] body) {

@@ -4,6 +4,7 @@ package io.bowline.cli.find;
 import io.bowline.cli.find.SearchRequest.Criteria;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.text.SearchText;
+import io.bowline.cli.text.TypedSpellings;
 import io.bowline.jdbc.engine.find.JdbcMessageSearch;
 import io.bowline.jdbc.engine.find.JdbcMessageSearch.ExactMatches;
 import io.bowline.jdbc.engine.find.JdbcMessageSearch.Match;
@@ -197,7 +198,11 @@ final class TableMatches {
   /** Lets the database find a term, as typed and without its layout; false for a small table. */
   private boolean findExactlyIfLarge(Table table, String term, Scan scan) {
     Set<Found> ofEarlierSpelling = new HashSet<>();
-    for (String spelling : Stream.of(term, SearchText.withoutLayout(term)).distinct().toList()) {
+    for (String spelling :
+        Stream.of(term, SearchText.withoutLayout(term))
+            .flatMap(TypedSpellings::of)
+            .distinct()
+            .toList()) {
       List<Found> rows = new ArrayList<>();
       ExactMatches found =
           JdbcMessageSearch.findExactlyIfLarge(

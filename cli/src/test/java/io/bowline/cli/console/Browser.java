@@ -130,6 +130,21 @@ final class Browser {
         Map.of("cmd", "Emulation.setEmulatedMedia", "params", Map.of("features", List.of(dark))));
   }
 
+  /** Lays pages out for a screen of this width, as a phone does; 0 ends that. */
+  void useScreenWidth(int pixels) {
+    Map<String, Object> screen =
+        Map.of("width", pixels, "height", pixels * 2, "deviceScaleFactor", 0, "mobile", false);
+    post(
+        session + "/goog/cdp/execute",
+        Map.of("cmd", "Emulation.setDeviceMetricsOverride", "params", screen));
+  }
+
+  /** The distance of an element's right edge from the left one of the page. */
+  double rightEdge(String xpath) {
+    JsonNode box = send(HttpRequest.newBuilder(URI.create(element(xpath) + "/rect")));
+    return box.path("x").asDouble() + box.path("width").asDouble();
+  }
+
   void screenshot(Path file) {
     String png = send(HttpRequest.newBuilder(URI.create(session + "/screenshot"))).asText();
     try {

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 final class ConsoleDrillIT {
   private static final Path SCREENSHOTS = Path.of("target", "screenshots");
+  private static final int PHONE_WIDTH = 360;
   private static final Pattern LINK = Pattern.compile("http://127\\.0\\.0\\.1:\\d+/\\?token=\\w+");
 
   private final BillingIncident incident = new BillingIncident();
@@ -202,6 +203,10 @@ final class ConsoleDrillIT {
     browser.await("//a[.='%d dead letters']".formatted(BillingIncident.ORDERS));
     assertEquals(3, browser.count("//tbody/tr"), browser::text);
     browser.screenshot(SCREENSHOTS.resolve("causes.png"));
+    browser.useScreenWidth(PHONE_WIDTH);
+    browser.screenshot(SCREENSHOTS.resolve("causes-phone.png"));
+    assertTrue(browser.rightEdge("//button[.='Discard']") <= PHONE_WIDTH);
+    browser.useScreenWidth(0);
 
     browser.click(cause("the ledger is closed") + "//button[.='Replay']");
     confirm(browser, "Replay", BillingIncident.OUTAGES + " messages", "replayed");

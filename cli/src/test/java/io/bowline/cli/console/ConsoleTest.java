@@ -24,11 +24,13 @@ import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -150,6 +153,117 @@ final class ConsoleTest {
       console.open("/", "Cut off from", "service beans –");
       broker.start();
       console.open("/", "connected", "service beans 2");
+    }
+  }
+
+  @Test
+  void aPageThatHasWaitedForTheFirstCountSaysThatItIsConnected() {
+    send(Message.to("beans").text("1"));
+    ConsoleSettings.Named none = new ConsoleSettings.Named(List.of(), List.of(), List.of(), "");
+    Supplier<Bowline> connectWhileAPageWaits =
+        () -> {
+          Patience.until(
+              "a page waits for the first count",
+              () ->
+                  Thread.getAllStackTraces().values().stream()
+                      .flatMap(Stream::of)
+                      .anyMatch(frame -> frame.getMethodName().equals("awaitTopology")));
+          return Bowline.connect(broker.address());
+        };
+    try (Console console =
+        Console.start(
+            new ConsoleSettings(
+                broker.address(),
+                connectWhileAPageWaits,
+                List.of(),
+                none,
+                0,
+                Patience.limit(),
+                Optional.empty(),
+                text -> text))) {
+      URI link = URI.create(console.link());
+      Answer admitted = RunningConsole.send(link.getPort(), "GET /?" + link.getQuery(), "");
+      String cookie = "Cookie: " + admitted.header("Set-Cookie").split(";", -1)[0];
+      Patience.until(
+          "the backlog is shown",
+          () -> {
+            String page =
+                RunningConsole.send(
+                        link.getPort(), "GET " + admitted.header("Location"), "", cookie)
+                    .text();
+            assertFalse(page.contains("service beans 1") && page.contains("connecting"), page);
+            return page.contains("service beans 1");
+          });
+    }
+  }
+
+  @Test
+  void theOutboxTileGivesEachOutboxItsOwnNumbers() throws Exception {
+    JdbcSchema.of(database).create();
+    Stores.parkOne(outbox);
+    outbox.beat("relay", Patience.limit());
+    JdbcOutbox refunds = JdbcOutbox.in(database, "refunds");
+    refunds.inTransaction(connection -> refunds.append(connection, Message.to("beans").text("1")));
+    try (ConsoleVisit console = changing(broker.address())) {
+      console.open("/").says("No relay for outbox refunds; 1 unsent; 1 parked in outbox trades");
+    }
+  }
+
+  @Test
+  @SuppressWarnings("try") // the relay only has to run
+  void aMessageThatIsTooLargeIsParkedAgainUntilItsBodyIsReplaced() throws Exception {
+    send(letter("a", "why"));
+    JdbcSchema.of(database).create();
+    broker.limitMessages(50_000);
+    Message large = Message.to("beans").key("anna").header("note", "old").text("x".repeat(100_000));
+    outbox.inTransaction(connection -> outbox.append(connection, large));
+    try (ConsoleVisit console = changing(broker.address());
+        Bowline bowline = Bowline.connect(broker.address());
+        OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) {
+      Answer key = console.open(console.open("/outbox", "Parked key").target("/outbox/key"));
+
+      Answer retried = console.confirm(console.submit(key.target("/outbox/retry"), ""));
+      assertFalse(retried.says("Parked again").text().contains("Done"), retried::text);
+      String correct = key.target("/outbox/correct");
+      console.submit(correct, "body=&without=other").says("has no header other");
+      console
+          .confirm(console.submit(correct, "body=&header=note%3Dnew").says("with its own body"))
+          .says("Parked again");
+      console
+          .confirm(console.submit(correct, "body=small&header=&without="))
+          .says("Done", "The broker has confirmed");
+
+      assertEquals(List.of("small"), bodies("beans"));
+      assertTrue(
+          broker.stored("beans").stream().anyMatch(one -> "new".equals(one.headers().get("note"))));
+    }
+  }
+
+  @Test
+  void aTypedKeyFindsTheOneThatLooksLikeIt() {
+    send(
+        letter("blank", "why").key("anna "),
+        letter("plain", "why").key("bert"),
+        letter("marks", "why").key("carl").text("Mu\u0308ller"),
+        letter("letter", "why").key("dora").text("M\u00fcller"));
+    try (ConsoleVisit console = changing(broker.address())) {
+      String list = "/dead-letters/list?topic=dead&group=service&key=";
+      console.open(list + "anna").says("blank", "1 to 1 of 1");
+      Answer ofBert = console.open(list + "bert%20").says("plain", "1 to 1 of 1");
+      console.submit(ofBert.target("/dead-letters/discard"), "").says("Discard 1 message?");
+      console.open(list + "emil").says("No dead letters match");
+
+      console.search("anna").says("1 message found");
+      console.search("Mu\u0308ller").says("2 messages found");
+      console.search("m\u00fcller").says("2 messages found");
+    }
+  }
+
+  @Test
+  void aPagePastTheEndShowsTheLastOne() {
+    send(IntStream.range(0, 60).mapToObj(i -> letter("m" + i, "why")).toArray(Message[]::new));
+    try (ConsoleVisit console = console(broker.address())) {
+      console.open("/dead-letters/list?topic=dead&group=service&page=7").says("51 to 60 of 60");
     }
   }
 
