@@ -107,6 +107,28 @@ create table if not exists bowline_inbox_group (
   primary key (reader_key)
 );
 
+-- The messages that a group has set aside as dead letters or shed, with a copy of each letter's
+-- message. The times are milliseconds since 1970.
+create table if not exists bowline_inbox_letter (
+  letter_key binary(16) not null,
+  owner_key binary(16) not null,
+  topic varchar(255) not null,
+  group_name varchar(255) not null,
+  inbox_id varbinary not null,
+  message_id varchar(255) not null,
+  key_name varchar(255) not null,
+  letter_topic varchar(255) not null,
+  state varchar(16) not null,
+  source varchar(255) not null,
+  appended_at bigint not null,
+  message binary large object,
+  recorded_at bigint not null,
+  changed_at bigint not null,
+  handled_at bigint,
+  primary key (letter_key)
+);
+create index if not exists bowline_inbox_letter_old on bowline_inbox_letter (owner_key, recorded_at, letter_key);
+
 -- The numbers of the messages that a group has filtered, or skipped as unknown types: a bit for
 -- each number from first_number on.
 create table if not exists bowline_inbox_filtered (

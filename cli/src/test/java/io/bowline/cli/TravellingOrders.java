@@ -12,6 +12,7 @@ import io.bowline.cli.console.ConsoleVisit;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
+import io.bowline.jdbc.JdbcDeadLetterRecords;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
@@ -130,6 +131,7 @@ public final class TravellingOrders implements AutoCloseable {
         bowline
             .replay(dead, billing)
             .ids(Set.of("bad-discarded"))
+            .recordedIn(JdbcDeadLetterRecords.in(database))
             .discard(Patience.limit())
             .discarded());
     send("anna", "new");

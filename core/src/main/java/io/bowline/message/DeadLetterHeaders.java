@@ -55,6 +55,12 @@ public final class DeadLetterHeaders {
   /** The key number in the stamp that the message had in that topic. */
   public static final String NUMBER = PREFIX + "number";
 
+  /**
+   * Says that the group has recorded the letter in the database of its inbox, and names that
+   * record. To discard or correct such a letter needs that database.
+   */
+  public static final String RECORDED = PREFIX + "recorded";
+
   /** How often a message was replayed; it stays on its later dead letters. */
   public static final String REPLAYS = "bowline-replays";
 

@@ -7,14 +7,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.Bowline;
 import io.bowline.attempt.AttemptStore;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcAttemptStore;
+import io.bowline.jdbc.JdbcDeadLetterRecords;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.OutboxFull;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
+import io.bowline.replay.DiscardReport;
+import io.bowline.replay.ReplayBuilder;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.spring.tenants.TenantRouting;
@@ -395,6 +400,40 @@ final class SeveralDatabasesTest {
           assertThat(west.jdbc.queryForList("select 1 from bowline_outbox_relay")).isEmpty();
           assertThat(health(context)).doesNotContain("west");
           assertThat(tenants.fallback.invoices()).isEmpty();
+        });
+  }
+
+  @Test
+  void aDeadLetterAndItsDiscardAreRecordedInTheDatabaseOfItsTenant() {
+    shop.property("bowline.listener.retry.attempts", "1");
+    run(
+        (context, tenants) -> {
+          send(context, order("north", 1).id("17").text("broken"));
+          send(context, order("south", 1).id("17").text("broken"));
+          Patience.until("both have failed", () -> shop.broker.stored(DEAD_LETTERS).size() == 2);
+          ReplayBuilder ofSouth =
+              context
+                  .getBean(Bowline.class)
+                  .replay(DEAD_LETTERS, "beans")
+                  .where(
+                      letter ->
+                          String.valueOf(letter.headers().get(DeadLetterHeaders.RECORDED))
+                              .endsWith(" south"));
+
+          DiscardReport inOtherDatabase =
+              context
+                  .getBean(Bowline.class)
+                  .replay(DEAD_LETTERS, "beans")
+                  .all()
+                  .dryRun()
+                  .recordedIn(JdbcDeadLetterRecords.in(tenants.fallback))
+                  .discard(Patience.limit());
+          assertThat(inOtherDatabase.trouble()).contains("its database");
+          assertEquals(1, ofSouth.discard(Patience.limit()).discarded());
+
+          String states = "select state from bowline_inbox_letter";
+          assertEquals(List.of("recorded"), tenants.north.jdbc.queryForList(states, String.class));
+          assertEquals(List.of("discarded"), tenants.south.jdbc.queryForList(states, String.class));
         });
   }
 

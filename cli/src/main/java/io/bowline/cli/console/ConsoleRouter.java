@@ -55,7 +55,7 @@ final class ConsoleRouter implements AutoCloseable {
 
     DeadLetterAccess dead =
         new DeadLetterAccess(
-            broker, new DeadLetterGroupFinder(broker, settings.named().deadLetters()));
+            broker, new DeadLetterGroupFinder(broker, settings.named().deadLetters()), stores);
     DeadLetterPages letters = new DeadLetterPages(dead, monitor);
     ConsoleDeadLetterActions letterChanges = new ConsoleDeadLetterActions(dead);
     pagesByPath.put("/dead-letters", letters::indexView);

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.jdbc.JdbcDeadLetterRecords;
+import io.bowline.message.DeadLetterRecords;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 
 /**
  * The stores of a console. Links name one by its index, so that they contain no address.
@@ -36,6 +40,18 @@ final class ConsoleStores implements AutoCloseable {
 
   List<CachedStore> sqlAndMongoStores() {
     return all.stream().filter(one -> one.store.kind() != Store.Kind.REDIS).toList();
+  }
+
+  /** The records of dead letters in all SQL stores; empty without such a store. */
+  Optional<DeadLetterRecords> letterRecords() {
+    DataSource[] databases =
+        all.stream()
+            .filter(CachedStore::isSql)
+            .map(one -> one.store.database())
+            .toArray(DataSource[]::new);
+    return databases.length == 0
+        ? Optional.empty()
+        : Optional.of(JdbcDeadLetterRecords.in(databases));
   }
 
   CachedStore selectedBy(HttpRequestParameters parameters) {

@@ -29,6 +29,7 @@ final class DeadLetterAccess {
   final LazyBrokerConnection broker;
   final DeadLetterGroupFinder groupSearch;
 
+  private final ConsoleStores stores;
   private final List<Object> groupLocks = Stream.generate(Object::new).limit(LOCK_STRIPES).toList();
 
   /** Selects dead letters of a group. All conditions that are not null must match. */
@@ -50,8 +51,9 @@ final class DeadLetterAccess {
           .withParameter("id", id);
     }
 
-    private ReplayBuilder toReplayBuilder(Bowline bowline) {
+    private ReplayBuilder toReplayBuilder(Bowline bowline, ConsoleStores stores) {
       ReplayBuilder letters = bowline.replay(group.topic(), group.groupName());
+      stores.letterRecords().ifPresent(letters::recordedIn);
       Optional.ofNullable(cause).ifPresent(letters::cause);
       Optional.ofNullable(key).ifPresent(letters::key);
       Optional.ofNullable(id).map(Set::of).ifPresent(letters::ids);
@@ -59,20 +61,22 @@ final class DeadLetterAccess {
     }
   }
 
-  DeadLetterAccess(LazyBrokerConnection broker, DeadLetterGroupFinder groupSearch) {
+  DeadLetterAccess(
+      LazyBrokerConnection broker, DeadLetterGroupFinder groupSearch, ConsoleStores stores) {
+    this.stores = stores;
     this.broker = broker;
     this.groupSearch = groupSearch;
   }
 
   <T> T read(LetterFilter choice, Function<ReplayBuilder, T> read) {
     return groupSearch.canReadWithoutDelivery(choice.group)
-        ? read.apply(choice.toReplayBuilder(broker.getOrConnect()))
+        ? read.apply(choice.toReplayBuilder(broker.getOrConnect(), stores))
         : runUnderGroupLock(choice, read);
   }
 
   <T> T runUnderGroupLock(LetterFilter choice, Function<ReplayBuilder, T> change) {
     synchronized (groupLocks.get(Math.floorMod(choice.group.hashCode(), LOCK_STRIPES))) {
-      return change.apply(choice.toReplayBuilder(broker.getOrConnect()));
+      return change.apply(choice.toReplayBuilder(broker.getOrConnect(), stores));
     }
   }
 

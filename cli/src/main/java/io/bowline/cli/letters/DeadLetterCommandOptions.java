@@ -3,6 +3,7 @@ package io.bowline.cli.letters;
 
 import io.bowline.Bowline;
 import io.bowline.cli.access.BrokerConnectionOptions;
+import io.bowline.cli.access.LetterStoreOptions;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.CommandStopSignal;
 import io.bowline.cli.terminal.ProgressLine;
@@ -81,6 +82,10 @@ final class DeadLetterCommandOptions {
 
   Duration timeLimit() {
     return timeLimit;
+  }
+
+  ReplayBuilder withStore(ReplayBuilder letters, LetterStoreOptions store) {
+    return store.applyTo(letters, terminal, brokerOptions.timeout());
   }
 
   Bowline connect() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.letters;
 
+import io.bowline.cli.access.LetterStoreOptions;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -29,6 +31,8 @@ public final class DeadLetterCorrectCommand extends DeadLetterResendCommand {
   private static final int MAX_BODY_MIB = 16;
 
   private final Terminal terminal;
+
+  @Mixin private final LetterStoreOptions store = new LetterStoreOptions();
 
   @Parameters(index = "3", paramLabel = "ID", description = "Its message id.")
   private String id = "";
@@ -52,7 +56,13 @@ public final class DeadLetterCorrectCommand extends DeadLetterResendCommand {
   public Integer call() {
     byte[] body = readNewBody();
     return runReplay(
-        Set.of(id), letters -> letters.ids(Set.of(id)).body(body).maxReplays(Integer.MAX_VALUE));
+        Set.of(id),
+        letters ->
+            deadLetterOptions
+                .withStore(letters, store)
+                .ids(Set.of(id))
+                .body(body)
+                .maxReplays(Integer.MAX_VALUE));
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.letters;
 
+import io.bowline.cli.access.LetterStoreOptions;
 import io.bowline.cli.command.DeadLetterFilterOptions;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.Terminal;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Option;
     })
 public final class DeadLetterDiscardCommand extends DeadLetterChangeCommand<DiscardReport> {
   @Mixin private final DeadLetterFilterOptions letterFilter = new DeadLetterFilterOptions();
+  @Mixin private final LetterStoreOptions store = new LetterStoreOptions();
 
   @Option(names = "--all", description = "Discards all dead letters of the group.")
   private boolean all;
@@ -41,7 +43,9 @@ public final class DeadLetterDiscardCommand extends DeadLetterChangeCommand<Disc
     letterFilter.validateForChange(all);
     return runChange(
         letterFilter.ids(),
-        letters -> letterFilter.applyTo(all ? letters.all() : letters).limit(limit));
+        letters ->
+            deadLetterOptions.withStore(
+                letterFilter.applyTo(all ? letters.all() : letters).limit(limit), store));
   }
 
   @Override

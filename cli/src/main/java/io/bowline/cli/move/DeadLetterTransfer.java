@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.DeadLetterRecords;
+import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.engine.FormerIdSuffix;
 import io.bowline.move.engine.BrokerIdentity;
@@ -190,6 +192,7 @@ final class DeadLetterTransfer {
     DiscardReport report =
         replayBuilderOn(oldBroker)
             .by(operatorName)
+            .recordedIn(new UnchangedRecords())
             .where(
                 letter -> {
                   if (!selectOrRecordUnmovedTopic(letter)) {
@@ -205,6 +208,18 @@ final class DeadLetterTransfer {
               .formatted(this, oldBroker, Objects.toString(report.trouble(), report.end().name())));
     }
     return report.discarded();
+  }
+
+  /** A letter that has moved is not discarded, and its record stays as it is. */
+  private static final class UnchangedRecords implements DeadLetterRecords {
+    @Override
+    public void check(Received letter) {}
+
+    @Override
+    public void recordDiscard(Received letter) {}
+
+    @Override
+    public void recordCorrection(Received letter, Message corrected) {}
   }
 
   /** Copies one letter and waits for its confirm, so that no letter overtakes a refused one. */

@@ -23,11 +23,12 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code bowline tables remove-group} removes a retired group's rows of inbox, version guard,
- * dedupe and attempts.
+ * dedupe, attempts and recorded letters.
  */
 @Command(
     name = "remove-group",
-    description = "Removes a retired group's rows of inbox, version guard, dedupe and attempts.",
+    description =
+        "Removes a retired group's rows of inbox, version guard, dedupe, attempts and letters.",
     footer = {
       "",
       "Afterwards the group would process a duplicate again, and its version guard knows no key.",

@@ -46,7 +46,8 @@ final class FirstDeadLetterIT {
       ConsoleSearch search =
           new ConsoleSearch(
               new ConsoleSearch.Question("anna", orders.topic, always, 10, false, null),
-              new DeadLetterAccess(connection, new DeadLetterGroupFinder(connection, List.of())),
+              new DeadLetterAccess(
+                  connection, new DeadLetterGroupFinder(connection, List.of()), stores),
               stores,
               named,
               ConsoleTopology.fromConfiguredNames(named));

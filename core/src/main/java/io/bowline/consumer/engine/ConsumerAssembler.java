@@ -21,6 +21,7 @@ import io.bowline.consumer.engine.disposition.DeadLetterSender;
 import io.bowline.consumer.engine.disposition.FailureHandler;
 import io.bowline.consumer.engine.disposition.FailureHandlingComponents;
 import io.bowline.consumer.engine.disposition.FailurePolicy;
+import io.bowline.consumer.engine.disposition.LetterRecorder;
 import io.bowline.consumer.engine.disposition.OutOfTurnResender;
 import io.bowline.consumer.engine.disposition.OutageDetector;
 import io.bowline.consumer.engine.disposition.ParkedKeys;
@@ -672,7 +673,17 @@ public final class ConsumerAssembler {
       String kind, String topic, String source, HandlerThreadPool threads) {
     DeadLetterSender.SenderSettings senderSettings =
         new DeadLetterSender.SenderSettings(
-            kind, settings.group(), Clock.systemUTC(), observations, threads::execute);
+            kind,
+            settings.group(),
+            Clock.systemUTC(),
+            observations,
+            threads::execute,
+            new LetterRecorder(
+                settings.topic(),
+                settings.group(),
+                settings.invocation().handlerStores(),
+                settings.invocation().identity()),
+            broker.state().letterRecords());
     DeadLetterSender sender =
         new DeadLetterSender(
             topic, new ProducerBuilder(broker, source).withoutFailureLog().open(), senderSettings);

@@ -105,6 +105,7 @@ public record HandlerStores(
    * @param placements where it records which broker has each topic; null if it does not
    * @param allowsRetryStore whether the consumer can have a retry store in it
    * @param gapStore null unless it brings one
+   * @param letters null unless it records dead letters
    */
   public record Database(
       RequiredStore store,
@@ -112,31 +113,43 @@ public record HandlerStores(
       Purging purge,
       ConsumerRegistry consumers,
       boolean allowsRetryStore,
-      @Nullable InboxGapStore gapStore) {
-    /** A database that brings no gap store. */
+      @Nullable InboxGapStore gapStore,
+      @Nullable LetterLog letters) {
+    /** A database that brings no gap store, and records no letters. */
     public Database(
         RequiredStore store,
         @Nullable PlacementStore placements,
         Purging purge,
         ConsumerRegistry consumers,
         boolean allowsRetryStore) {
-      this(store, placements, purge, consumers, allowsRetryStore, null);
+      this(store, placements, purge, consumers, allowsRetryStore, null, null);
     }
   }
 
   /**
-   * How messages are divided among several databases. The functions must not throw.
+   * How messages are divided among several databases. The functions of a message must not throw.
    *
    * @param databaseOf names the database of a message, or returns an empty text. It keeps equal ids
    *     apart in the retry store and the attempt store
    * @param bulkheadOf names the share of the handlers that a message uses; each share has the whole
    *     concurrency
    * @param maxDatabases how many shares can be busy at the same time
+   * @param lettersIn the records of dead letters in the database of this name; empty if there is no
+   *     such database. It throws while that database is known to fail
    */
   public record Routing(
       Function<Received, String> databaseOf,
       Function<Received, String> bulkheadOf,
-      int maxDatabases) {}
+      int maxDatabases,
+      Function<String, Optional<LetterLog>> lettersIn) {
+    /** Databases that record no letters. */
+    public Routing(
+        Function<Received, String> databaseOf,
+        Function<Received, String> bulkheadOf,
+        int maxDatabases) {
+      this(databaseOf, bulkheadOf, maxDatabases, name -> Optional.empty());
+    }
+  }
 
   /** Describes a handler of any type. */
   public static HandlerStores of(Object handler) {
@@ -186,6 +199,15 @@ public record HandlerStores(
   /** Whether a message is recorded for its group in the transaction of its effect. */
   public boolean hasEffectsOnce() {
     return kind != Kind.NONE;
+  }
+
+  /** Where the dead letters of a {@linkplain #databaseOf database} are recorded, if they are. */
+  public Optional<LetterLog> lettersIn(String databaseName) {
+    return routing != null
+        ? routing.lettersIn.apply(databaseName)
+        : Optional.ofNullable(database)
+            .filter(any -> databaseName.isEmpty())
+            .map(Database::letters);
   }
 
   /** Names the database of a message; empty if the handler has at most one. */

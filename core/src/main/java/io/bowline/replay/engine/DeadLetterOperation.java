@@ -36,6 +36,7 @@ public final class DeadLetterOperation {
   private final Connected broker;
   private final ReplayRequest request;
   private final ReplayLimits limits;
+  private final LetterRecordUpdater records;
   private final Consumer<ReplayProgress> progressListener;
   private final ReplayTimeBudget timeBudget;
   private final DeadLetterScanner scan;
@@ -50,10 +51,12 @@ public final class DeadLetterOperation {
       Connected broker,
       ReplayRequest request,
       ReplayLimits limits,
+      LetterRecordUpdater records,
       Consumer<ReplayProgress> progressListener) {
     this.broker = broker;
     this.request = request;
     this.limits = limits;
+    this.records = records;
     this.progressListener = progressListener;
     this.timeBudget = new ReplayTimeBudget(broker.machine(), limits.timeout());
     this.scan =
@@ -174,10 +177,17 @@ public final class DeadLetterOperation {
 
   private DeadLetterPassResult dryRun(ReplayResultCollector tally) {
     CorrectionTargetCheck targets = new CorrectionTargetCheck();
+    List<String> refusals = new ArrayList<>();
     DeadLetterPassResult read =
         scan.read(
             letter -> {
               Fate fate = request.decideFate(letter);
+              if (fate == Fate.REPLAYED) {
+                records.check(request, letter).ifPresent(refusals::add);
+              }
+              if (!refusals.isEmpty()) {
+                return false;
+              }
               if (fate == Fate.REPLAYED && request.isCorrection()) {
                 targets.add(letter);
               }
@@ -188,7 +198,9 @@ public final class DeadLetterOperation {
               tally.add(letter, fate);
               return tally.count(Fate.REPLAYED) < limits.maxLetters();
             });
-    return failIfGroupUnknown(targets.failIfLettersDiffer(read));
+    return refusals.isEmpty()
+        ? failIfGroupUnknown(targets.failIfLettersDiffer(read))
+        : read.withFailure(refusals.get(0));
   }
 
   /** The end of a correction whose letters differ, or could not all be compared. */
@@ -345,7 +357,7 @@ public final class DeadLetterOperation {
           tally,
           progressListener);
     }
-    try (ReplaySender sender = new ReplaySender(broker, request, tally)) {
+    try (ReplaySender sender = new ReplaySender(broker, request, records, tally)) {
       return new MarkingReplayPass(broker, request, limits, timeBudget, marks, tally, sender)
           .run(scan);
     }
@@ -356,7 +368,7 @@ public final class DeadLetterOperation {
       WriteBackReplayPass.StartState start,
       ReplayResultCollector tally,
       Consumer<ReplayProgress> progress) {
-    try (ReplaySender sender = new ReplaySender(broker, selection, tally)) {
+    try (ReplaySender sender = new ReplaySender(broker, selection, records, tally)) {
       return new WriteBackReplayPass(
               broker, limits, timeBudget, selection, sender, start, tally, progress)
           .run(timeBudget.remainingTime());

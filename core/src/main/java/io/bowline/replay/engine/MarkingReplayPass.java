@@ -13,6 +13,7 @@ import io.bowline.transport.engine.Connected;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -77,6 +78,12 @@ final class MarkingReplayPass {
     if (fate != Fate.REPLAYED) {
       tally.add(letter, fate);
       return true;
+    }
+    Optional<String> refusal = sender.updateRecord(letter);
+    if (refusal.isPresent()) {
+      flushBatch();
+      recordFailure(refusal.get());
+      return false;
     }
     if (batch.size() >= ReplaySender.MAX_LETTERS_IN_FLIGHT
         || batchBytes >= MAX_BATCH_BYTES

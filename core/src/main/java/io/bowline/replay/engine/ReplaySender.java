@@ -32,6 +32,7 @@ final class ReplaySender implements AutoCloseable {
   private static final int MAX_REFUSED_KEYS = 10_000;
 
   private final ReplayRequest request;
+  private final LetterRecordUpdater records;
   private final ReplayResultCollector tally;
   private final ReplayRoutePreparer routes;
   private final Connected broker;
@@ -41,7 +42,12 @@ final class ReplaySender implements AutoCloseable {
 
   private final Set<String> refusedKeys = new HashSet<>();
 
-  ReplaySender(Connected broker, ReplayRequest request, ReplayResultCollector tally) {
+  ReplaySender(
+      Connected broker,
+      ReplayRequest request,
+      LetterRecordUpdater records,
+      ReplayResultCollector tally) {
+    this.records = records;
     this.request = request;
     this.tally = tally;
     this.routes = new ReplayRoutePreparer(broker.transport(), request);
@@ -66,6 +72,14 @@ final class ReplaySender implements AutoCloseable {
    */
   boolean isRedundantCopyOfOtherGroup(Received letter) {
     return routes.isRedundantCopyOfOtherGroup(letter);
+  }
+
+  /**
+   * Updates the record of a selected letter. Returns why the run must stop before this letter, if
+   * that fails.
+   */
+  Optional<String> updateRecord(Received letter) {
+    return records.update(request, letter);
   }
 
   /**

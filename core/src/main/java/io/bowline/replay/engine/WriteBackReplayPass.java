@@ -305,6 +305,12 @@ final class WriteBackReplayPass implements LaneListener {
       stopWithFailure("the selection failed: " + ofUser, ofUser);
       return;
     }
+    String refusal =
+        fate == Fate.REPLAYED ? sender.updateRecord(first.received()).orElse(null) : null;
+    if (refusal != null) {
+      stopWithFailure(refusal, null);
+      return;
+    }
     unreadLetters.removeFirst();
     processLetter(first, fate);
     if (endReason == null && countAndCheckLimit(fate)) {

@@ -28,6 +28,7 @@ public final class BrokerState implements BrokerEvents {
   public static final int MAX_CAUSES = 64;
 
   private final MemoryBudget memoryBudget = new MemoryBudget();
+  private final LocalLetterRecords letterRecords = new LocalLetterRecords();
   private final Clock clock;
   private final BrokerEvents downstreamListener;
   private final ReentrantLock lock = new ReentrantLock();
@@ -225,5 +226,10 @@ public final class BrokerState implements BrokerEvents {
   @SuppressWarnings("exports")
   public MemoryBudget memory() {
     return memoryBudget;
+  }
+
+  /** The records of dead letters that the consumers of this connection keep. */
+  public LocalLetterRecords letterRecords() {
+    return letterRecords;
   }
 }

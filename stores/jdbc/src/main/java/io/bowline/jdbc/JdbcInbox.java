@@ -10,9 +10,12 @@ import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.engine.gap.FilteredNumberRows;
 import io.bowline.jdbc.engine.inbox.InboxCommits;
+import io.bowline.jdbc.engine.inbox.InboxLetterLog;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
 import io.bowline.jdbc.engine.inbox.JdbcInboxLedger;
+import io.bowline.jdbc.engine.inbox.RecordedLetterPurge;
+import io.bowline.jdbc.engine.inbox.RecordedLetterPurges;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
 import io.bowline.jdbc.engine.sql.purge.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
@@ -68,6 +71,7 @@ public final class JdbcInbox implements AutoCloseable {
   private final StoreRetention retention;
   private final OneGroupPerTopicCheck servedGroups;
   private final HandlerStores stores;
+  private final RecordedLetterPurges letterPurges;
 
   JdbcInbox(JdbcInboxBuilder settings) {
     InboxRows rows = new InboxRows(settings.group);
@@ -103,7 +107,15 @@ public final class JdbcInbox implements AutoCloseable {
                 purge,
                 HandlerStores.ConsumerRegistry.of(this::registerConsumer, this::hasRows),
                 /* allowsRetryStore= */ true,
-                new JdbcInboxGapStore(settings.database, settings.group, ledger)));
+                new JdbcInboxGapStore(settings.database, settings.group, ledger),
+                new InboxLetterLog(settings.database, settings.group, this::addTopicToPurge)));
+    this.letterPurges =
+        new RecordedLetterPurges(
+            settings.database,
+            settings.group,
+            new RecordedLetterPurge.Retention(
+                settings.letterRetention, retention, PURGE_MARGIN_FOR_SLOW_HANDLERS),
+            purge);
     JdbcTransactionRunner purging = newTransactions(settings);
     this.expiredRowSweepers =
         rows.purgeableRows().stream()
@@ -138,6 +150,7 @@ public final class JdbcInbox implements AutoCloseable {
    */
   private void addTopicToPurge(String topic) {
     String owner = RowKey.truncateName(topic);
+    letterPurges.addTopic(topic);
     expiredRowSweepers.forEach(sweep -> sweep.includeRowsOfOwner(owner, topic));
     filteredNumberSweeper.includeRowsOfOwner(owner, topic);
   }
@@ -205,6 +218,7 @@ public final class JdbcInbox implements AutoCloseable {
               + " must remember, and a message whose row is deleted too early takes effect twice."
               + " Set remembers to the longest time of the group's inboxes");
     }
+    letterPurges.purgeAll();
     return expiredRowSweepers.stream()
         .mapToLong(
             sweep ->

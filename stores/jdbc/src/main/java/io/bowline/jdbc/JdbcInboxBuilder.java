@@ -23,6 +23,7 @@ public final class JdbcInboxBuilder {
   DataSource database;
   final String group;
   @Nullable Duration retention;
+  @Nullable Duration letterRetention;
   Duration timeout = DEFAULT_TIMEOUT;
   @Nullable Duration purgeInterval = DEFAULT_PURGE_EVERY;
   @Nullable ManagedTransactions transactionManager;
@@ -43,6 +44,18 @@ public final class JdbcInboxBuilder {
    */
   public JdbcInboxBuilder remembers(Duration minRetention) {
     this.retention = requirePositiveAndCap("remembers", minRetention);
+    return this;
+  }
+
+  /**
+   * Deletes the recorded copy of a dead letter after this time. The letter then counts as
+   * discarded, so its loss is no longer reported, and it cannot be resent. The default is no limit:
+   * a copy stays until its message has taken effect or is discarded.
+   *
+   * @throws IllegalArgumentException unless it is above 0
+   */
+  public JdbcInboxBuilder keepsLetters(Duration maxAge) {
+    this.letterRetention = requirePositiveAndCap("keepsLetters", maxAge);
     return this;
   }
 

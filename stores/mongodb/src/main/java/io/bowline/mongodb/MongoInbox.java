@@ -134,7 +134,8 @@ public final class MongoInbox {
                     new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group)::registerConsumer,
                     records::hasAny),
                 /* allowsRetryStore= */ false,
-                new MongoInboxGapStore(mongo, records)));
+                new MongoInboxGapStore(mongo, records),
+                /* letters= */ null));
   }
 
   /**

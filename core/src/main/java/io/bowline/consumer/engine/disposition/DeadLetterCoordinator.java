@@ -122,10 +122,12 @@ public final class DeadLetterCoordinator {
           () ->
               log.warn(
                   "{} is not acknowledged, and later messages of its key wait, since its dead"
-                      + " letter was not confirmed by {}; retried in {}. Logged at most once a"
+                      + " letter was not {}; retried in {}. Logged at most once a"
                       + " minute",
                   inFlight.describeForLog(),
-                  describeDestination(),
+                  sendFailure instanceof LetterRecorder.NotRecorded
+                      ? "recorded by the database of its inbox"
+                      : "confirmed by " + describeDestination(),
                   format(delay),
                   sendFailure));
     }

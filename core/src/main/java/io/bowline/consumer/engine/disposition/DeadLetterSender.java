@@ -1,21 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.disposition;
 
+import io.bowline.consumer.MessageShed;
 import io.bowline.consumer.engine.invocation.HandlerObservations;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.message.engine.LetterRecordReference;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
+import io.bowline.transport.engine.LocalLetterRecords;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +35,7 @@ public final class DeadLetterSender {
   private final ReliableProducer producer;
   private final SenderSettings senderSettings;
   private final DeadLetterFactory deadLetterFactory;
+  private final Runnable withdrawRecords;
   private final ThrottledLog throttledLog = new ThrottledLog(DeadLetterSender.class);
 
   /**
@@ -36,22 +43,30 @@ public final class DeadLetterSender {
    *
    * @param topicPurpose the purpose of the topic, for error messages
    * @param resendExecutor run a second send, which may wait for room
+   * @param recorder records each message before its copy is sent
+   * @param localRecords offers those records to discards until the sender is closed
    */
   public record SenderSettings(
       String topicPurpose,
       String group,
       Clock clock,
       HandlerObservations observations,
-      Executor resendExecutor) {}
+      Executor resendExecutor,
+      LetterRecorder recorder,
+      LocalLetterRecords localRecords) {}
 
   public DeadLetterSender(String topic, ReliableProducer producer, SenderSettings senderSettings) {
     this.topic = topic;
     this.producer = producer;
     this.senderSettings = senderSettings;
     this.deadLetterFactory = new DeadLetterFactory(topic, senderSettings.group);
+    this.withdrawRecords = senderSettings.localRecords.register(senderSettings.recorder);
   }
 
-  /** Sends the copy. It never throws, since the queue of the message must continue in any case. */
+  /**
+   * Records the message, which may wait for a database, and sends the copy. It never throws, since
+   * the queue of the message must continue in any case.
+   */
   public CompletableFuture<Receipt> send(InFlightMessage inFlight, Throwable failure) {
     try {
       return sendWithShortHeaderFallback(inFlight, failure);
@@ -63,14 +78,23 @@ public final class DeadLetterSender {
   private CompletableFuture<Receipt> sendWithShortHeaderFallback(
       InFlightMessage inFlight, Throwable failure) {
     Received received = inFlight.messageAtLastAttempt();
+    Optional<LetterRecordReference> record =
+        senderSettings.recorder.record(inFlight, received, topic, failure instanceof MessageShed);
     Instant now = senderSettings.clock.instant();
-    return sendObserved(inFlight, deadLetterFactory.withFullHeaders(received, failure, now))
+    UnaryOperator<Message> namingRecord =
+        letter ->
+            record
+                .map(one -> letter.header(DeadLetterHeaders.RECORDED, one.toHeader(now)))
+                .orElse(letter);
+    return sendObserved(
+            inFlight, namingRecord.apply(deadLetterFactory.withFullHeaders(received, failure, now)))
         .exceptionallyComposeAsync(
             unconfirmed ->
                 isRefused(unconfirmed)
                     ? sendWithShortHeaders(
                         inFlight,
-                        deadLetterFactory.withShortHeaders(received, failure, now),
+                        namingRecord.apply(
+                            deadLetterFactory.withShortHeaders(received, failure, now)),
                         unconfirmed)
                     : CompletableFuture.failedFuture(unconfirmed),
             senderSettings.resendExecutor);
@@ -136,6 +160,7 @@ public final class DeadLetterSender {
 
   /** Gives up copies in flight: their originals were not acknowledged, and are redelivered. */
   public void close() {
+    withdrawRecords.run();
     producer.close(Duration.ZERO);
   }
 }

@@ -120,8 +120,8 @@ public final class LoadShedder {
   /** Logs a copy that was not confirmed. */
   void logUnconfirmedCopy(InFlightMessage inFlight, Throwable failure) {
     throttledLog.warn(
-        "{} was not diverted but is handled, since its copy was not confirmed by {}. Logged at"
-            + " most once a minute",
+        "{} was not diverted but is handled, since its copy was not confirmed by {}, or not"
+            + " recorded by its inbox. Logged at most once a minute",
         inFlight.describeForLog(),
         parkingSender.topic(),
         failure);

@@ -5,6 +5,7 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.inbox.engine.CommitWatch;
 import io.bowline.inbox.engine.DeliveryHistory;
 import io.bowline.inbox.engine.InboxCommit;
+import io.bowline.inbox.engine.LetterLog;
 import io.bowline.message.Received;
 import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import io.bowline.telemetry.engine.Watched;
@@ -55,6 +56,9 @@ public final class InFlightMessage {
    * succeeded since.
    */
   public boolean outOfTurn;
+
+  /** The records of an inbox that the user's own handler has called for it; null if none. */
+  public @Nullable LetterLog lettersOfCalledInbox;
 
   /** The decision of the load shedder. */
   public ShedDecision shedDecision = ShedDecision.NOT_YET;

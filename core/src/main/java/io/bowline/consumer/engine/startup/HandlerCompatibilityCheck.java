@@ -20,6 +20,7 @@ import io.bowline.inbox.engine.CommitWatch;
 import io.bowline.inbox.engine.DeliveryHistory;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
+import io.bowline.inbox.engine.LetterLog;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -104,6 +105,7 @@ public final class HandlerCompatibilityCheck {
     if (handler.database() != null) {
       handler.database().store().checkAtStart();
       settings.arrival().gaps().storeChoice().checkAtStart();
+      handler.lettersIn("").ifPresent(LetterLog::checkAtStart);
       registerWith(handler, handler.database());
     }
     followTopic(settings.invocation().dedupeStore());
@@ -356,6 +358,9 @@ public final class HandlerCompatibilityCheck {
         HandlerStores.Database database = Objects.requireNonNull(called.database());
         handlerDatabase = database.store();
         isDeduplicated |= called.isInbox();
+        if (!settings.invocation().handlerStores().isInbox()) {
+          call.messages().forEach(one -> one.lettersOfCalledInbox = database.letters());
+        }
         if (!deregistrations.containsKey(database.consumers())) {
           checkNestedHandler(called, database);
         }

@@ -9,6 +9,7 @@ import io.bowline.engine.LogSafeText;
 import io.bowline.engine.store.StoreRetention;
 import io.bowline.engine.store.StoredNameCheck;
 import io.bowline.inbox.engine.HandlerStores;
+import io.bowline.inbox.engine.LetterLog;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcInboxBuilder;
@@ -111,7 +112,24 @@ public final class DatabaseRoutingInbox implements Handler, HandlerStores.Source
             JdbcInboxBuilder.DEFAULT_REMEMBERS,
             "The inbox in table bowline_inbox of each database"),
         new HandlerStores.Routing(
-            this::databaseNameOrEmpty, this::bulkheadOf, RoutedDatabaseRegistry.MAX_DATABASES));
+            this::databaseNameOrEmpty,
+            this::bulkheadOf,
+            RoutedDatabaseRegistry.MAX_DATABASES,
+            this::lettersIn));
+  }
+
+  private Optional<LetterLog> lettersIn(String name) {
+    return databases
+        .findByName(name)
+        .flatMap(database -> HandlerStores.of(usableInboxOf(database).handler).lettersIn(""));
+  }
+
+  private OpenInbox usableInboxOf(RoutedDatabase database) {
+    Optional<String> failure = database.lastCheckFailure();
+    if (failure.isPresent()) {
+      throw new Postponed("Database " + database.name() + " cannot be used: " + failure.get());
+    }
+    return inboxes.computeIfAbsent(database, this::openInbox);
   }
 
   /**
@@ -138,11 +156,7 @@ public final class DatabaseRoutingInbox implements Handler, HandlerStores.Source
   @Override
   public void handle(Received message) throws Exception {
     RoutedDatabase database = findDatabase(message);
-    Optional<String> failure = database.lastCheckFailure();
-    if (failure.isPresent()) {
-      throw new Postponed("Database " + database.name() + " cannot be used: " + failure.get());
-    }
-    OpenInbox open = inboxes.computeIfAbsent(database, this::openInbox);
+    OpenInbox open = usableInboxOf(database);
     open.permits.adoptLimit();
     open.permits.acquire();
     try {

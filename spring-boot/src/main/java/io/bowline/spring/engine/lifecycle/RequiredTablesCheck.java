@@ -51,7 +51,8 @@ public final class RequiredTablesCheck
   public static final String INBOX_TABLE = "bowline_inbox";
 
   /** The scripts create the last one after they have added the newest columns of the first. */
-  public static final List<String> INBOX_TABLES = List.of(INBOX_TABLE, "bowline_inbox_group");
+  public static final List<String> INBOX_TABLES =
+      List.of(INBOX_TABLE, "bowline_inbox_group", "bowline_inbox_letter");
 
   public static final String GAP_TABLE = "bowline_gap_lane";
 

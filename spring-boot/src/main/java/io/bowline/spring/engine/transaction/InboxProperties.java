@@ -12,6 +12,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param remembers How long the ids of processed messages are kept. By default that is 15 days, or
  *     longer while the topic keeps the message.
+ * @param keepsLetters How long the recorded copy of a dead letter is kept in a SQL database. After
+ *     that the letter counts as discarded. By default a copy stays until its message has taken
+ *     effect or is discarded.
  * @param timeout Longest time for a statement of a listener and, except on H2, between two of them.
  *     A listener that exceeds it fails. On MongoDB it limits the whole transaction, by default to
  *     60 s.
@@ -21,6 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @ConfigurationProperties(value = "bowline.inbox", ignoreUnknownFields = false)
 public record InboxProperties(
     @Nullable Duration remembers,
+    @Nullable Duration keepsLetters,
     @DefaultValue("30s") Duration timeout,
     @DefaultValue("true") boolean purge,
     @DefaultValue("1m") Duration purgeEvery) {
@@ -34,6 +38,9 @@ public record InboxProperties(
     try {
       if (remembers != null) {
         inbox.remembers(remembers);
+      }
+      if (keepsLetters != null) {
+        inbox.keepsLetters(keepsLetters);
       }
       inbox.timeout(timeout).purgeEvery(purgeEvery);
       return purge ? inbox : inbox.purgeByHand();

@@ -168,6 +168,7 @@ final class InboxGapStoreIT {
     String user = "u" + UUID.randomUUID().toString().replace("-", "").substring(0, 20);
     owner.execute("create user " + user);
     owner.execute("grant select, insert, delete on bowline_inbox to " + user);
+    owner.execute("grant select, insert, update, delete on bowline_inbox_letter to " + user);
     owner.execute("grant select, insert, update on bowline_gap_chain to " + user);
     DataSource account =
         new UrlDataSource(kind.server().address().replaceAll("user=[^&]*", "user=" + user));

@@ -8,15 +8,18 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.AllStores;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.inbox.InboxLetterLog;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.jdbc.engine.tables.StoreTableAdmin;
 import io.bowline.jdbc.engine.tables.StoreTableAdmin.RowSummary;
+import io.bowline.message.Received;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -46,6 +49,9 @@ final class StoreTableAdminIT {
     JdbcSchema.of(database).create();
     Instant begun = tables.readDatabaseTime().minusSeconds(1);
     new AllStores(database).useAll();
+    Received failed =
+        Received.of(new Received.Origin("orders", 0, "0", "m1"), null, Map.of(), new byte[0]);
+    new InboxLetterLog(database, "billing", topic -> {}).record(failed, "m1", "orders.dead", false);
     Instant ended = tables.readDatabaseTime().plusSeconds(1);
     for (String table : StoreTableAdmin.groupTableNames()) {
       RowSummary listed =

@@ -10,6 +10,7 @@ import io.bowline.engine.ThrottledLog;
 import io.bowline.inbox.engine.FurtherIdRecorder;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.InboxDedupeIds;
+import io.bowline.jdbc.engine.letters.RecordedLetterRows;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.InboxInsertBatch;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
@@ -40,6 +41,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -114,6 +116,7 @@ public final class InboxRows implements MessageRecorder {
     if (inserted.size() == entries.size() && entries.stream().allMatch(InboxEntry::hasOnePlainId)) {
       return List.copyOf(messages);
     }
+    RecordedLetterRows.markHandled(transaction, messages);
     List<InboxEntry> fresh = recordAndReturnNewEntries(transaction, entries, inserted);
     Set<InboxEntry> unknown =
         new HashSet<>(
@@ -381,6 +384,26 @@ public final class InboxRows implements MessageRecorder {
             InboxDedupeIds.only(message.messageId()));
     return findRowOf(entry, new InboxRows(message.group()).readRowsOf(transaction, List.of(entry)))
         .map(row -> Instant.ofEpochMilli(row.processedAtMillis));
+  }
+
+  /** Whether the group has processed a message of any topic that is still remembered. */
+  public boolean hasAnyRow(Transaction transaction) throws SQLException {
+    String query = "select 1 as one from bowline_inbox where group_key in (?, ?)";
+    return transaction.countWithLimit(query, unsavedGroupKey, savedGroupKey, 1) > 0;
+  }
+
+  /** Those of these ids of a topic's messages that have a row. */
+  Set<String> findRecordedIds(Transaction transaction, String topic, List<String> ids)
+      throws SQLException {
+    Received ofTopic =
+        Received.of(new Received.Origin(topic, 0, "", ""), null, Map.of(), new byte[0]);
+    List<InboxEntry> entries =
+        ids.stream().map(id -> new InboxEntry(ofTopic, group, InboxDedupeIds.only(id))).toList();
+    Map<String, InboxRow> rows = readRowsOf(transaction, entries);
+    return entries.stream()
+        .filter(entry -> findRowOf(entry, rows).isPresent())
+        .map(entry -> entry.ids.ownId())
+        .collect(Collectors.toSet());
   }
 
   /** Inserts a row for each entry whose key is absent, and returns the inserted entries. */

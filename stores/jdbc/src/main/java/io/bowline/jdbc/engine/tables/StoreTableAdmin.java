@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.tables;
 
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.dedupe.DedupeRows;
+import io.bowline.jdbc.engine.letters.RecordedLetterRows;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.runner.BorrowedConnection;
@@ -43,7 +44,7 @@ public final class StoreTableAdmin {
 
   /**
    * The tables whose rows belong to a consumer group: those of the inbox, the version guard, the
-   * dedupe store and the attempt store.
+   * dedupe store and the attempt store, and the recorded dead letters.
    */
   private static final List<TableLayout> GROUP_TABLES =
       List.of(
@@ -55,9 +56,9 @@ public final class StoreTableAdmin {
               GROUP_OWNER_COLUMNS,
               dialect -> DedupeRows.ROW_TIME_MILLIS_SQL),
           new TableLayout(
-              "bowline_attempt",
-              GROUP_OWNER_COLUMNS,
-              dialect -> dialect.toMillisSql("touched_at")));
+              "bowline_attempt", GROUP_OWNER_COLUMNS, dialect -> dialect.toMillisSql("touched_at")),
+          new TableLayout(
+              RecordedLetterRows.TABLE_NAME, GROUP_OWNER_COLUMNS, dialect -> "changed_at"));
 
   /** The tables in which an outbox with {@code keepSent} records its sent messages. */
   private static final List<TableLayout> SENT_TABLES =
@@ -258,7 +259,11 @@ public final class StoreTableAdmin {
   }
 
   private static String primaryKeyColumn(TableLayout table) {
-    return table.name.equals(VersionGuardKeyRows.TABLE_NAME) ? "version_key" : "message_key";
+    return switch (table.name) {
+      case VersionGuardKeyRows.TABLE_NAME -> "version_key";
+      case RecordedLetterRows.TABLE_NAME -> "letter_key";
+      default -> "message_key";
+    };
   }
 
   private static List<GroupRow> readPage(
