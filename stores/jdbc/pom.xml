@@ -153,6 +153,38 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The locations for Flyway. They must have exactly these two names: an instance of 1.10.0
+             refuses to start if a migration was applied that it does not have. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>flyway</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="flyway" value="${project.build.outputDirectory}/bowline/flyway"/>
+                <concat destfile="${flyway}/postgresql/R__bowline.sql" encoding="UTF-8">
+                  <filelist dir="src/main/resources/bowline" files="schema-postgresql.sql,retry-postgresql.sql,scheduled-postgresql.sql"/>
+                </concat>
+                <concat destfile="${flyway}/mysql/R__bowline.sql" encoding="UTF-8">
+                  <filelist dir="src/main/resources/bowline" files="schema-mysql.sql,retry-mysql.sql,scheduled-mysql.sql"/>
+                </concat>
+                <replace file="${flyway}/mysql/R__bowline.sql" token=") character set utf8mb4;" value=") engine=InnoDB character set utf8mb4;" encoding="UTF-8"/>
+                <echo file="${flyway}/postgresql/R__bowline_resend.sql">-- R__bowline.sql has all tables. Flyway refuses to start if this applied migration is gone.&#10;</echo>
+                <copy file="${flyway}/postgresql/R__bowline_resend.sql" todir="${flyway}/mysql"/>
+                <copy todir="${flyway}/mariadb" overwrite="true">
+                  <fileset dir="${flyway}/mysql"/>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>

@@ -33,6 +33,7 @@ import io.bowline.cli.retries.RetriesSkipCommand;
 import io.bowline.cli.retries.RetriesSummaryCommand;
 import io.bowline.cli.tables.RemoveGroupCommand;
 import io.bowline.cli.tables.RemoveSentCommand;
+import io.bowline.cli.tables.TablesGrantsCommand;
 import io.bowline.cli.tables.TablesListCommand;
 import io.bowline.cli.terminal.CliLogging;
 import io.bowline.cli.terminal.CommandExceptionHandler;
@@ -215,9 +216,10 @@ public final class Main implements Runnable {
   private static CommandLine tablesCommands(Terminal terminal) {
     return CommandGroup.of(
         "tables",
-        "Shows the sizes of the tables, and removes rows that no store purges any more.",
+        "Shows the sizes and grants of the tables, and removes rows that no store purges.",
         List.of(
             new TablesListCommand(terminal),
+            new TablesGrantsCommand(terminal),
             new RemoveGroupCommand(terminal),
             new RemoveSentCommand(terminal)));
   }

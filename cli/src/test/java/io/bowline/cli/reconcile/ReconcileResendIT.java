@@ -17,13 +17,10 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -234,28 +231,23 @@ final class ReconcileResendIT {
   }
 
   /** The server is shared, so each role's name ends with that of the database. */
-  private static void grantAsTheManualSays(TestDatabase database) throws IOException {
-    Path page = Path.of(System.getProperty("bowline.root", ".."), "docs/operation/stores.md");
-    String manual = Files.readString(page);
-    List<String> scripts =
-        Pattern.compile("(?s)```sql\\R(.*?)```")
-            .matcher(manual.substring(manual.indexOf("### For operators")))
-            .results()
-            .map(block -> block.group(1).replaceAll("viewer|operator", "$0" + database.name))
-            .toList();
+  private static void grantAsTheManualSays(TestDatabase database) {
     for (String role : List.of("viewer" + database.name, "operator" + database.name)) {
       database.run("create user " + role);
       if (database.kind == POSTGRESQL) {
         database.run("grant usage on schema %s to %s".formatted(database.name, role));
       }
     }
-    if (database.kind == POSTGRESQL) {
-      database.run(scripts.get(0));
-    } else {
-      database.run(scripts.get(1)).stream()
-          .flatMap(line -> Stream.of(line.split(";", 0)))
-          .forEach(database::run);
-    }
+    Shell.run(
+            "tables",
+            "grants",
+            "--viewer",
+            "viewer" + database.name,
+            "--operator",
+            "operator" + database.name)
+        .out()
+        .lines()
+        .forEach(database::run);
   }
 
   private static Result runAs(Shop shop, String role, String... words) {

@@ -155,4 +155,31 @@ final class TablesCommandsTest {
     assertEquals(ExitStatus.OK, list.status(), list::toString);
     assertTrue(list.out().contains("bowline_retry_message"), list::toString);
   }
+
+  @Test
+  void grantsAreForTheNamedAccountsAndScripts() {
+    Result grants =
+        Shell.run(
+            "tables", "grants", "--service", "'shop'@'%'", "--operator", "ops", "--only", "inbox");
+
+    List<String> lines = grants.out().lines().toList();
+    assertTrue(
+        lines.contains("grant select, insert, update, delete on bowline_inbox to 'shop'@'%';"),
+        grants::toString);
+    assertTrue(lines.contains("grant select on bowline_inbox to ops;"), grants::toString);
+    assertTrue(lines.stream().noneMatch(line -> line.contains("bowline_outbox")), grants::toString);
+  }
+
+  @Test
+  void grantsNeedAValidAccount() {
+    assertTrue(Shell.run("tables", "grants").err().contains("--service"));
+    assertTrue(
+        Shell.run("tables", "grants", "--service", "a; drop")
+            .err()
+            .contains("no name of an account"));
+    assertTrue(
+        Shell.run("tables", "grants", "--viewer", "v", "--only", "inbx")
+            .err()
+            .contains("name some of"));
+  }
 }

@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.CheckReturnValue;
+import io.bowline.engine.Internal;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.schema.SchemaScript;
@@ -12,6 +13,7 @@ import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
+import io.bowline.jdbc.engine.tables.TableGrants;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -27,10 +29,10 @@ import javax.sql.DataSource;
  * Bowline's tables; their names begin with {@code bowline_}. The statements that create them are in
  * the jar of this module: {@code bowline/schema-postgresql.sql}, {@code schema-mysql.sql} (also for
  * MariaDB) and {@code schema-h2.sql}; {@link JdbcRetryStore} has {@code retry-….sql}, and {@link
- * JdbcOutbox#scheduling} has {@code scheduled-….sql}. They can be run repeatedly and do not change
- * existing tables, so the files can be used as migrations of Flyway. With Liquibase, include {@code
- * bowline/liquibase.xml}. Only the features in use need their tables: see {@link #only}.
- * Thread-safe.
+ * JdbcOutbox#scheduling} has {@code scheduled-….sql}. They can be run repeatedly, and only add what
+ * is missing. With Flyway, add the location {@code classpath:bowline/flyway/postgresql}, {@code
+ * mysql} or {@code mariadb}. With Liquibase, include {@code bowline/liquibase.xml}. Only the
+ * features in use need their tables: see {@link #only}. Thread-safe.
  */
 public final class JdbcSchema {
   static final List<String> ALL_FEATURE_NAMES =
@@ -74,15 +76,18 @@ public final class JdbcSchema {
    */
   @CheckReturnValue
   public JdbcSchema only(String... features) {
-    List<String> named = List.of(features);
+    return new JdbcSchema(database, requireKnown(List.of(features)));
+  }
+
+  private static List<String> requireKnown(List<String> named) {
     if (named.isEmpty() || !ALL_FEATURE_NAMES.containsAll(named)) {
       throw new IllegalArgumentException(
           "Cannot choose the tables of %s: name some of %s".formatted(named, ALL_FEATURE_NAMES));
     }
-    return new JdbcSchema(database, named);
+    return named;
   }
 
-  private String ddlOfChosenFeatures(Dialect dialect) {
+  private static String ddl(Dialect dialect, List<String> features) {
     return dialect.patchReleasedScript(
         features.isEmpty()
             ? ddl(dialect)
@@ -106,11 +111,24 @@ public final class JdbcSchema {
           connection.isWrapperFor(Connection.class)
               ? connection.unwrap(Connection.class)
               : connection;
-      return ddlOfChosenFeatures(Dialects.of(own.getMetaData()));
+      return ddl(Dialects.of(own.getMetaData()), features);
     } catch (SQLException failure) {
       throw new JdbcStoreException(
           "Cannot identify the database: " + failure.getMessage(), failure, false);
     }
+  }
+
+  /**
+   * The rights on the tables of these features; of all if none is named.
+   *
+   * @throws IllegalArgumentException if a feature is unknown
+   * @hidden for the command line
+   */
+  @Internal
+  @SuppressWarnings("exports")
+  public static TableGrants grants(String... features) {
+    List<String> chosen = features.length == 0 ? List.of() : requireKnown(List.of(features));
+    return new TableGrants(ddl(Dialects.all().get(0), chosen));
   }
 
   /** The statements of all scripts of a dialect. */
@@ -161,7 +179,7 @@ public final class JdbcSchema {
       }
       connection.setAutoCommit(true);
       try (Statement statement = connection.createStatement()) {
-        for (String sql : splitStatements(ddlOfChosenFeatures(dialect))) {
+        for (String sql : splitStatements(ddl(dialect, features))) {
           dialect.createIfMissing(statement, sql);
         }
         TablesInOtherSchemas.warnOfHiddenTables(connection, dialect);

@@ -49,6 +49,11 @@ final class OwnSchemaIT {
       spring.flyway.default-schema=shop
       """;
 
+  private static final String PATH_OF_ONE_SCHEMA =
+      """
+      alter role shop set search_path = shop;
+      """;
+
   private static final String BOWLINE_APART =
       """
       spring.datasource.url=jdbc:postgresql://db/shop?currentSchema=public,messaging
@@ -158,11 +163,18 @@ final class OwnSchemaIT {
   @Test
   void allTablesCanLieInOneSchema(CapturedOutput log) throws IOException {
     writeMigrations("");
-    assertBillsAnOrder(ALL_IN_ONE_SCHEMA, "shop", "first");
+    String role =
+        sql.queryForObject(
+            "select current_user || ' in database ' || current_database()", String.class);
+    sql.execute(PATH_OF_ONE_SCHEMA.replace("role shop", "role " + role));
+    assertBillsAnOrder(
+        "spring.datasource.url=" + address + "\nspring.flyway.default-schema=shop",
+        "shop",
+        "first");
     assertEquals(List.of("shop"), schemasWithBowlinesTables());
 
     // The tables of another service, which are not on the search path, hide nothing.
-    JdbcSchema.of(new DriverManagerDataSource(address)).create();
+    JdbcSchema.of(new DriverManagerDataSource(address + "&currentSchema=public")).create();
     start(ALL_IN_ONE_SCHEMA, "bowline.create-tables=always").close();
     assertEquals(List.of(), linesWith(log, HIDES));
   }
@@ -188,10 +200,10 @@ final class OwnSchemaIT {
             "spring.jpa.properties.hibernate.default_schema=shop")
         .close();
     String warning = linesWith(log, "lacks Bowline's tables").get(0);
-    assertTrue(warning.matches(".*in schema shop.*currentSchema.*create-tables.*"), warning);
+    assertTrue(warning.matches(".*in schema shop.*search_path.*create-tables.*"), warning);
 
     String error = errorOfOutboxAt(address);
-    assertTrue(error.matches("(?s).*in schema shop.*currentSchema.*create\\(\\).*"), error);
+    assertTrue(error.matches("(?s).*in schema shop.*search_path.*create\\(\\).*"), error);
   }
 
   @Test

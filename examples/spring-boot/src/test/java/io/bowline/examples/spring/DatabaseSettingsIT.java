@@ -4,6 +4,7 @@ package io.bowline.examples.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalMariaDb;
@@ -44,12 +45,12 @@ final class DatabaseSettingsIT {
           "create database shop owner migrator");
       Files.writeString(
           grants.resolve("afterMigrate.sql"),
-          Manual.sql(Manual.page("operation/stores.md"), "grant select, insert, update, delete")
+          String.join("\n", JdbcSchema.grants().forService("shop"))
               + "\ngrant select, insert, update on customer, product, invoice to shop;"
               + "\ngrant usage on sequence invoice_id to shop;");
       assertServiceWorks(
           server,
-          "--spring.flyway.locations=classpath:db/migration,classpath:db/vendor/{vendor},filesystem:"
+          "--spring.flyway.locations=classpath:db/migration,classpath:bowline/flyway/{vendor},filesystem:"
               + grants);
     }
   }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalRabbit;
@@ -19,7 +20,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -49,16 +49,9 @@ final class Operator {
   /** Creates the manual's accounts for operators, after the service has created its tables. */
   static void createAccounts(String database) {
     JdbcTemplate owner = new JdbcTemplate(new DriverManagerDataSource(database));
-    String page = Manual.page("operation/stores.md");
-    if (database.startsWith("jdbc:postgresql")) {
-      owner.execute("create role viewer login; create role operator login");
-      owner.execute(Manual.sql(page, "do $$"));
-      return;
-    }
-    owner.execute("create user viewer, operator");
-    for (String grants : owner.queryForList(Manual.sql(page, "select concat("), String.class)) {
-      Stream.of(grants.split(";", 0)).forEach(owner::execute);
-    }
+    owner.batchUpdate("create user viewer", "create user operator");
+    JdbcSchema.grants().forViewer("viewer").forEach(owner::execute);
+    JdbcSchema.grants().forOperator("operator").forEach(owner::execute);
   }
 
   /** On RabbitMQ, the operator gets only the rights that the manual grants. */

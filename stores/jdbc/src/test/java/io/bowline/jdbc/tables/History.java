@@ -75,7 +75,7 @@ public final class History {
     String sent = row(outbox, "mod(n, 32)", key, topic, id, id, key);
     Map<String, List<String>> rows = new LinkedHashMap<>();
     rows.put(
-        "bowline_inbox",
+        "bowline_inbox (message_key, group_key, topic, group_name, message_id, done_at)",
         List.of(
             row(key, bytes(RowKey.of(GROUP, 2)), running, id, recent),
             row(other, bytes(RowKey.of("retired", 2)), retired, id, expired)));

@@ -91,65 +91,6 @@ create table if not exists bowline_inbox (
 do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_inbox_old'') is null then
   set local lock_timeout = 1000; create index if not exists bowline_inbox_old on bowline_inbox (group_key, done_at); end if; end';
 
--- Who first sent the message, when an outbox took it, and which transaction wrote the row. Adding
--- these columns does not rewrite the table, and waits at most a second for its lock.
-do 'begin if not exists (select from pg_attribute where attname = ''written_by''
-    and attrelid = to_regclass(quote_ident(current_schema()) || ''.bowline_inbox'')) then
-  set local lock_timeout = 1000; alter table bowline_inbox add column if not exists source varchar(255), add column if not exists appended_at bigint, add column if not exists written_by bigint; end if; end';
-
--- The groups that have an inbox here. It has the row of every message that took effect since
--- complete_since, in milliseconds since 1970.
-create table if not exists bowline_inbox_group (
-  reader_key bytea not null,
-  topic varchar(255) not null,
-  group_name varchar(255) not null,
-  inbox_name varchar(255) not null,
-  dead_letter_topic varchar(255) not null,
-  complete_since bigint not null,
-  primary key (reader_key)
-);
-
--- The messages that a group has set aside as dead letters or shed, with a copy of each letter's
--- message. The times are milliseconds since 1970.
-create table if not exists bowline_inbox_letter (
-  letter_key bytea not null,
-  owner_key bytea not null,
-  topic varchar(255) not null,
-  group_name varchar(255) not null,
-  inbox_id bytea not null,
-  message_id varchar(255) not null,
-  key_name varchar(255) not null,
-  letter_topic varchar(255) not null,
-  state varchar(16) not null,
-  source varchar(255) not null,
-  appended_at bigint not null,
-  message bytea,
-  recorded_at bigint not null,
-  changed_at bigint not null,
-  handled_at bigint,
-  primary key (letter_key)
-);
-do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_inbox_letter_old'') is null then
-  set local lock_timeout = 1000; create index if not exists bowline_inbox_letter_old on bowline_inbox_letter (owner_key, recorded_at, letter_key); end if; end';
-
--- The numbers of the messages that a group has filtered, or skipped as unknown types: a bit for
--- each number from first_number on.
-create table if not exists bowline_inbox_filtered (
-  row_key bytea not null,
-  chain_key bytea not null,
-  first_number bigint not null,
-  group_key bytea not null,
-  topic varchar(255) not null,
-  group_name varchar(255) not null,
-  numbers bytea not null,
-  recorded bigint not null,
-  primary key (row_key)
-);
-do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_inbox_filtered_chain'') is null then
-  set local lock_timeout = 1000; create index if not exists bowline_inbox_filtered_chain on bowline_inbox_filtered (chain_key, first_number); end if; end';
-do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_inbox_filtered_old'') is null then
-  set local lock_timeout = 1000; create index if not exists bowline_inbox_filtered_old on bowline_inbox_filtered (group_key, recorded); end if; end';
-
 -- Which messages took effect, and who is at work on one. Milliseconds since
 -- 1970 by the database's clock: until_at is when a lease ends, or when the message was done.
 create table if not exists bowline_dedupe (
@@ -318,18 +259,3 @@ do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_sent
 
 do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_sent_old'') is null then
   set local lock_timeout = 1000; create index if not exists bowline_outbox_sent_old on bowline_outbox_sent (outbox, sent_at); end if; end';
-
--- The lane numbers of sent messages, by which those of a gap are found.
--- chain_key is the beginning of the SHA-256 of outbox, topic, lane, source and epoch.
--- recorded is in milliseconds since 1970, by the database's clock.
-create table if not exists bowline_outbox_number (
-  chain_key bytea not null,
-  lane_number bigint not null,
-  outbox varchar(64) not null,
-  message_id varchar(255) not null,
-  recorded bigint not null,
-  primary key (chain_key, lane_number)
-);
-
-do 'begin if to_regclass(quote_ident(current_schema()) || ''.bowline_outbox_number_old'') is null then
-  set local lock_timeout = 1000; create index if not exists bowline_outbox_number_old on bowline_outbox_number (outbox, recorded); end if; end';

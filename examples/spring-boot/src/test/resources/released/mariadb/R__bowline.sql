@@ -85,67 +85,6 @@ create table if not exists bowline_inbox (
   index bowline_inbox_old (group_key, done_at)
 ) character set utf8mb4;
 
--- Who first sent the message, when an outbox took it, and which transaction wrote the row. Adding
--- these columns does not rewrite the table, and waits at most a second for its lock.
-set @bowline_alter = (select if(count(*) = 0,
-    'alter table bowline_inbox add column source varchar(255), add column appended_at bigint, add column written_by bigint, algorithm = instant', 'do 0')
-  from information_schema.columns where table_schema = database() and table_name = 'bowline_inbox' and column_name = 'written_by');
-prepare bowline_alter from @bowline_alter;
-set @bowline_lock_wait = @@session.lock_wait_timeout, session lock_wait_timeout = 1;
-execute bowline_alter;
-set session lock_wait_timeout = @bowline_lock_wait;
-deallocate prepare bowline_alter;
-
--- The groups that have an inbox here. It has the row of every message that took effect since
--- complete_since, in milliseconds since 1970.
-create table if not exists bowline_inbox_group (
-  reader_key binary(16) not null,
-  topic varchar(255) not null,
-  group_name varchar(255) not null,
-  inbox_name varchar(255) not null,
-  dead_letter_topic varchar(255) not null,
-  complete_since bigint not null,
-  primary key (reader_key)
-) character set utf8mb4;
-
--- The messages that a group has set aside as dead letters or shed, with a copy of each letter's
--- message. The times are milliseconds since 1970.
-create table if not exists bowline_inbox_letter (
-  letter_key binary(16) not null,
-  owner_key binary(16) not null,
-  topic varchar(255) not null,
-  group_name varchar(255) not null,
-  inbox_id mediumblob not null,
-  message_id varchar(255) not null,
-  key_name varchar(255) not null,
-  letter_topic varchar(255) not null,
-  state varchar(16) not null,
-  source varchar(255) not null,
-  appended_at bigint not null,
-  message longblob,
-  recorded_at bigint not null,
-  changed_at bigint not null,
-  handled_at bigint,
-  primary key (letter_key),
-  index bowline_inbox_letter_old (owner_key, recorded_at, letter_key)
-) character set utf8mb4;
-
--- The numbers of the messages that a group has filtered, or skipped as unknown types: a bit for
--- each number from first_number on.
-create table if not exists bowline_inbox_filtered (
-  row_key binary(16) not null,
-  chain_key binary(16) not null,
-  first_number bigint not null,
-  group_key binary(16) not null,
-  topic varchar(255) not null,
-  group_name varchar(255) not null,
-  numbers varbinary(1024) not null,
-  recorded bigint not null,
-  primary key (row_key),
-  index bowline_inbox_filtered_chain (chain_key, first_number),
-  index bowline_inbox_filtered_old (group_key, recorded)
-) character set utf8mb4;
-
 -- Which messages took effect, and who is at work on one. Milliseconds since
 -- 1970 by the database's clock: until_at is when a lease ends, or when the message was done.
 create table if not exists bowline_dedupe (
@@ -293,17 +232,4 @@ create table if not exists bowline_outbox_sent (
   index bowline_outbox_sent_key (outbox, line_key, key_number),
   index bowline_outbox_sent_message (outbox, message_id),
   index bowline_outbox_sent_old (outbox, sent_at)
-) character set utf8mb4;
-
--- The lane numbers of sent messages, by which those of a gap are found.
--- chain_key is the beginning of the SHA-256 of outbox, topic, lane, source and epoch.
--- recorded is in milliseconds since 1970, by the database's clock.
-create table if not exists bowline_outbox_number (
-  chain_key binary(16) not null,
-  lane_number bigint not null,
-  outbox varchar(64) character set ascii collate ascii_bin not null,
-  message_id varchar(255) not null,
-  recorded bigint not null,
-  primary key (chain_key, lane_number),
-  index bowline_outbox_number_old (outbox, recorded)
 ) character set utf8mb4;
