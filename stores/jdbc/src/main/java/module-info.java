@@ -34,6 +34,8 @@ module io.bowline.jdbc {
       io.bowline.spring;
   exports io.bowline.jdbc.engine.sql.vendor.postgresql to
       io.bowline.spring;
+  exports io.bowline.jdbc.engine.sql.watch to
+      io.bowline.spring;
   exports io.bowline.jdbc.engine.tables to
       io.bowline.cli,
       io.bowline.spring;

@@ -19,6 +19,7 @@ final class BowlineTransactionAutoConfiguration {
     return new TransactionTracker(
         Binder.get(environment)
             .bind("bowline.outbox.immediate-appends", Boolean.class)
-            .orElseGet(() -> false));
+            .orElseGet(() -> false),
+        TransactionalOutbox.class);
   }
 }

@@ -298,7 +298,7 @@ public final class JpaServiceIT {
   }
 
   @Test
-  void onPostgresqlAnAppendTakesItsInsertAndItsNumbering() {
+  void onPostgresqlAnAppendWithoutAChangeTakesItsInsertAndTheCommit() {
     assumeTrue(database.equals("PostgreSQL"), "only its round trips are counted");
     run(
         service -> {
@@ -309,7 +309,7 @@ public final class JpaServiceIT {
                 before.set(CountedSockets.roundTrips());
                 service.append("counted");
               });
-          assertEquals(3, CountedSockets.roundTrips() - before.get(), "with the commit");
+          assertEquals(2, CountedSockets.roundTrips() - before.get(), "with the commit");
           assertEquals(List.of("checks the tables", "counted"), service.sent());
         });
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.inbox;
 
+import com.mysql.cj.conf.PropertySet;
+import com.mysql.cj.protocol.StandardSocketFactory;
 import java.io.FilterInputStream;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -26,6 +28,14 @@ public final class CountedSockets extends SocketFactory {
   /** Those of this thread so far. */
   public static int roundTrips() {
     return ROUND_TRIPS.get().get();
+  }
+
+  /** The sockets for MySQL's driver, which has an interface of its own. */
+  public static final class OfMysql extends StandardSocketFactory {
+    @Override
+    protected Socket createSocket(PropertySet settings) {
+      return new CountingSocket();
+    }
   }
 
   private static final class CountingSocket extends Socket {

@@ -9,6 +9,7 @@ import io.bowline.spring.Shop;
 import io.bowline.spring.database.JpaServiceIT.Parcel;
 import io.bowline.testkit.engine.Seed;
 import jakarta.persistence.PersistenceException;
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -42,22 +44,38 @@ final class GeneratedTransactionsIT {
   /** A COMMIT ends a savepoint, whose release aborts the transaction without an exception. */
   private static final long FOUND = 1396;
 
-  @ParameterizedTest(name = "{0}, immediate: {1}")
-  @CsvSource({"PostgreSQL,false", "MariaDB,false", "H2,false", "PostgreSQL,true", "MariaDB,true"})
-  void anAppendStoresWhatAnInsertStores(String database, String immediateAppends) {
+  /** How an append reaches the database. */
+  enum Way {
+    HELD,
+    /** The fallback, for a connection that was unwrapped. */
+    UNNUMBERED_ROWS,
+    IMMEDIATE
+  }
+
+  @ParameterizedTest(name = "{0}, {1}")
+  @CsvSource({
+    "PostgreSQL,HELD",
+    "MariaDB,HELD",
+    "H2,HELD",
+    "PostgreSQL,UNNUMBERED_ROWS",
+    "MariaDB,UNNUMBERED_ROWS",
+    "PostgreSQL,IMMEDIATE",
+    "MariaDB,IMMEDIATE"
+  })
+  void anAppendStoresWhatAnInsertStores(String database, Way way) {
     AppendingService.run(
         AppendingService.shopOn(database)
-            .property("bowline.outbox.immediate-appends", immediateAppends),
+            .property("bowline.outbox.immediate-appends", String.valueOf(way == Way.IMMEDIATE)),
         service -> {
           service.jdbc.execute("create table own_outbox (place bigint, parcel bigint)");
-          List<Generated> controls = runSeeds(service, database, true);
+          List<Generated> controls = runSeeds(service, database, way, true);
           var inserted =
               new Outcome(
                   service.stored(),
                   service.jdbc.query(
                       "select parcel from own_outbox order by place", (row, at) -> row.getLong(1)));
           service.jdbc.update("delete from parcel");
-          List<Generated> all = runSeeds(service, database, false);
+          List<Generated> all = runSeeds(service, database, way, false);
           ageRows(service);
           var appended = new Outcome(service.stored(), service.awaitSent());
           assertAll(all.stream().map(one -> () -> one.verify(appended)));
@@ -83,11 +101,11 @@ final class GeneratedTransactionsIT {
   private record Outcome(List<Long> stored, List<Long> sent) {}
 
   private static List<Generated> runSeeds(
-      AppendingService service, String database, boolean byHand) {
+      AppendingService service, String database, Way way, boolean byHand) {
     List<Generated> all = new ArrayList<>();
     for (long seed : Seed.series(TRANSACTIONS, FOUND)) {
       Generated one = new Generated(service, database, byHand, seed, all.size());
-      one.run();
+      one.run(way);
       all.add(one);
     }
     return all;
@@ -158,13 +176,18 @@ final class GeneratedTransactionsIT {
       return random.nextInt(oneIn) == 0 && steps.add(step);
     }
 
-    void run() {
+    void run(Way way) {
       boolean jpa = !draw("JDBC", 3);
       hasSession = jpa;
       try {
         AppendingService.commit(
             jpa ? service.jpaBean : service.jdbcBean,
             () -> {
+              if (way == Way.UNNUMBERED_ROWS) {
+                service.jdbc.execute(
+                    (Connection own) ->
+                        DataSourceUtils.getTargetConnection(own).unwrap(Connection.class));
+              }
               runSteps(jpa, 0);
               addLastCallback(jpa);
             });

@@ -18,8 +18,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param warnWhenFull Whether an append beyond max-pending is accepted with a warning.
  * @param parallelKeys Accepts that the outbox keeps only the order of each key. A service that
  *     keeps the order of lanes, such as a ported one, must set it.
- * @param immediateAppends Whether an append locks its key at once, and not at the commit. That
- *     saves a round trip, but can cause deadlocks; flush JPA before each append. Default: false.
+ * @param immediateAppends Whether an append locks its key at once, and not at the commit. That can
+ *     cause deadlocks; flush JPA before each append. Default: false.
  * @param relay The relay, which sends the messages.
  */
 @ConfigurationProperties("bowline.outbox")

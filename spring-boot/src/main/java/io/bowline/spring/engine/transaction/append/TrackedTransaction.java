@@ -42,6 +42,8 @@ public final class TrackedTransaction implements TransactionSynchronization {
       "the transaction has already been committed or rolled back. Append before that, as in"
           + " a @TransactionalEventListener(phase = BEFORE_COMMIT)";
 
+  public static final String INBOX_TRANSACTION_NAME = "Bowline inbox";
+
   private static final ThreadLocal<@Nullable TrackedTransaction> INNERMOST = new ThreadLocal<>();
   private static final ThrottledLog IMMEDIATE_APPEND_LOG =
       new ThrottledLog(LoggerFactory.getLogger("io.bowline.warnings.immediate-append"));
@@ -174,7 +176,9 @@ public final class TrackedTransaction implements TransactionSynchronization {
           && SpringTransactionConnections.isSameSession(
               one.local.connection(), !appends.isEmpty(), connection)) {
         boolean otherManagerCommits = one.guard != null && one.guard.letsJdbcCommit();
-        return otherManagerCommits && appends.isEmpty() ? Optional.empty() : Optional.of(appends);
+        return otherManagerCommits && appends.isEmpty()
+            ? Optional.empty()
+            : Optional.of(appends.on(one.local.connection()));
       }
     }
     return Optional.empty();
@@ -350,6 +354,9 @@ public final class TrackedTransaction implements TransactionSynchronization {
     if (local != null && local.jpa() != null) {
       boolean needsFlush =
           inboxCheck != null || (deferredAppends != null && !deferredAppends.isEmpty());
+      if (deferredAppends != null) {
+        deferredAppends.beginLastFlush();
+      }
       local
           .jpa()
           .runAfterLastWrite(
@@ -388,7 +395,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
     refuseIfForbidden();
     try {
       if (deferredAppends != null && local != null) {
-        deferredAppends.numberRows(local::connection);
+        deferredAppends.numberRows(local::connection, this::recordRefusedCommit);
       }
       if (statusOfInbox == null) {
         for (var writes : state.writes.entrySet()) {
@@ -396,9 +403,21 @@ public final class TrackedTransaction implements TransactionSynchronization {
         }
       }
     } catch (SQLException failure) {
-      throw SpringTransactionConnections.translateException(
-          "Committing messages of an outbox", failure);
+      throw translateCommitFailure(failure);
     }
+  }
+
+  private static RuntimeException translateCommitFailure(SQLException failure) {
+    return SpringTransactionConnections.translateException(
+        "Committing messages of an outbox", failure);
+  }
+
+  /**
+   * After an unchecked exception of its commit, the manager reports a rollback to the callbacks.
+   */
+  private RuntimeException recordRefusedCommit(SQLException cause) {
+    commitFailure = translateCommitFailure(cause);
+    return commitFailure;
   }
 
   private void refuseIfForbidden() {

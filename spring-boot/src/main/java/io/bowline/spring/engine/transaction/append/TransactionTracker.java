@@ -5,8 +5,10 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.CallerTransactions;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import io.bowline.producer.engine.caller.DirectSendGuard;
+import io.bowline.spring.engine.transaction.connection.ConnectionWatcher;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
+import io.bowline.spring.engine.transaction.connection.WatchedJpaDataSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,14 +34,28 @@ public final class TransactionTracker implements BeanPostProcessor {
           TransactionTracker.class.getClassLoader());
 
   private final boolean immediateAppends;
+  private final Class<?> outboxType;
+  private volatile boolean hasOutbox;
 
-  public TransactionTracker(boolean immediateAppends) {
+  /**
+   * Creates the tracker of one context.
+   *
+   * @param outboxType with {@link JdbcOutbox}, the type of the beans that show that it appends
+   */
+  public TransactionTracker(boolean immediateAppends, Class<?> outboxType) {
+    this.outboxType = outboxType;
     this.immediateAppends = immediateAppends;
     DirectSendGuard.setFrameworkCheck(WritableTransactionCheck::isInWritableTransaction);
   }
 
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
+    if (outboxType.isInstance(bean) || (HAS_JDBC && bean instanceof JdbcOutbox)) {
+      hasOutbox = true;
+    }
+    if (HAS_JDBC && SpringTransactionConnections.HAS_JPA) {
+      WatchedJpaDataSource.offerTo(bean, () -> hasOutbox);
+    }
     if (bean instanceof PlatformTransactionManager
         && bean instanceof ConfigurableTransactionManager manager) {
       // The list of listeners is copied, since the application may have set one that cannot be
@@ -47,10 +63,11 @@ public final class TransactionTracker implements BeanPostProcessor {
       List<TransactionExecutionListener> listeners =
           new ArrayList<>(manager.getTransactionExecutionListeners());
       listeners.add(new BoundaryListener(manager, immediateAppends));
-      manager.setTransactionExecutionListeners(listeners);
       if (HAS_JDBC) {
+        listeners.add(0, new ConnectionWatcher(manager, this::mayUseStores));
         SpringCallerTransactions.install();
       }
+      manager.setTransactionExecutionListeners(listeners);
     } else if (HAS_JDBC
         && SpringTransactionConnections.HAS_JPA
         && bean instanceof JdbcOutbox outbox) {
@@ -58,6 +75,11 @@ public final class TransactionTracker implements BeanPostProcessor {
       outbox.setWriteCheck(TrackedTransaction::guardWrite);
     }
     return bean;
+  }
+
+  private boolean mayUseStores(TransactionExecution transaction) {
+    return hasOutbox
+        || TrackedTransaction.INBOX_TRANSACTION_NAME.equals(transaction.getTransactionName());
   }
 
   /** Unlike a callback, a manager's listener runs after all that the callbacks have appended. */

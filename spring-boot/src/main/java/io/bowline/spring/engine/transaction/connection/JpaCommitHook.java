@@ -20,6 +20,7 @@ import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Finds the moment at which JPA has written all entities. Loaded only with JPA. Thread-safe. */
@@ -43,7 +44,7 @@ public record JpaCommitHook(ResourceTransactionManager manager) {
     }
     ReflectionUtils.makeAccessible(getter);
     return ReflectionUtils.invokeMethod(getter, manager) instanceof DataSource database
-        ? database
+        ? (DataSource) TransactionSynchronizationUtils.unwrapResourceIfNecessary(database)
         : null;
   }
 

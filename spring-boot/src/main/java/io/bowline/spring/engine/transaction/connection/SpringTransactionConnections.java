@@ -7,6 +7,7 @@ import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.driver.JdbcGuard;
 import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -155,7 +156,7 @@ public final class SpringTransactionConnections {
   public static boolean isSameSession(Connection ofTransaction, boolean isInUse, Connection given)
       throws SQLException {
     Connection other = JdbcGuard.withoutGuard(given);
-    if (ofTransaction.equals(other)) {
+    if (JdbcGuard.withoutGuard(ofTransaction).equals(other)) {
       return true;
     }
     if (other instanceof ConnectionProxy proxy) {
@@ -163,7 +164,14 @@ public final class SpringTransactionConnections {
     }
     return (isInUse || !(ofTransaction instanceof ConnectionProxy))
         && !ofTransaction.isClosed()
-        && ofTransaction.getMetaData().getConnection().equals(other.getMetaData().getConnection());
+        && sessionOf(ofTransaction).equals(sessionOf(other));
+  }
+
+  /** The connection that the metadata names, behind any watch. */
+  private static Connection sessionOf(Connection connection) throws SQLException {
+    Connection named = connection.getMetaData().getConnection();
+    ConnectionWatch watch = JdbcGuard.findWatch(named).orElse(null);
+    return watch == null ? named : watch.target().getMetaData().getConnection();
   }
 
   /** The time until the transaction of this connection times out; empty if it has no timeout. */

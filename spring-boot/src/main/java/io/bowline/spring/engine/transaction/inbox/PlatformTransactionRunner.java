@@ -42,8 +42,6 @@ public final class PlatformTransactionRunner
           + " method's noRollbackFor, or check before the call. A timeout of the transaction, and a"
           + " caught exception of JPA, mark it too";
 
-  private static final String INBOX_TRANSACTION_NAME = "Bowline inbox";
-
   /** How long the start waits for a trial transaction: 5 s. */
   private static final Duration STARTUP_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
@@ -83,7 +81,7 @@ public final class PlatformTransactionRunner
   public static PlatformTransactionRunner ofInbox(
       PlatformTransactionManager manager, DataSource database) {
     DefaultTransactionDefinition how = new DefaultTransactionDefinition();
-    how.setName(INBOX_TRANSACTION_NAME);
+    how.setName(TrackedTransaction.INBOX_TRANSACTION_NAME);
     how.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 
     return new PlatformTransactionRunner(manager, database, how, connection -> {});
@@ -113,7 +111,7 @@ public final class PlatformTransactionRunner
     Integer current = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
     return current != null
         && current < isolation
-        && INBOX_TRANSACTION_NAME.equals(
+        && TrackedTransaction.INBOX_TRANSACTION_NAME.equals(
             TransactionSynchronizationManager.getCurrentTransactionName());
   }
 

@@ -3,12 +3,20 @@ package io.bowline.jdbc.engine.deferred;
 
 import io.bowline.jdbc.engine.sql.transaction.LastStatements;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
+import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rows that one transaction has appended, and that its commit numbers. The counters of their
@@ -18,14 +26,72 @@ import java.util.function.Supplier;
 public final class DeferredAppends implements LastStatements.Step {
   private final Map<DeferringOutboxAppender, UnnumberedRows> rowsByOutbox =
       new TreeMap<>(DeferringOutboxAppender.LOCK_ORDER);
+  private @Nullable ConnectionWatch watch;
+
+  /** The first appends, if they were held. They may have become rows since. */
+  private @Nullable HeldAppends held;
+
   private boolean open = true;
+  private boolean inLastFlush;
 
   /** The appends that the commit of this connection numbers; empty if the caller commits. */
   public static Optional<DeferredAppends> find(Connection connection) throws SQLException {
     Optional<LastStatements> own = LastStatements.of(connection);
     return own.isPresent()
-        ? Optional.of(own.get().findOrCreate(DeferredAppends.class, DeferredAppends::new))
+        ? Optional.of(
+            own.get()
+                .findOrCreate(DeferredAppends.class, DeferredAppends::new)
+                .on(own.get().connection()))
         : CallerTransactions.installed().findDeferredAppends(connection);
+  }
+
+  /** Names the connection that will be committed. If it is watched, appends can be held. */
+  public DeferredAppends on(Connection committed) {
+    if (watch == null) {
+      watch = ConnectionWatch.of(committed).orElse(null);
+    }
+    return this;
+  }
+
+  /** From now on, JPA's changes may precede held appends, since their failure ends the commit. */
+  public void beginLastFlush() {
+    inLastFlush = true;
+  }
+
+  boolean isInLastFlush() {
+    return inLastFlush;
+  }
+
+  /** Holds messages in memory, if the transaction has no others than those that are held. */
+  boolean tryHold(DeferringOutboxAppender outbox, Transaction transaction, List<Message> messages) {
+    ConnectionWatch known = watch;
+    return known != null
+        && known.tryHold(
+            current -> {
+              HeldAppends all =
+                  held == null ? new HeldAppends(outbox, this, known, transaction) : held;
+              if (!Objects.equals(current, held)
+                  || !rowsByOutbox.isEmpty()
+                  || !all.outbox.equals(outbox)
+                  || !all.tryAdd(messages)) {
+                return null;
+              }
+              held = all;
+              return all;
+            });
+  }
+
+  /** Turns the held appends into rows, so that later ones do not overtake them. */
+  void insertHeldAppends() throws SQLException {
+    if (watch != null) {
+      watch.sendHeldWrite();
+    }
+  }
+
+  /** Whether messages of this outbox wait for their numbers. */
+  boolean hasMessagesOf(DeferringOutboxAppender outbox) {
+    return rowsByOutbox.containsKey(outbox)
+        || (held != null && DeferringOutboxAppender.LOCK_ORDER.compare(held.outbox, outbox) == 0);
   }
 
   @Override
@@ -39,7 +105,7 @@ public final class DeferredAppends implements LastStatements.Step {
   }
 
   public boolean isEmpty() {
-    return rowsByOutbox.isEmpty();
+    return rowsByOutbox.isEmpty() && held == null;
   }
 
   /** The rows that the transaction has appended to this outbox so far, if there are any. */
@@ -53,7 +119,27 @@ public final class DeferredAppends implements LastStatements.Step {
 
   /** Numbers the rows that no rollback has removed. Later appends are numbered at once. */
   public void numberRows(Supplier<Connection> connection) throws SQLException {
+    numberRows(connection, any -> null);
+  }
+
+  /**
+   * As {@link #numberRows(Supplier)}. Held appends may be left to the commit of the connection.
+   *
+   * @param refusalTranslator returns what that commit throws if it has stored nothing; null for the
+   *     failure itself
+   */
+  public void numberRows(
+      Supplier<Connection> connection,
+      Function<SQLException, @Nullable RuntimeException> refusalTranslator)
+      throws SQLException {
     open = false;
+    if (watch != null && !isEmpty()) {
+      TransactionIntegrityCheck.verifyNotRestarted(
+          watch.connection(), Dialects.of(watch.target().getMetaData()));
+    }
+    if (held != null) {
+      held.prepareCommit(refusalTranslator);
+    }
     for (var ofOutbox : rowsByOutbox.entrySet()) {
       ofOutbox.getKey().numberRows(connection.get(), ofOutbox.getValue());
     }
@@ -61,6 +147,9 @@ public final class DeferredAppends implements LastStatements.Step {
 
   /** Whether the row of this message has survived. Once it is numbered, that takes no query. */
   public boolean hasRow(Transaction transaction, String messageId) throws SQLException {
+    if (held != null && held.contains(messageId)) {
+      return true;
+    }
     for (UnnumberedRows rows : rowsByOutbox.values()) {
       if (rows.hasRow(transaction, messageId)) {
         return true;

@@ -6,11 +6,13 @@ import io.bowline.jdbc.engine.sequence.KeyCounters;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.transaction.CommitScript;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.AppendedKeyCounter;
+import io.bowline.sequence.SequenceKey;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -73,7 +75,7 @@ public final class DeferringOutboxAppender {
     Optional<DeferredAppends> appends =
         DeferredAppends.find(connection).filter(DeferredAppends::isOpen);
     // A message that is numbered at once would overtake those that wait for the commit.
-    if (appends.isEmpty() || appends.get().findRowsOf(this).isPresent()) {
+    if (appends.isEmpty() || appends.get().hasMessagesOf(this)) {
       return appends;
     }
     if (!hasTriedMoving) {
@@ -97,8 +99,41 @@ public final class DeferringOutboxAppender {
         obstacle);
   }
 
-  /** Inserts messages that have ids, and waits for no other transaction. */
+  /** Holds or inserts messages that have ids, and waits for no other transaction. */
   public void append(Transaction transaction, DeferredAppends appends, List<Message> messages)
+      throws SQLException {
+    if (!appends.tryHold(this, transaction, messages)) {
+      appends.insertHeldAppends();
+      insertUnnumbered(transaction, appends, messages);
+    }
+  }
+
+  void insertNumbered(Transaction transaction, List<Message> messages) throws SQLException {
+    new OutboxRowInserter(transaction, outboxName)
+        .appendWithKeys(messages, Objects.requireNonNull(counters));
+  }
+
+  void insertNumberedIn(CommitScript script, Transaction transaction, List<Message> messages) {
+    new OutboxRowInserter(transaction, outboxName)
+        .appendIn(script, messages, Objects.requireNonNull(counters));
+  }
+
+  void runBeforeCommit(
+      Connection connection,
+      Supplier<String> description,
+      JdbcTransactionRunner.TransactionWork<?> work)
+      throws SQLException {
+    statementRunner.run(connection, description, work);
+  }
+
+  String describeAppend(List<SequenceKey> keys) {
+    return "Appending "
+        + RowKey.summarizeNames(keys.stream().map(UnnumberedRows::describe).toList())
+        + " to outbox "
+        + outboxName;
+  }
+
+  void insertUnnumbered(Transaction transaction, DeferredAppends appends, List<Message> messages)
       throws SQLException {
     List<Message> keyed = new ArrayList<>();
     List<Message> keyless = new ArrayList<>();
@@ -115,11 +150,7 @@ public final class DeferringOutboxAppender {
     AppendedKeyCounter.warnIfTooMany(outboxName, rows.keys());
     statementRunner.run(
         connection,
-        () ->
-            "Appending "
-                + RowKey.summarizeNames(rows.keys().stream().map(UnnumberedRows::describe).toList())
-                + " to outbox "
-                + outboxName,
+        () -> describeAppend(rows.keys()),
         transaction -> {
           TransactionIntegrityCheck.withRowEvidence(
                   connection, transaction.dialect(), NoRollbackEvidence.NONE)

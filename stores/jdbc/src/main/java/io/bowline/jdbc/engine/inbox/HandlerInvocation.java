@@ -12,6 +12,7 @@ import io.bowline.jdbc.engine.sql.transaction.JoinableTransaction;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import io.bowline.message.Received;
 import io.bowline.producer.engine.caller.HandlerSends;
 import java.sql.Connection;
@@ -112,6 +113,13 @@ final class HandlerInvocation {
       guardedConnection.invalidate();
       newMessages.forEach(Received::restoreBody);
     }
+  }
+
+  /**
+   * Why the commit has stored nothing, if a statement that it took along is known to be the cause.
+   */
+  Optional<SQLException> findCommitRefusal() {
+    return ConnectionWatch.of(connection).flatMap(ConnectionWatch::findCommitRefusal);
   }
 
   private Duration elapsed() {

@@ -245,6 +245,11 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
     if (phase == TransactionPhase.CONNECT) {
       return new AttemptFailure(phase, DatabaseFailureKind.CONNECTION_BROKEN, thrown, databaseInfo);
     }
+    if (phase == TransactionPhase.COMMIT
+        && handlerCall != null
+        && handlerCall.findCommitRefusal().isPresent()) {
+      return AttemptFailure.classify(TransactionPhase.HANDLER, thrown, databaseInfo);
+    }
     SQLException sqlFailure = SqlFailureClassifier.findSqlException(thrown).orElse(null);
     return phase == TransactionPhase.COMMIT && databaseInfo != null && sqlFailure != null
         ? new AttemptFailure(

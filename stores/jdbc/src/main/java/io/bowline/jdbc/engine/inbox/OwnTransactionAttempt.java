@@ -8,6 +8,7 @@ import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
 import io.bowline.jdbc.engine.sql.runner.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -35,9 +36,9 @@ final class OwnTransactionAttempt {
   }
 
   private @Nullable AttemptFailure runOnConnection() {
-    Connection connection;
+    ConnectionWatch watch;
     try {
-      connection = inbox.transactions().openConnection();
+      watch = inbox.transactions().openWatchedConnection();
     } catch (SQLException | RuntimeException failure) {
       return new AttemptFailure(
           TransactionPhase.CONNECT,
@@ -47,15 +48,14 @@ final class OwnTransactionAttempt {
     }
     BorrowedConnection borrowed;
     try {
-      borrowed = inbox.transactions().beginOn(connection, inbox.timeouts());
+      borrowed = inbox.transactions().beginOn(watch.target(), inbox.timeouts());
     } catch (SQLException | RuntimeException failure) {
       return AttemptFailure.classify(
           TransactionPhase.BEFORE_HANDLER, failure, inbox.transactions().cachedDatabaseInfo());
     }
     DatabaseInfo databaseInfo = Objects.requireNonNull(inbox.transactions().cachedDatabaseInfo());
     try {
-      AttemptFailure failure =
-          recordHandleAndCommit(connection, borrowed.transaction(), databaseInfo);
+      AttemptFailure failure = recordHandleAndCommit(watch, borrowed.transaction(), databaseInfo);
       if (failure != null) {
         inbox.transactions().rollBackAfterFailure(borrowed, failure.thrown());
       }
@@ -69,7 +69,8 @@ final class OwnTransactionAttempt {
   }
 
   private @Nullable AttemptFailure recordHandleAndCommit(
-      Connection connection, Transaction transaction, DatabaseInfo databaseInfo) {
+      ConnectionWatch watch, Transaction transaction, DatabaseInfo databaseInfo) {
+    Connection connection = watch.connection();
     List<Received> newMessages;
     try {
       newMessages = task.recordMessages(transaction, inbox.timeouts());
@@ -92,6 +93,7 @@ final class OwnTransactionAttempt {
             NoRollbackEvidence.NONE,
             /* hasTransactionManager= */ false);
     handlerCall = call;
+    watch.recordStatement(); // those that have recorded the messages
     AttemptFailure failure = call.callHandler();
     failure = failure == null ? call.verifyTransaction() : failure;
     failure = failure == null ? commit(connection, databaseInfo, skipped) : failure;
@@ -103,6 +105,9 @@ final class OwnTransactionAttempt {
     try {
       connection.commit();
     } catch (SQLException failure) {
+      if (handlerCall != null && handlerCall.findCommitRefusal().isPresent()) {
+        return AttemptFailure.classify(TransactionPhase.HANDLER, failure, databaseInfo);
+      }
       DatabaseFailureKind kind = databaseInfo.dialect().errors().classifyCommitFailure(failure);
       return new AttemptFailure(TransactionPhase.COMMIT, kind, failure, databaseInfo);
     }

@@ -8,6 +8,7 @@ import io.bowline.jdbc.engine.sql.dialect.SqlByDialect;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.CommitScript;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.message.Message;
@@ -43,6 +44,17 @@ public final class OutboxRowInserter {
               INSERT_PREFIX,
               Dialects.POSTGRESQL.nowMillisSql());
 
+  /** Takes the number from a counter that the transaction has just incremented. */
+  private static final SqlByDialect INSERT_WITH_LAST_NUMBER =
+      new SqlByDialect(
+          dialect ->
+              INSERT_PREFIX
+                  + " values (?, ?, ?, ?, ?, ?, ?, ? * (select last_number from "
+                  + dialect.withPrimaryKeyHint(KeySequenceRows.TABLE.name())
+                  + " where sequence_key = ?), "
+                  + dialect.nowMillisSql()
+                  + ")");
+
   /** Finds a message, newest row first, so that only a missing one causes a scan of the lane. */
   private static final String FIND_MESSAGE =
       "select id from bowline_outbox where outbox = ? and lane = ? and message_id = ?"
@@ -71,16 +83,64 @@ public final class OutboxRowInserter {
     boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
     if (counters != null && oneWithKey && transaction.dialect().equals(Dialects.POSTGRESQL)) {
       Message message = messages.get(0);
-      SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
-      List<Object> values =
-          new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(counters.source(), key));
-      List<Object> columns = columnValues(message, OutboxMessages.lane(message), 0);
-      values.addAll(columns.subList(0, columns.size() - 1)); // the counter gives the last one
-      values.add(counters.keyNumberFor(1));
+      List<Object> values = counterValues(message, counters);
+      values.addAll(valuesForLastNumber(message, counters));
       transaction.update(INCREMENT_COUNTER_AND_INSERT, values.toArray());
     } else if (!messages.isEmpty()) {
       numberAndInsert(messages, counters);
     }
+  }
+
+  /** As {@link #append}, for messages with keys, by statements that need no answer in between. */
+  public void appendIn(CommitScript script, List<Message> messages, KeyCounters counters) {
+    Dialect dialect = transaction.dialect();
+    for (List<Message> one :
+        KeySequenceRows.partitionInLockOrder(
+            counters.source(), messages, OutboxRowInserter::keyOf, 1)) {
+      Message message = one.get(0);
+      List<Object> counter = counterValues(message, counters);
+      List<Object> row = valuesForLastNumber(message, counters);
+      if (dialect.equals(Dialects.POSTGRESQL)) {
+        counter.addAll(row);
+        script.addInsert(INCREMENT_COUNTER_AND_INSERT, counter);
+      } else {
+        script.addInsert(dialect.incrementKeyCountersSql(1), counter);
+        row.add(counter.get(0));
+        script.addInsert(INSERT_WITH_LAST_NUMBER.textFor(dialect), row);
+      }
+    }
+  }
+
+  /** As {@link #append}. On MySQL, a single message saves the round trip that reads its counter. */
+  public void appendWithKeys(List<Message> messages, KeyCounters counters) throws SQLException {
+    Dialect dialect = transaction.dialect();
+    if (messages.size() > 1 || !Dialects.isMysql(dialect)) {
+      append(messages, counters);
+      return;
+    }
+    List<Object> counter = counterValues(messages.get(0), counters);
+    List<Object> row = valuesForLastNumber(messages.get(0), counters);
+    row.add(counter.get(0));
+    transaction.update(
+        transaction.withoutSnapshotCheck(dialect.incrementKeyCountersSql(1)), counter.toArray());
+    transaction.update(
+        transaction.withoutSnapshotCheck(INSERT_WITH_LAST_NUMBER.textFor(dialect)), row.toArray());
+  }
+
+  /** The values of a row, with the factor for its counter in the place of the key number. */
+  private List<Object> valuesForLastNumber(Message message, KeyCounters counters) {
+    return new ArrayList<>(
+        columnValues(message, OutboxMessages.lane(message), counters.keyNumberFor(1)));
+  }
+
+  private static SequenceKey keyOf(Message message) {
+    return new SequenceKey(message.topic(), message.key().orElseThrow());
+  }
+
+  /** The parameters that increment the counter of a message, beginning with the key of its row. */
+  private static List<Object> counterValues(Message message, KeyCounters counters) {
+    return new ArrayList<>(
+        KeySequenceRows.bindValuesForNextNumber(counters.source(), keyOf(message)));
   }
 
   /** Inserts a message that has its id and its number from another table. */

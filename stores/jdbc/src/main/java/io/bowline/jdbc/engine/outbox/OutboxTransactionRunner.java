@@ -22,6 +22,7 @@ import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import java.sql.Connection;
@@ -88,6 +89,7 @@ public final class OutboxTransactionRunner {
   /** One transaction, at the isolation level of the data source, since the work is the caller's. */
   private static final class TransactionAttempt {
     private final JdbcTransactionRunner transactions;
+    private final ConnectionWatch watch;
     private final Connection connection;
     private final Dialect dialect;
     private final TransactionIntegrityCheck transactionCheck;
@@ -95,7 +97,8 @@ public final class OutboxTransactionRunner {
 
     TransactionAttempt(JdbcTransactionRunner transactions) throws SQLException {
       this.transactions = transactions;
-      this.connection = transactions.openConnection();
+      this.watch = transactions.openWatchedConnection();
+      this.connection = watch.target();
       try {
         this.dialect = Dialects.of(connection.getMetaData());
         dialect
@@ -107,19 +110,19 @@ public final class OutboxTransactionRunner {
       }
       this.transactionCheck =
           TransactionIntegrityCheck.withMarkEvidence(
-              connection, dialect, ROLLBACK_DETECTION_SAVEPOINT_NAME);
+              watch.connection(), dialect, ROLLBACK_DETECTION_SAVEPOINT_NAME);
     }
 
     <T> T runAndCommit(OutboxWork<T> work) throws Exception {
       BorrowedConnection borrowed = borrowConnection();
       try {
         GuardedConnection guarded =
-            GuardedConnection.observing(connection, dialect, transactionCheck);
+            GuardedConnection.observing(watch.connection(), dialect, transactionCheck);
         T result = runCountingKeys(guarded.connectionProxy(), work);
         transactionCheck.verifyIntact();
         guarded.runLastStatements();
         committing = true;
-        connection.commit();
+        watch.connection().commit();
         return result;
       } catch (Throwable failure) {
         transactions.rollBackAfterFailure(borrowed, failure);

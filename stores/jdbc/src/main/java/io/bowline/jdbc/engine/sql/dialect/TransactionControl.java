@@ -165,6 +165,23 @@ public abstract class TransactionControl {
     return false;
   }
 
+  /**
+   * How this connection takes statements together with their commit; empty if it cannot, or if its
+   * driver might repeat them. Takes no round trip.
+   */
+  public Optional<ScriptSyntax> findScriptSyntax(Connection connection) throws SQLException {
+    return Optional.empty();
+  }
+
+  /**
+   * Whether the database has undone the transaction with this failure of a statement, and runs the
+   * following ones in a new transaction.
+   */
+  public boolean hasRestartedTransaction(Connection connection, SQLException failure)
+      throws SQLException {
+    return false;
+  }
+
   /** Restores a setting of a session. */
   public interface SettingRestorer extends AutoCloseable {
     @Override

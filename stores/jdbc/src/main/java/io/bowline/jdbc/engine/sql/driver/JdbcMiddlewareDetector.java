@@ -29,6 +29,17 @@ public final class JdbcMiddlewareDetector {
     return SHARDING_SPHERE_CONNECTION_CLASS.isPresent();
   }
 
+  /**
+   * Whether nothing but HikariCP stands between this connection and its driver. Another library may
+   * read the SQL, or rely on seeing the call of {@code commit}.
+   */
+  public static boolean isTransparent(Connection connection) throws SQLException {
+    boolean isPooled = connection.getClass().getName().startsWith("com.zaxxer.hikari.");
+    String driver =
+        (isPooled ? connection.unwrap(Connection.class) : connection).getClass().getName();
+    return driver.startsWith("org.postgresql.") || driver.startsWith("org.mariadb.");
+  }
+
   /** Whether this connection is one of ShardingSphere-JDBC. */
   public static boolean isShardingSphere(Connection connection) {
     return tryUnwrap(connection, SHARDING_SPHERE_CONNECTION_CLASS).isPresent();

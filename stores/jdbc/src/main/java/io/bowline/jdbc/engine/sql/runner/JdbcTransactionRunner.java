@@ -14,6 +14,7 @@ import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -59,6 +60,7 @@ public final class JdbcTransactionRunner {
   private final DataSource dataSource;
   private final List<RequiredTable> requiredTables;
   private final AtomicLong nextConnectionDiscardNanos = new AtomicLong(System.nanoTime());
+  private final ScriptProbe scriptProbe = ScriptProbe.betweenTransactions();
   private final StartAnswers startAnswers = StartAnswers.current();
   private volatile @Nullable Dialect checkedDialect;
   private volatile List<String> unsafeSettingWarnings = List.of();
@@ -164,6 +166,13 @@ public final class JdbcTransactionRunner {
   /** A connection of the data source, not of a transaction of the caller. */
   public Connection openConnection() throws SQLException {
     return dataSource.getConnection();
+  }
+
+  /** A connection for statements of the application, which may append to an outbox. */
+  public ConnectionWatch openWatchedConnection() throws SQLException {
+    Connection connection = openConnection();
+    scriptProbe.runIfDue(connection);
+    return new ConnectionWatch(connection, scriptProbe);
   }
 
   private Connection openConnectionFor(String operation) {

@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.sql.transaction;
 
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.driver.JdbcGuard;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -37,7 +38,7 @@ public final class GuardedConnection {
   private final boolean lentToHandler;
   private final boolean hasTransactionManager;
   private final Connection connectionProxy;
-  private final LastStatements lastStatements = new LastStatements();
+  private final LastStatements lastStatements;
   private volatile boolean handlerReturned;
   private volatile @Nullable SQLException lastFailure;
 
@@ -51,6 +52,7 @@ public final class GuardedConnection {
       boolean hasTransactionManager) {
     this.connection = connection;
     this.dialect = dialect;
+    this.lastStatements = new LastStatements(connection);
     this.transactionCheck = transactionCheck;
     this.lentToHandler = lentToHandler;
     this.hasTransactionManager = hasTransactionManager;
@@ -252,6 +254,7 @@ public final class GuardedConnection {
       runLastStatements();
     }
     transactionCheck.resetForNextTransaction();
+    ConnectionWatch.of(connection).ifPresent(ConnectionWatch::resetForNextTransaction);
   }
 
   /** After the handler has returned, closing does nothing, and all other calls fail. */

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * through the transaction's {@link GuardedConnection}, also behind the wrappers of other libraries.
  */
 public final class LastStatements {
+  private final Connection connection;
   private @Nullable Step step;
 
   /** The statements. */
@@ -19,7 +20,14 @@ public final class LastStatements {
     void run(Connection connection) throws SQLException;
   }
 
-  LastStatements() {}
+  LastStatements(Connection connection) {
+    this.connection = connection;
+  }
+
+  /** The connection behind the guard. */
+  public Connection connection() {
+    return connection;
+  }
 
   /** Empty unless Bowline commits the transaction of this connection. */
   public static Optional<LastStatements> of(Connection connection) throws SQLException {

@@ -11,7 +11,7 @@ import java.util.Set;
  * Recognises statements that end their transaction, by their first words: a guard against mistakes,
  * not a parser. Pure.
  */
-final class SqlKeywordScanner {
+public final class SqlKeywordScanner {
   private static final Set<String> TRANSACTION_BOUNDARY_KEYWORDS =
       Set.of("commit", "abort", "end", "begin", "start");
 
@@ -38,7 +38,7 @@ final class SqlKeywordScanner {
   }
 
   /** The first word of a statement, in lower case; empty if it has none. */
-  static String firstWord(String sql) {
+  public static String firstWord(String sql) {
     return wordAt(firstWords(sql), 0);
   }
 

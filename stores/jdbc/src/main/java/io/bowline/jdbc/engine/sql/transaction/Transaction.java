@@ -138,6 +138,10 @@ public final class Transaction implements StatementRunner {
     return dialect;
   }
 
+  public int statementTimeoutSeconds() {
+    return statementTimeoutSeconds;
+  }
+
   @Override
   public DatabaseMetaData metaData() throws SQLException {
     return connection.getMetaData();
@@ -243,14 +247,40 @@ public final class Transaction implements StatementRunner {
         statementsToSendWithNext = settings;
       }
       statement.execute();
-      for (SetupStatement setting : settings) {
-        if (queryToSendWithNext != null && queryToSendWithNext.statement.equals(setting)) {
-          consumeRows(statement.getResultSet(), queryToSendWithNext.consumer);
-          queryToSendWithNext = null;
-        }
-        statement.getMoreResults();
-      }
+      readResultsOf(settings, statement);
       return resultReader.readFrom(statement);
+    } catch (SQLException failure) {
+      throw QuotedValues.removeFrom(failure);
+    }
+  }
+
+  private void readResultsOf(List<SetupStatement> settings, Statement executed)
+      throws SQLException {
+    for (SetupStatement setting : settings) {
+      if (queryToSendWithNext != null && queryToSendWithNext.statement.equals(setting)) {
+        consumeRows(executed.getResultSet(), queryToSendWithNext.consumer);
+        queryToSendWithNext = null;
+      }
+      executed.getMoreResults();
+    }
+  }
+
+  /**
+   * Runs a script that commits. It has no time limit of the client, which would cover the commit.
+   *
+   * @param onCommitted runs as soon as the database has confirmed the script
+   */
+  public void runScript(String script, List<Object> values, Runnable onCommitted)
+      throws SQLException {
+    List<SetupStatement> settings = statementsToSendWithNext;
+    statementsToSendWithNext = List.of();
+    try (PreparedStatement statement =
+        connection.prepareStatement(SetupStatement.join(settings, script))) {
+      bindParameters(statement, values.toArray());
+      statement.setFetchSize(0); // the commit would close a cursor
+      statement.execute();
+      onCommitted.run();
+      readResultsOf(settings, statement);
     } catch (SQLException failure) {
       throw QuotedValues.removeFrom(failure);
     }

@@ -4,7 +4,9 @@ package io.bowline.jdbc.engine.sql.transaction;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.driver.JdbcGuard;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -63,6 +65,20 @@ public final class TransactionIntegrityCheck {
   public static TransactionIntegrityCheck withMarkEvidence(
       Connection connection, Dialect dialect, String savepointName) {
     return new TransactionIntegrityCheck(connection, dialect, savepointName, null);
+  }
+
+  /** Fails if the watch of this connection has seen a failure that undid the transaction. */
+  public static void verifyNotRestarted(Connection connection, Dialect dialect)
+      throws SQLException {
+    ConnectionWatch watch = JdbcGuard.findWatch(connection).orElse(null);
+    if (watch == null) {
+      return;
+    }
+    for (SQLException failure : watch.failures()) {
+      if (dialect.transactionControl().hasRestartedTransaction(watch.connection(), failure)) {
+        throw abortedTransactionError(dialect, failure);
+      }
+    }
   }
 
   /**
@@ -174,14 +190,15 @@ public final class TransactionIntegrityCheck {
    */
   public void verifyNotAborted() throws SQLException {
     if (fatalFailure != null) {
-      throw abortedTransactionError(fatalFailure);
+      throw abortedTransactionError(dialect, fatalFailure);
     }
     if (dialect.transactionControl().isAborted(connection)) {
-      throw abortedTransactionError(observedFailure);
+      throw abortedTransactionError(dialect, observedFailure);
     }
   }
 
-  private SQLException abortedTransactionError(@Nullable SQLException cause) {
+  private static SQLException abortedTransactionError(
+      Dialect dialect, @Nullable SQLException cause) {
     String message =
         "A statement failed and aborted the transaction, but the code that runs in it caught the"
             + " exception and continued"

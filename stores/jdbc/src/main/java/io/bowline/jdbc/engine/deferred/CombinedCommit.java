@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.dialect.ScriptSyntax;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
+import io.bowline.jdbc.engine.sql.transaction.CommitScript;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
+import io.bowline.jdbc.engine.sql.watch.HeldWrite;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the next commit of a connection takes along in its {@link CommitScript}. If other code uses
+ * the connection first, the statements are sent by themselves. For the thread of the transaction.
+ */
+public final class CombinedCommit implements HeldWrite {
+  private static final Logger log = LoggerFactory.getLogger(CombinedCommit.class);
+
+  /** The SQL states of a firewall, a syntax error and a feature that is not supported. */
+  private static final Pattern REFUSED_FORM = Pattern.compile("null|42000|42601|0A...");
+
+  /** PostgreSQL's state for a statement that was cancelled, which a commit never is. */
+  private static final String CANCELLED_SQL_STATE = "57014";
+
+  private final ConnectionWatch watch;
+  private final Dialect dialect;
+  private final ScriptSyntax syntax;
+  private @Nullable HeldAppends appends;
+  private Function<SQLException, @Nullable RuntimeException> refusalTranslator = any -> null;
+  private boolean isCommitted;
+
+  /** The failure of a script that may have committed. */
+  private @Nullable SQLException failureInDoubt;
+
+  private CombinedCommit(ConnectionWatch watch, Dialect dialect, ScriptSyntax syntax) {
+    this.watch = watch;
+    this.dialect = dialect;
+    this.syntax = syntax;
+  }
+
+  /**
+   * A transaction without a statement gets no script: its connection may have broken while it was
+   * idle, and only a failure before the commit allows a repetition.
+   */
+  private static Optional<CombinedCommit> create(ConnectionWatch watch, Dialect dialect)
+      throws SQLException {
+    return watch.hasRunStatement()
+        ? findAcceptedSyntax(watch, dialect).map(found -> new CombinedCommit(watch, dialect, found))
+        : Optional.empty();
+  }
+
+  /** How this connection takes a script; empty unless it is known to accept one. */
+  public static Optional<ScriptSyntax> findAcceptedSyntax(ConnectionWatch watch, Dialect dialect)
+      throws SQLException {
+    return JdbcMiddlewareDetector.isTransparent(watch.target())
+        ? dialect
+            .transactionControl()
+            .findScriptSyntax(watch.target())
+            .filter(any -> watch.scripts().isAccepted())
+        : Optional.empty();
+  }
+
+  /**
+   * Has the commit take these held appends along; false if it cannot.
+   *
+   * @param refusalTranslator returns what the commit throws if it has stored nothing; null for the
+   *     failure itself
+   */
+  static boolean tryCarry(
+      ConnectionWatch watch,
+      Dialect dialect,
+      HeldAppends appends,
+      Function<SQLException, @Nullable RuntimeException> refusalTranslator)
+      throws SQLException {
+    CombinedCommit commit = create(watch, dialect).orElse(null);
+    if (commit == null) {
+      return false;
+    }
+    commit.appends = appends;
+    commit.refusalTranslator = refusalTranslator;
+    return watch.tryHold(held -> appends.equals(held) ? commit : null);
+  }
+
+  @Override
+  public void send() throws SQLException {
+    if (appends != null) {
+      appends.send();
+    }
+  }
+
+  @Override
+  public void drop() {
+    if (appends != null) {
+      appends.drop();
+    }
+  }
+
+  @Override
+  public boolean sendAtCommit() throws SQLException {
+    try {
+      if (appends == null) {
+        runScript(new Transaction(watch.target(), dialect));
+      } else {
+        appends.runBeforeCommit(this::runScript);
+      }
+    } catch (SQLException | RuntimeException failure) {
+      if (isCommitted) {
+        log.debug("A statement has failed after the commit", failure);
+      } else if (failure instanceof SQLException ofDatabase) {
+        throwCommitFailure(ofDatabase);
+      } else {
+        throw failure;
+      }
+    }
+    return true;
+  }
+
+  private void throwCommitFailure(SQLException failure) throws SQLException {
+    if (failureInDoubt != null) {
+      throw failureInDoubt;
+    }
+    watch.recordRefusedCommit(failure);
+    RuntimeException translated = refusalTranslator.apply(failure);
+    if (translated != null) {
+      throw translated;
+    }
+    throw failure;
+  }
+
+  private boolean runScript(Transaction transaction) throws SQLException {
+    CommitScript script = new CommitScript(syntax, transaction);
+    if (appends != null) {
+      appends.addTo(script, transaction);
+    }
+    List<String> toAutoCommit =
+        watch.scripts().returnsToAutoCommit() ? syntax.enableAutoCommit() : List.of();
+    try {
+      script.commit(toAutoCommit, () -> isCommitted = true);
+    } catch (SQLException failure) {
+      classify(failure);
+      throw failure;
+    } finally {
+      if (isCommitted && !toAutoCommit.isEmpty()) {
+        watch.recordEarlyAutoCommit();
+      }
+    }
+    return true;
+  }
+
+  private void classify(SQLException failure) {
+    String state = JdbcCalls.sqlStateOf(failure);
+    if (dialect.errors().classifyCommitFailure(failure) == DatabaseFailureKind.CONNECTION_BROKEN
+        && !state.equals(CANCELLED_SQL_STATE)) {
+      failureInDoubt = failure;
+    }
+    if (REFUSED_FORM.matcher(state).matches()
+        && dialect.errors().classify(failure) == DatabaseFailureKind.OTHER) {
+      watch.scripts().recordRefusal(failure);
+    }
+  }
+}
