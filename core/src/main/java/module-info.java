@@ -83,6 +83,10 @@ module io.bowline.core {
       io.bowline.spring,
       io.bowline.testkit,
       io.bowline.testkit.memory;
+  exports io.bowline.repair.engine to
+      io.bowline.cli,
+      io.bowline.jdbc,
+      io.bowline.spring;
   exports io.bowline.replay.engine to
       io.bowline.cli;
   exports io.bowline.report.engine to

@@ -16,7 +16,7 @@ module io.bowline.jdbc {
       io.bowline.cli;
   exports io.bowline.jdbc.engine.jta to
       io.bowline.spring;
-  exports io.bowline.jdbc.engine.reconcile to
+  exports io.bowline.jdbc.engine.repair to
       io.bowline.cli;
   exports io.bowline.jdbc.engine.search to
       io.bowline.cli;

@@ -15,6 +15,7 @@ import io.bowline.cli.Shell.Result;
 import io.bowline.cli.console.ConsoleVisit;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
@@ -24,6 +25,8 @@ import io.bowline.testkit.memory.InMemoryBroker;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -112,6 +115,15 @@ final class PlantedSecretsTest {
     Stores.parkAll(outbox, "too large");
     parkedKey = outbox.parked(1).get(0).token();
     Stores.miss(JdbcGapStore.in(orders.database), orders.topic, orders.billing, true);
+    try (Connection connection = orders.database.getConnection();
+        PreparedStatement insert =
+            connection.prepareStatement(
+                "insert into bowline_inbox (message_key, group_key, topic, group_name, message_id,"
+                    + " done_at) values (x'00', ?, ?, '', 'earlier', 1)")) {
+      insert.setBytes(1, RowKeyDigest.of(orders.billing, 2));
+      insert.setString(2, orders.topic);
+      insert.executeUpdate(); // only a group with an inbox can be reconciled
+    }
   }
 
   @SuppressWarnings("try") // the relay only has to run

@@ -8,7 +8,7 @@ import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
-import io.bowline.replay.engine.GroupResender;
+import io.bowline.repair.engine.GroupResender;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;

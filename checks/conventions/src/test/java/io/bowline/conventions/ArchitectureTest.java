@@ -72,10 +72,12 @@ final class ArchitectureTest {
   /** The packages that may use the engine of another package. */
   private static final Map<String, List<String>> ENGINE_USERS =
       Map.ofEntries(
-          Map.entry("io.bowline.replay", List.of("io.bowline.cli..")),
+          Map.entry("io.bowline.replay", List.of("io.bowline.cli..", "io.bowline.repair.engine")),
+          Map.entry("io.bowline.repair", List.of("io.bowline.cli..", "io.bowline.jdbc..")),
           Map.entry(
               "io.bowline.message",
               List.of(
+                  "io.bowline.repair.engine",
                   "io.bowline.cli..",
                   "io.bowline.inbox..",
                   "io.bowline.replay..",
@@ -104,6 +106,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.move",
               List.of(
+                  "io.bowline.repair.engine",
                   "io.bowline.inbox..",
                   "io.bowline.consumer..",
                   "io.bowline.spring..",
@@ -124,6 +127,7 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.producer",
               List.of(
+                  "io.bowline.repair.engine",
                   ROOT,
                   "io.bowline.consumer.engine.invocation",
                   "io.bowline.replay.engine",
@@ -135,9 +139,10 @@ final class ArchitectureTest {
           Map.entry(
               "io.bowline.gap",
               List.of(
+                  "io.bowline.repair.engine",
                   "io.bowline.consumer..",
                   "io.bowline.cli..",
-                  "io.bowline.jdbc",
+                  "io.bowline.jdbc..",
                   "io.bowline.mongodb..",
                   "io.bowline.redis")),
           Map.entry(
@@ -153,10 +158,15 @@ final class ArchitectureTest {
           Map.entry("io.bowline.backlog", List.of("io.bowline.consumer..")),
           Map.entry(
               "io.bowline.retrystore",
-              List.of("io.bowline.consumer..", "io.bowline.jdbc..", "io.bowline.spring..")),
+              List.of(
+                  "io.bowline.repair.engine",
+                  "io.bowline.consumer..",
+                  "io.bowline.jdbc..",
+                  "io.bowline.spring..")),
           Map.entry(
               "io.bowline.transport",
               List.of(
+                  "io.bowline.repair.engine",
                   ROOT,
                   "io.bowline.producer..",
                   "io.bowline.consumer..",
@@ -169,7 +179,7 @@ final class ArchitectureTest {
                   "io.bowline.rocketmq..",
                   "io.bowline.spring.engine.lifecycle",
                   "io.bowline.testkit..")),
-          Map.entry("io.bowline.report", List.of("io.bowline.cli.reconcile")),
+          Map.entry("io.bowline.report", List.of("io.bowline.repair.engine")),
           Map.entry(
               "io.bowline.jdbc",
               List.of(
@@ -177,6 +187,9 @@ final class ArchitectureTest {
                   "io.bowline.cli.find",
                   "io.bowline.cli.gaps",
                   "io.bowline.cli.tables",
+                  "io.bowline.cli.console",
+                  "io.bowline.cli.outbox",
+                  "io.bowline.cli.repair",
                   "io.bowline.cli.reconcile")),
           Map.entry("io.bowline.testkit", List.of("io.bowline.testkit..")));
 
@@ -272,6 +285,20 @@ final class ArchitectureTest {
                   "io.bowline.transport",
                   "io.bowline.report",
                   "io.bowline.producer")),
+          Map.entry(
+              "io.bowline.repair",
+              List.of(
+                  "io.bowline.message",
+                  MACHINE,
+                  "io.bowline.audit",
+                  "io.bowline.id",
+                  "io.bowline.gap",
+                  "io.bowline.report",
+                  "io.bowline.retrystore",
+                  "io.bowline.transport",
+                  "io.bowline.move",
+                  "io.bowline.producer",
+                  "io.bowline.replay")),
           Map.entry(
               "io.bowline",
               List.of(

@@ -7,8 +7,9 @@ import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
@@ -19,33 +20,47 @@ public final class OutboxStoreOptions {
   @Option(
       names = "--outbox-store",
       paramLabel = "ADDRESS",
-      description = "The outbox's database, if that is not STORE; with the user in the address.")
-  private @Nullable String address;
+      description =
+          "An outbox's database other than STORE, with the user; reconcile takes several.")
+  private List<String> addresses = new ArrayList<>();
 
   @Option(
       names = "--outbox-password-file",
       paramLabel = "FILE",
-      description = "A file with the password for --outbox-store.")
-  private @Nullable Path passwordFile;
+      description = "A file with the password for --outbox-store; one for each, in their order.")
+  private List<Path> passwordFiles = new ArrayList<>();
 
   /** Whether the outbox has a database of its own. */
   public boolean isGiven() {
-    return address != null;
+    return !addresses.isEmpty();
   }
 
   /** Creates a connector, without connecting; empty if the outbox is in the command's store. */
   public Optional<StoreConnector> createConnector(Terminal terminal, Duration timeout) {
-    if (address == null) {
-      if (passwordFile != null) {
-        throw new WrongUsage("--outbox-password-file needs --outbox-store");
-      }
-      return Optional.empty();
+    if (addresses.size() > 1) {
+      throw new WrongUsage("This command takes --outbox-store only once");
     }
-    return Optional.of(
-        new StoreConnector(
-            address,
-            Optional.empty(),
-            wrapIllegalArgument(() -> Password.readAndRegisterSecret(passwordFile, "", terminal)),
-            timeout));
+    return createConnectors(terminal, timeout).stream().findFirst();
+  }
+
+  /** Creates a connector for each database, without connecting. */
+  public List<StoreConnector> createConnectors(Terminal terminal, Duration timeout) {
+    if (!passwordFiles.isEmpty() && passwordFiles.size() != addresses.size()) {
+      throw new WrongUsage(
+          addresses.isEmpty()
+              ? "--outbox-password-file needs --outbox-store"
+              : "Give --outbox-password-file once for each --outbox-store, or not at all");
+    }
+    List<StoreConnector> connectors = new ArrayList<>();
+    for (int i = 0; i < addresses.size(); i++) {
+      Path file = passwordFiles.isEmpty() ? null : passwordFiles.get(i);
+      connectors.add(
+          new StoreConnector(
+              addresses.get(i),
+              Optional.empty(),
+              wrapIllegalArgument(() -> Password.readAndRegisterSecret(file, "", terminal)),
+              timeout));
+    }
+    return connectors;
   }
 }

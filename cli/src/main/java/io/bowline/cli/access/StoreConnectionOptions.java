@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.access;
 
+import io.bowline.Bowline;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.gap.GapStore;
@@ -60,6 +61,11 @@ public final class StoreConnectionOptions implements CloseableStoreOptions {
   /** Returns a connector for the outbox's database, which by default is this store. */
   public StoreConnector connectorForOutbox(OutboxStoreOptions outboxStore) {
     return outboxStore.createConnector(terminal, timeout).orElseGet(this::connector);
+  }
+
+  /** Connects to the broker of a resend, with this store's timeout. */
+  public Bowline connect(ResendBrokerOptions broker) {
+    return broker.connect(terminal, timeout);
   }
 
   /** Opens the outboxes, without using them yet. */

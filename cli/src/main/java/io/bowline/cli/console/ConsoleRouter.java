@@ -80,7 +80,7 @@ final class ConsoleRouter implements AutoCloseable {
     changeActionsByPath.put("/outbox/correct", outboxes::correctRequest);
     changeActionsByPath.put("/outbox/drop", outboxes::dropRequest);
 
-    GapPages gaps = new GapPages(stores, monitor, outboxes, changeWorkflow != null);
+    GapPages gaps = new GapPages(broker, stores, monitor, outboxes, changeWorkflow != null);
     pagesByPath.put("/gaps", gaps::indexView);
     changeActionsByPath.put("/gaps/resend", gaps::resendRequest);
     changeActionsByPath.put("/gaps/dismiss", gaps::dismissRequest);

@@ -3,6 +3,7 @@ package io.bowline.cli.console;
 
 import io.bowline.cli.console.GapOutboxFinder.Choice;
 import io.bowline.cli.repair.GapEvidence;
+import io.bowline.cli.repair.GroupCopies;
 import io.bowline.cli.repair.GroupGapSnapshot;
 import io.bowline.cli.repair.Operator;
 import io.bowline.cli.repair.OutboxRepair;
@@ -14,6 +15,8 @@ import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.jdbc.Resent;
+import io.bowline.jdbc.engine.repair.JdbcRepair;
+import io.bowline.repair.engine.Resender;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +31,7 @@ import java.util.stream.Collectors;
 final class GapPages {
   private static final int MAX_GAPS_SHOWN = 100;
 
+  private final LazyBrokerConnection broker;
   private final ConsoleStores stores;
   private final ConsoleBacklogPoller monitor;
   private final OutboxPages outboxes;
@@ -43,12 +47,14 @@ final class GapPages {
   }
 
   GapPages(
+      LazyBrokerConnection broker,
       ConsoleStores stores,
       ConsoleBacklogPoller monitor,
       OutboxPages outboxes,
       boolean allowsChanges) {
     this.outboxFinder = new GapOutboxFinder(stores);
     this.allowsChanges = allowsChanges;
+    this.broker = broker;
     this.stores = stores;
     this.monitor = monitor;
     this.outboxes = outboxes;
@@ -277,18 +283,17 @@ final class GapPages {
   ChangePlan.Request resendRequest(HttpRequestParameters parameters) {
     Supplier<Gap> current = currentGapReader(parameters);
     String outbox = parameters.required("outbox");
-    OutboxRepair repair =
-        stores.sqlAndMongoStores().stream()
-            .filter(store -> outbox.startsWith(store.index() + ":"))
+    Store sender =
+        stores.all().stream()
+            .filter(store -> store.isSql() && outbox.startsWith(store.index() + ":"))
             .findFirst()
-            .map(
-                store ->
-                    new OutboxRepair(
-                        store.store().outboxes(), outbox.substring(outbox.indexOf(':') + 1)))
-            .orElseThrow(() -> new Refusal(404, "There is no such outbox."));
+            .orElseThrow(() -> new Refusal(404, "There is no such outbox."))
+            .store();
+    OutboxRepair repair =
+        new OutboxRepair(sender.outboxes(), outbox.substring(outbox.indexOf(':') + 1));
     Store store = stores.selectedBy(parameters).store();
     return new ChangePlan.Request(
-        new ConsoleLink("/gaps"), who -> planResend(repair, outbox, store, current, who));
+        new ConsoleLink("/gaps"), who -> planResend(repair, sender, outbox, store, current, who));
   }
 
   /** Fails if the chosen outbox does not have the messages of a gap, and another one has. */
@@ -306,6 +311,7 @@ final class GapPages {
 
   private ChangePlan planResend(
       OutboxRepair repair,
+      Store sender,
       String outboxValue,
       Store store,
       Supplier<Gap> gapReader,
@@ -323,6 +329,16 @@ final class GapPages {
     if (!GapEvidence.hasAny(planned)) {
       requireNoOtherOutboxHas(gap, repair, outboxValue);
     }
+    GroupCopies copies =
+        store.gaps(
+            saved ->
+                GroupCopies.open(
+                    broker.getOrConnect(),
+                    JdbcRepair.openSender(sender.database(), repair.name(), gap.topic()),
+                    gap.topic(),
+                    gap.group(),
+                    saved,
+                    store.kind() == Store.Kind.SQL ? store.database() : null));
     Supplier<Optional<Instant>> resent =
         () ->
             store.gaps(
@@ -335,22 +351,27 @@ final class GapPages {
               || !Set.copyOf(planned.resent()).containsAll(dryRun.get().resent())) {
             throw new IllegalStateException("The gap or the outbox has changed since the dry run");
           }
-          Resent<Gap.KeyNumbers> done =
-              repair.resend(gap, gap.source(), new Operator(operatorName, false));
-          List<String> warnings = resendWarnings(done);
-          if (done.missing().isEmpty()) {
+          Resender.Result done =
+              copies.resend(planned.resent(), gap.source(), new Operator(operatorName, false));
+          List<String> warnings = resendWarnings(planned);
+          GroupCopies.describeFailure(done, false).ifPresent(warnings::add);
+          if (planned.missing().isEmpty() && done.confirmed() == done.planned()) {
             store
                 .gaps(saved -> GroupGapSnapshot.recordResendOrReturnWarning(saved, gap))
                 .ifPresent(warnings::add);
           }
           return new ChangePlan.Result(
-              PageFormatter.formatCount(done.resent().size(), "message")
+              PageFormatter.formatCount(done.confirmed(), "message")
                   + " sent again. Dismiss the gap once they are processed.",
               warnings);
         };
     String effect =
-        "All groups of topic %s receive them, after newer messages of their keys. The gap stays open."
-            .formatted(PageFormatter.formatName(gap.topic()));
+        "Only group %s receives them. %s."
+            .formatted(
+                PageFormatter.formatName(gap.group()),
+                GroupCopies.describeOrder(
+                    copies.resend(
+                        planned.resent(), gap.source(), new Operator(operatorName, true))));
     List<String> warnings = resendWarnings(planned);
     before.ifPresent(at -> warnings.add(0, "This gap was already resent at " + at + "."));
     return ChangePlan.of("Resend", planned.resent().size(), effect, change).withWarnings(warnings);

@@ -11,6 +11,7 @@ import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
@@ -50,7 +51,11 @@ abstract class GapCommand extends Subcommand.StoreCommand {
   }
 
   /** The result of resending or dismissing one gap. */
-  record Outcome(boolean done, String detail) {}
+  record Outcome(boolean done, String detail, List<String> keysWithNewerMessages) {
+    Outcome(boolean done, String detail) {
+      this(done, detail, List.of());
+    }
+  }
 
   GapCommand(Terminal terminal) {
     super(terminal);
@@ -69,7 +74,13 @@ abstract class GapCommand extends Subcommand.StoreCommand {
       Outcome outcome = action.apply(gaps, gap);
       String id = ReportedGaps.id(gap);
       fine &= outcome.done;
-      results.add(CommandOutput.fields("id", id, "done", outcome.done, "detail", outcome.detail));
+      Map<String, @Nullable Object> result =
+          new LinkedHashMap<>(
+              CommandOutput.fields("id", id, "done", outcome.done, "detail", outcome.detail));
+      if (!outcome.keysWithNewerMessages.isEmpty()) {
+        result.put("keysWithNewerMessages", outcome.keysWithNewerMessages);
+      }
+      results.add(result);
       if (!output.isJson()) {
         output.print("Gap %s: %s".formatted(id, outcome.detail));
       }

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.gaps;
 
+import io.bowline.Bowline;
 import io.bowline.cli.access.OutboxStoreOptions;
+import io.bowline.cli.access.ResendBrokerOptions;
 import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.console.Store;
 import io.bowline.cli.repair.GapEvidence;
+import io.bowline.cli.repair.GroupCopies;
 import io.bowline.cli.repair.GroupGapSnapshot;
+import io.bowline.cli.repair.Operator;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.ReportedGaps;
@@ -21,19 +25,24 @@ import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.Resent;
-import io.bowline.jdbc.engine.find.JdbcMessageSearch;
-import io.bowline.jdbc.engine.search.Found;
+import io.bowline.jdbc.engine.repair.JdbcRepair;
 import io.bowline.producer.Outcome;
+import io.bowline.repair.engine.Receiver;
+import io.bowline.repair.engine.Resender;
+import io.bowline.repair.engine.Sender;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,19 +54,22 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "resend",
-    description = "Sends the messages of gaps again, from an outbox that keeps sent messages.",
+    description =
+        "Sends the messages of gaps to their group again, from an outbox that keeps them.",
     footer = {
       "",
-      "All groups of the topic receive them, after newer messages of their keys. The gaps stay"
+      "For a group with an inbox, prefer reconcile --resend. The gaps of any other group stay"
           + " open:",
       "dismiss them once the messages are processed. Exit status 1 if the outbox has not kept one.",
       "If the outbox cannot find the messages of a gap, give --since. Then all messages of",
       "the topic from that time are sent again, except those that the group's inbox in STORE has",
-      "processed. Groups without an inbox process the others twice: try --dry-run first.",
+      "processed. A group without an inbox processes the others twice: try --dry-run first.",
       GapCommand.JSON_HELP,
+      "A gap whose copies follow newer messages has keysWithNewerMessages[] too.",
       "",
       "  bowline gap resend jdbc:postgresql://db/beans beans.deduct bean-service --all \\",
-      "      --outbox trades --outbox-store jdbc:postgresql://db/trades"
+      "      --broker kafka://localhost:9092 --outbox trades --outbox-store"
+          + " jdbc:postgresql://db/trades"
     })
 public final class GapResendCommand extends GapCommand {
   /**
@@ -97,6 +109,13 @@ public final class GapResendCommand extends GapCommand {
   @Option(names = "--again", description = "Also resends gaps that were resent before.")
   private boolean resendAgain;
 
+  @Mixin private final ResendBrokerOptions broker = new ResendBrokerOptions();
+
+  /** Sends to one group what the outbox has found for a gap. */
+  private interface CopySender {
+    Outcome send(List<String> ids, Outcome ifSent);
+  }
+
   public GapResendCommand(Terminal terminal) {
     super(terminal);
   }
@@ -110,19 +129,76 @@ public final class GapResendCommand extends GapCommand {
       throw new WrongUsage("--until needs an earlier --since");
     }
     StoreConnector sender = store.connectorForOutbox(outboxStore);
-    sender.database("kept sent messages");
+    DataSource database = sender.database("kept sent messages");
+    broker.requireOneWay();
     Outboxes outboxes = sender.outboxes();
     OutboxRepair repair =
         WrongUsage.wrapIllegalArgument(() -> OutboxRepair.find(outboxes, outboxName));
     var unused =
         WrongUsage.wrapIllegalArgument(() -> outboxes.open(repair.name(), keySequenceSource));
     repair.store();
-    return applyToSelectedGaps(
-        (gaps, gap) -> resendUnlessAlreadyResent(outboxes, repair, gaps, gap));
+    if (broker.isForAllGroups()) {
+      return applyToSelectedGaps(
+          (gaps, gap) ->
+              resendUnlessAlreadyResent(
+                  outboxes, repair, gaps, gap, database, (ids, sent) -> sent));
+    }
+    try (Bowline bowline = store.connect(broker)) {
+      return applyToSelectedGaps(
+          (gaps, gap) -> {
+            GroupCopies copies =
+                GroupCopies.open(
+                    bowline,
+                    JdbcRepair.openSender(database, repair.name(), gap.topic()),
+                    gap.topic(),
+                    gap.group(),
+                    gaps,
+                    isStoreSql() ? store.connector().database() : null);
+            return resendUnlessAlreadyResent(
+                outboxes,
+                repair,
+                gaps,
+                gap,
+                database,
+                (ids, sent) -> sendCopies(copies, gap, ids, sent));
+          });
+    }
+  }
+
+  private boolean isStoreSql() {
+    return store.connector().kind() == Store.Kind.SQL;
+  }
+
+  /** For one group, the outbox only finds the messages. */
+  private Operator operatorOfOutbox() {
+    return broker.isForAllGroups()
+        ? changeOptions.operator()
+        : new Operator(changeOptions.operatorName(), true);
+  }
+
+  private Outcome sendCopies(GroupCopies copies, Gap gap, List<String> ids, Outcome ifSent) {
+    if (ids.isEmpty()) {
+      return ifSent;
+    }
+    String source = gap.cause() == Gap.Cause.UNKNOWN ? gap.source() : "";
+    Resender.Result result = copies.resend(ids, source, changeOptions.operator());
+    return GroupCopies.describeFailure(result, changeOptions.isDryRun())
+        .map(failure -> new Outcome(false, failure))
+        .orElseGet(
+            () ->
+                new Outcome(
+                    ifSent.done(),
+                    ifSent.detail() + ". " + GroupCopies.describeOrder(result),
+                    result.keysWithNewerMessages()));
   }
 
   private Outcome resendUnlessAlreadyResent(
-      Outboxes outboxes, OutboxRepair repair, GapStore gaps, Gap gap) {
+      Outboxes outboxes,
+      OutboxRepair repair,
+      GapStore gaps,
+      Gap gap,
+      DataSource database,
+      CopySender copies) {
     Optional<Instant> before =
         GapResendHistory.read(gaps, gap.topic(), gap.group()).lastResentAt(gap);
     if (before.isPresent() && !resendAgain) {
@@ -131,16 +207,20 @@ public final class GapResendCommand extends GapCommand {
           "It was resent at %s, so nothing is sent. To send it again, add --again"
               .formatted(before.get()));
     }
-    Outcome outcome = resendGap(outboxes, repair, gap);
+    Outcome outcome = resendGap(outboxes, repair, gap, database, copies);
     if (!outcome.done() || changeOptions.isDryRun()) {
       return outcome;
     }
     return GroupGapSnapshot.recordResendOrReturnWarning(gaps, gap)
-        .map(warning -> new Outcome(true, outcome.detail() + ". " + warning))
+        .map(
+            warning ->
+                new Outcome(
+                    true, outcome.detail() + ". " + warning, outcome.keysWithNewerMessages()))
         .orElse(outcome);
   }
 
-  private Outcome resendGap(Outboxes outboxes, OutboxRepair repair, Gap gap) {
+  private Outcome resendGap(
+      Outboxes outboxes, OutboxRepair repair, Gap gap, DataSource database, CopySender copies) {
     Instant from = since == null || ReportedGaps.namesAll(gap) ? null : since.instant();
     Function<String, Outcome> notFound =
         detail -> {
@@ -156,8 +236,14 @@ public final class GapResendCommand extends GapCommand {
         };
     try {
       return from == null
-          ? resendByKeyNumbers(repair, gap, notFound)
-          : resendTimeRange(repair, gap, from, notFound);
+          ? resendByKeyNumbers(repair, gap, notFound, copies)
+          : resendTimeRange(
+              repair,
+              gap,
+              from,
+              JdbcRepair.openSender(database, repair.name(), gap.topic()),
+              notFound,
+              copies);
     } catch (IllegalArgumentException refused) {
       return notFound.apply(String.valueOf(refused.getMessage()));
     }
@@ -195,7 +281,7 @@ public final class GapResendCommand extends GapCommand {
         };
     search.accept(outboxes, "");
     if (outboxStore.isGiven()
-        && store.connector().kind() == Store.Kind.SQL
+        && isStoreSql()
         && GapEvidence.strongest(evidenceByOptions).isEmpty()) {
       search.accept(store.connector().outboxes(), " without --outbox-store");
     }
@@ -214,7 +300,12 @@ public final class GapResendCommand extends GapCommand {
   }
 
   private Outcome resendTimeRange(
-      OutboxRepair repair, Gap gap, Instant from, Function<String, Outcome> notFound) {
+      OutboxRepair repair,
+      Gap gap,
+      Instant from,
+      Sender sender,
+      Function<String, Outcome> notFound,
+      CopySender copies) {
     Instant end = endOfTimeRange(gap);
     Resent<String> result =
         repair.resendCandidates(
@@ -222,8 +313,8 @@ public final class GapResendCommand extends GapCommand {
             sourceOf(gap),
             from,
             end,
-            ids -> findProcessedIds(gap, ids),
-            changeOptions.operator());
+            ids -> findProcessedIds(gap, sender, ids),
+            operatorOfOutbox());
     int resent = result.resent().size();
     long lost = gap.cause() == Gap.Cause.UNKNOWN ? gap.to() - gap.from() + 1 : 1;
     String detail =
@@ -238,27 +329,38 @@ public final class GapResendCommand extends GapCommand {
                     : "More were lost: they were sent at another time, or are not kept. Try an"
                         + " earlier --since. If that finds no more, the others cannot be resent. "
                         + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE);
-    return resent >= lost ? new Outcome(true, detail) : incomplete(result, detail, notFound);
+    return copies.send(
+        result.resent(),
+        resent >= lost ? new Outcome(true, detail) : incomplete(result, detail, notFound));
   }
 
   private Outcome incomplete(Resent<?> result, String detail, Function<String, Outcome> notFound) {
     return GapEvidence.hasAny(result) ? new Outcome(false, detail) : notFound.apply(detail);
   }
 
-  private List<String> findProcessedIds(Gap gap, List<String> ids) {
-    return store.connector().kind() == Store.Kind.SQL
-        ? JdbcMessageSearch.in(store.connector().database(), gap.topic())
-            .inbox(List.of(gap.group()), ids)
-            .orElse(List.of())
-            .stream()
-            .map(Found::id)
-            .toList()
-        : List.of();
+  /** Those with an effect or a recorded letter, and those whose inbox rows may be purged. */
+  private List<String> findProcessedIds(Gap gap, Sender sender, List<String> ids) {
+    if (!isStoreSql()) {
+      return List.of();
+    }
+    Receiver receiver =
+        JdbcRepair.openReceiver(store.connector().database(), gap.topic(), gap.group());
+    OptionalLong completeSince = receiver.effects().findCompleteSince();
+    if (completeSince.isEmpty()) {
+      return List.of();
+    }
+    long lead = receiver.effects().queryNowMillis() - sender.kept().queryNowMillis();
+    List<String> processed = new ArrayList<>(receiver.effects().find(ids).keySet());
+    processed.addAll(receiver.letters().find(ids).keySet());
+    sender.kept().find(ids).stream()
+        .filter(message -> message.sentAt() + lead < completeSince.getAsLong())
+        .forEach(message -> processed.add(message.idColumn()));
+    return processed;
   }
 
   private Outcome resendByKeyNumbers(
-      OutboxRepair repair, Gap gap, Function<String, Outcome> notFound) {
-    Resent<KeyNumbers> result = repair.resend(gap, sourceOf(gap), changeOptions.operator());
+      OutboxRepair repair, Gap gap, Function<String, Outcome> notFound, CopySender copies) {
+    Resent<KeyNumbers> result = repair.resend(gap, sourceOf(gap), operatorOfOutbox());
     int resent = result.resent().size();
     String detail =
         "%s %s sent again, and %s in the outbox"
@@ -266,16 +368,18 @@ public final class GapResendCommand extends GapCommand {
                 Plural.of(resent, "message"),
                 changeOptions.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
                 Plural.of(result.waiting().size(), "still waits", "still wait"));
-    return result.missing().isEmpty()
-        ? new Outcome(true, detail)
-        : incomplete(
-            result,
-            detail
-                + "; not kept: "
-                + result.missing()
-                + ". Those cannot be resent. "
-                + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE,
-            notFound);
+    return copies.send(
+        result.resent(),
+        result.missing().isEmpty()
+            ? new Outcome(true, detail)
+            : incomplete(
+                result,
+                detail
+                    + "; not kept: "
+                    + result.missing()
+                    + ". Those cannot be resent. "
+                    + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE,
+                notFound));
   }
 
   private String sourceOf(Gap gap) {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
+import io.bowline.Bowline;
+import io.bowline.cli.access.ResendBrokerOptions;
 import io.bowline.cli.command.ChangeOptions;
+import io.bowline.cli.repair.GroupCopies;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
@@ -10,9 +13,13 @@ import io.bowline.cli.text.TypedTime;
 import io.bowline.engine.Plural;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.OutboxLedger;
+import io.bowline.jdbc.engine.repair.JdbcRepair;
+import io.bowline.repair.engine.Resender;
+import io.bowline.repair.engine.Sender;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -20,19 +27,21 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline outbox resend} sends the kept messages of a span of time again, to all groups. */
+/** {@code bowline outbox resend} sends the kept messages of a span of time again. */
 @Command(
     name = "resend",
-    description = "Sends the kept messages of a topic again, from a time on, to all groups.",
+    description =
+        "Sends the kept messages of a topic again, from a time on, to one group or to all.",
     footer = {
       "",
-      "They arrive after newer messages of their keys, and a group without an inbox processes them",
-      "twice. For a group with an inbox, prefer reconcile --resend, which sends only what it"
-          + " lacks.",
-      "Exit status 1 if nothing is kept from that time, or more than 500,000 messages are.",
-      "JSON: outbox, topic, resent, dryRun.",
+      "With --group it backfills a group that was added later. The copies arrive after newer",
+      "messages of their keys, and only an inbox that still has their rows skips handled ones.",
+      "To repair a loss, prefer reconcile --resend, which sends only what a group lacks.",
+      "Exit status 1 if nothing is kept from that time, or too many messages are.",
+      "JSON: outbox, topic, group, resent, keysWithNewerMessages[], dryRun.",
       "",
-      "  bowline outbox resend jdbc:postgresql://db/shop shop orders --since 2h --dry-run"
+      "  bowline outbox resend jdbc:postgresql://db/shop shop orders --since 2h --dry-run \\",
+      "      --group audit --broker kafka://localhost:9092"
     })
 public final class OutboxResendCommand extends OutboxCommand {
   /** The ids are held in memory, and their messages fill half of an outbox's default limit. */
@@ -57,6 +66,10 @@ public final class OutboxResendCommand extends OutboxCommand {
       description = "The end of that time; there is none by default.")
   private @Nullable TypedTime until;
 
+  @Option(names = "--group", paramLabel = "GROUP", description = "Resends to this group alone.")
+  private @Nullable String group;
+
+  @Mixin private final ResendBrokerOptions broker = new ResendBrokerOptions();
   @Mixin private final ChangeOptions changeOptions = new ChangeOptions();
 
   public OutboxResendCommand(Terminal terminal) {
@@ -66,34 +79,82 @@ public final class OutboxResendCommand extends OutboxCommand {
   @Override
   public Integer call() {
     Instant end = requireSpanAndReturnEnd();
+    if ((group != null) == broker.isForAllGroups()) {
+      throw new WrongUsage(
+          "Say who gets the messages: either --group GROUP with --broker ADDRESS, or --all-groups."
+              + " With the second, each group without an inbox repeats its effects");
+    }
+    broker.requireOneWay();
     DataSource database = store.database("kept sent messages");
     var unused = openRepair().store(); // fails for a misspelt outbox
     OutboxLedger kept = JdbcOutbox.in(database, storedName()).sent();
-    List<String> ids = findIds(kept, end);
-    int resent = changeOptions.isDryRun() ? ids.size() : resend(kept, ids);
-    output.printResult(
-        CommandOutput.fields(
-            "outbox",
-            outboxName,
-            "topic",
-            topic,
-            "resent",
-            resent,
-            "dryRun",
-            changeOptions.isDryRun()),
-        () ->
-            output.print(
-                "%s %s to every group of %s, when a relay runs."
-                    .formatted(
-                        Plural.of(resent, "message"),
-                        changeOptions.isDryRun() ? "would be resent" : "will be resent",
-                        topic)));
+    int status = group == null ? resendToAll(kept, end) : backfill(database, group, end);
     if (kept.ids(topic, Instant.EPOCH, since.instant(), 1).isEmpty()) {
       output.printToStderr(
           "Nothing is kept from before --since, so messages of that time may be purged already."
               + " Check that keep-sent reaches back to it.");
     }
+    return status;
+  }
+
+  private int resendToAll(OutboxLedger kept, Instant end) {
+    List<String> ids = findIds(kept, end);
+    int resent = changeOptions.isDryRun() ? ids.size() : resend(kept, ids);
+    print(
+        resent,
+        null,
+        "%s %s to every group of %s, when a relay runs."
+            .formatted(
+                Plural.of(resent, "message"),
+                changeOptions.isDryRun() ? "would be resent" : "will be resent",
+                topic));
     return ExitStatus.OK;
+  }
+
+  private int backfill(DataSource database, String toGroup, Instant end) {
+    boolean dryRun = changeOptions.isDryRun();
+    Sender sender = JdbcRepair.openSender(database, storedName(), topic);
+    Resender.Result result;
+    try (Bowline bowline = store.connect(broker)) {
+      result =
+          GroupCopies.open(bowline, sender, topic, toGroup, null, database)
+              .backfill(since.instant(), end, changeOptions.operator());
+    }
+    if (result.planned() == 0) {
+      throw nothingKept();
+    }
+    long resent = dryRun ? result.planned() : result.confirmed();
+    print(
+        resent,
+        result.keysWithNewerMessages(),
+        "%s %s to group %s of %s. %s."
+            .formatted(
+                Plural.of(resent, "message"),
+                dryRun ? "would be resent" : resent == 1 ? "is resent" : "are resent",
+                toGroup,
+                topic,
+                GroupCopies.describeOrder(result)));
+    Optional<String> failure = GroupCopies.describeFailure(result, dryRun);
+    failure.ifPresent(output::printToStderr);
+    return ExitStatus.of(failure.isEmpty());
+  }
+
+  private void print(long resent, @Nullable List<String> keysWithNewerMessages, String text) {
+    output.printResult(
+        CommandOutput.fields(
+            "outbox", outboxName,
+            "topic", topic,
+            "group", group,
+            "resent", resent,
+            "keysWithNewerMessages", keysWithNewerMessages,
+            "dryRun", changeOptions.isDryRun()),
+        () -> output.print(text));
+  }
+
+  private IllegalStateException nothingKept() {
+    return new IllegalStateException(
+        "Outbox %s has kept no message of topic %s since %s, so nothing is resent. Check the topic's name, the time, and that its relays have keep-sent"
+            .formatted(outboxName, topic, since.instant()));
   }
 
   private Instant requireSpanAndReturnEnd() {
@@ -113,9 +174,7 @@ public final class OutboxResendCommand extends OutboxCommand {
         WrongUsage.wrapIllegalArgument(
             () -> kept.ids(topic, since.instant(), end, MAX_MESSAGES + 1));
     if (ids.isEmpty()) {
-      throw new IllegalStateException(
-          "Outbox %s has kept no message of topic %s since %s, so nothing is resent. Check the topic's name, the time, and that its relays have keep-sent"
-              .formatted(outboxName, topic, since.instant()));
+      throw nothingKept();
     }
     if (ids.size() > MAX_MESSAGES) {
       throw new IllegalStateException(

@@ -4,6 +4,7 @@ package io.bowline.cli.reconcile;
 import static io.bowline.cli.terminal.CommandOutput.quoteForShell;
 
 import io.bowline.cli.terminal.CommandOutput;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -23,8 +24,10 @@ final class CommandSuggestions {
 
   private final ParseResult typed;
   private final CommandOutput output;
+  private final Findings findings;
 
-  CommandSuggestions(ParseResult typed, CommandOutput output) {
+  CommandSuggestions(ParseResult typed, CommandOutput output, Findings findings) {
+    this.findings = findings;
     this.typed = typed;
     this.output = output;
   }
@@ -34,11 +37,20 @@ final class CommandSuggestions {
    * typed one.
    */
   String reconcile(String... further) {
-    List<String> added = List.of(further);
+    return reconcile(List.of(further), List.of(further));
+  }
+
+  /** Repeats the typed comparison for everything from a time on. */
+  String reconcileFrom(long millis) {
+    return reconcile(
+        List.of("--since", Instant.ofEpochMilli(millis).toString()), List.of("--since", "--until"));
+  }
+
+  private String reconcile(List<String> added, List<String> leftOut) {
     List<String> words =
         new ArrayList<>(
             List.of("bowline reconcile", address(argument(0), "BROKER"), storeAndNames()));
-    words.addAll(options(name -> !OPTIONS_OF_ONE_RUN.contains(name) && !added.contains(name)));
+    words.addAll(options(name -> !OPTIONS_OF_ONE_RUN.contains(name) && !leftOut.contains(name)));
     words.addAll(added);
     return String.join(" ", words);
   }
@@ -58,7 +70,10 @@ final class CommandSuggestions {
 
   private String storeAndNames() {
     return String.join(
-        " ", address(argument(1), "STORE"), quoteForShell(argument(2)), quoteForShell(argument(3)));
+        " ",
+        address(argument(1), "STORE"),
+        quoteForShell(findings.topic),
+        quoteForShell(findings.group));
   }
 
   private String argument(int index) {
@@ -84,9 +99,17 @@ final class CommandSuggestions {
 
   private String show(String option, String value) {
     return switch (option) {
-      case "--outbox-store" -> address(value, "OUTBOX_STORE");
+      case "--outbox-store" -> address(value, variableOfOutboxStore(value));
+      // A typed time may lack its zone, or be counted from now.
+      case "--since" -> findings.request.since().orElseThrow().toString();
+      case "--until" -> findings.request.until().orElseThrow().toString();
       case "--property" -> quoteForShell(hideSecrets(value));
       default -> quoteForShell(value);
     };
+  }
+
+  private String variableOfOutboxStore(String address) {
+    int index = typed.matchedOption("--outbox-store").originalStringValues().indexOf(address);
+    return index == 0 ? "OUTBOX_STORE" : "OUTBOX_STORE_" + (index + 1);
   }
 }

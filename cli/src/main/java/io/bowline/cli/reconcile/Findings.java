@@ -1,114 +1,147 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.reconcile;
 
-import io.bowline.cli.reconcile.OpenGapCheck.CheckedGap;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.SkippedCheck;
+import io.bowline.gap.Gap;
+import io.bowline.repair.engine.CheckedGap;
+import io.bowline.repair.engine.JudgedMessage;
+import io.bowline.repair.engine.MessageVerdict;
+import io.bowline.repair.engine.Receiver;
+import io.bowline.repair.engine.ResendSelection;
+import io.bowline.repair.engine.Resender;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
- * The result of a comparison, which is filled while it runs. Its size is bounded. Times are
- * milliseconds since 1970 by the sender's clock. Confined to one thread.
+ * The result of comparing one group. Its size is bounded. Times are milliseconds since 1970 by the
+ * senders' clocks. Confined to one thread.
  */
 final class Findings {
   /** The most messages of one verdict that are listed. All are counted. */
   static final int MAX_LISTED = 20_000;
 
+  final String topic;
+  final String group;
   final ReconcileRequest request;
-  final long since;
-  final long until;
+  final ResendSelection toResend;
+  final List<String> outboxes = new ArrayList<>();
   final List<SkippedCheck> unchecked = new ArrayList<>();
   final List<CheckedGap> gaps = new ArrayList<>();
 
-  /** The rows of the kept messages to resend, in the order of their sending. */
-  final LongList rowsToResend = new LongList();
+  /** The settled gaps that this run has closed. */
+  final Set<Gap> closedGaps = new HashSet<>();
 
-  /** The lacking messages that are not resent until their lanes have no ready messages. */
-  long waitingForBacklog;
-
-  /** The lacking messages that are never resent, since the inbox could not skip them. */
-  long olderThanInbox;
+  long since = Long.MAX_VALUE;
+  long until;
 
   /** The passed messages of which the group has passed a resent copy too. */
   long passedAgain;
 
-  /** When the last message that is too old was sent. */
-  long lastTooOldSentAt;
-
-  /** A time from which the inbox has no row that is unknown to the sender. */
-  long afterUnknownRows;
+  /** The time of the last effect that its sender does not know, or message with a reused id. */
+  long lastOfLostCommits;
 
   /** Whether a part of the span that the user has asked for could not be checked. */
   boolean isSpanIncomplete;
 
-  private final Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
-  private final Map<Verdict, List<Listed>> listed = new EnumMap<>(Verdict.class);
+  private final Map<MessageVerdict, Long> counts = new EnumMap<>(MessageVerdict.class);
+  private final Map<MessageVerdict, List<JudgedMessage>> listed =
+      new EnumMap<>(MessageVerdict.class);
 
-  /**
-   * A message that needs attention.
-   *
-   * @param key empty if it has none, or only the inbox knows the message
-   * @param at when it was sent, or else applied
-   */
-  record Listed(Verdict verdict, String id, String key, long at) {}
-
-  Findings(ReconcileRequest request, long since, long until) {
+  Findings(Receiver receiver, ReconcileRequest request) {
+    this.topic = receiver.topic();
+    this.group = receiver.group();
     this.request = request;
-    this.since = since;
-    this.until = until;
+    this.toResend = new ResendSelection(receiver.letters());
   }
 
-  void add(Verdict verdict, String id, String key, long at) {
+  void addSpan(String outbox, long from, long to) {
+    outboxes.add(outbox);
+    since = Math.min(since, from);
+    until = Math.max(until, to);
+  }
+
+  void skip(String what, String why) {
+    SkippedCheck check = new SkippedCheck(what, why);
+    if (!unchecked.contains(check)) {
+      unchecked.add(check);
+    }
+  }
+
+  void add(JudgedMessage message) {
+    MessageVerdict verdict = message.verdict();
     counts.merge(verdict, 1L, Long::sum);
-    if (verdict == Verdict.TOO_OLD) {
-      lastTooOldSentAt = Math.max(lastTooOldSentAt, at);
+    toResend.addIfLacking(message, request.resendsPassed());
+    passedAgain += message.wasPassedAgain() ? 1 : 0;
+    if (verdict == MessageVerdict.UNKNOWN_TO_SENDER || verdict == MessageVerdict.REUSED_ID) {
+      lastOfLostCommits = Math.max(lastOfLostCommits, message.at());
     }
     if (needsAttention(verdict) && count(verdict) <= MAX_LISTED) {
-      listed
-          .computeIfAbsent(verdict, first -> new ArrayList<>())
-          .add(new Listed(verdict, id, key, at));
+      listed.computeIfAbsent(verdict, first -> new ArrayList<>()).add(message);
     }
   }
 
-  boolean needsAttention(Verdict verdict) {
-    return verdict.exitStatus(request.groupFilters()) != ExitStatus.OK;
+  boolean needsAttention(MessageVerdict verdict) {
+    return exitStatusOf(verdict) != ExitStatus.OK;
   }
 
-  long count(Verdict verdict) {
+  boolean hasMessagesThatNeedAttention() {
+    return !listed.isEmpty();
+  }
+
+  private int exitStatusOf(MessageVerdict verdict) {
+    if (verdict == MessageVerdict.PASSED && request.groupFilters()) {
+      return ExitStatus.OK;
+    }
+    return switch (verdict.severity()) {
+      case SETTLED, PENDING -> ExitStatus.OK;
+      case DOUBT -> ExitStatus.INCONCLUSIVE;
+      case LOSS -> ExitStatus.PROBLEMS_FOUND;
+    };
+  }
+
+  long count(MessageVerdict verdict) {
     return counts.getOrDefault(verdict, 0L);
   }
 
   long keptCount() {
     return counts.values().stream().mapToLong(Long::longValue).sum()
-        - count(Verdict.UNKNOWN_TO_SENDER);
+        - count(MessageVerdict.UNKNOWN_TO_SENDER);
   }
 
   /** The first messages of a verdict, if it needs attention. */
-  List<Listed> listed(Verdict verdict) {
+  List<JudgedMessage> listed(MessageVerdict verdict) {
     return listed.getOrDefault(verdict, List.of());
   }
 
-  List<CheckedGap> gapsIn(OpenGapCheck.State state) {
-    return gaps.stream().filter(one -> one.state() == state).toList();
+  List<Gap> gapsIn(CheckedGap.State state) {
+    return gaps.stream().filter(one -> one.state() == state).map(CheckedGap::gap).toList();
   }
 
   int exitStatus() {
-    List<Integer> statuses =
-        Arrays.stream(Verdict.values())
-            .filter(verdict -> count(verdict) > 0)
-            .map(verdict -> verdict.exitStatus(request.groupFilters()))
-            .toList();
-    if (statuses.contains(ExitStatus.PROBLEMS_FOUND)) {
+    boolean isOpen = isSpanIncomplete || !gapsIn(CheckedGap.State.UNEXPLAINED).isEmpty();
+    return counts.keySet().stream()
+        .map(this::exitStatusOf)
+        .reduce(isOpen ? ExitStatus.INCONCLUSIVE : ExitStatus.OK, Findings::worseOf);
+  }
+
+  /** The status of a resend, which is 0 only if it has left nothing that it is meant to repair. */
+  int exitStatusAfter(Resender.Result resend, boolean dryRun) {
+    if ((!dryRun && resend.confirmed() < resend.planned())
+        || toResend.isCut()
+        || count(MessageVerdict.REUSED_ID) > 0
+        || count(MessageVerdict.MISSING) > resend.planned()) {
       return ExitStatus.PROBLEMS_FOUND;
     }
-    boolean open =
-        statuses.contains(ExitStatus.INCONCLUSIVE)
-            || isSpanIncomplete
-            || !gapsIn(OpenGapCheck.State.UNEXPLAINED).isEmpty();
-    return open ? ExitStatus.INCONCLUSIVE : ExitStatus.OK;
+    boolean hasOnlyPassed = resend.planned() == 0 && !listed(MessageVerdict.PASSED).isEmpty();
+    return toResend.behindBacklog() > 0 || hasOnlyPassed ? ExitStatus.INCONCLUSIVE : ExitStatus.OK;
+  }
+
+  static int worseOf(int one, int other) {
+    return one == ExitStatus.PROBLEMS_FOUND || other == ExitStatus.OK ? one : other;
   }
 }

@@ -3,13 +3,17 @@ package io.bowline.cli.reconcile;
 
 import static io.bowline.cli.terminal.CommandOutput.fields;
 
-import io.bowline.cli.reconcile.Findings.Listed;
 import io.bowline.cli.reconcile.NextSteps.Step;
-import io.bowline.cli.reconcile.OpenGapCheck.CheckedGap;
+import io.bowline.cli.repair.GroupCopies;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.TextTable;
 import io.bowline.engine.Plural;
+import io.bowline.gap.Gap;
+import io.bowline.repair.engine.CheckedGap;
+import io.bowline.repair.engine.JudgedMessage;
+import io.bowline.repair.engine.MessageVerdict;
+import io.bowline.repair.engine.Resender;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -50,8 +54,13 @@ final class FindingsPrinter {
   private void printText(List<Step> steps) {
     printCounts();
     printFirstMessages();
-    for (CheckedGap one : findings.gapsIn(OpenGapCheck.State.UNEXPLAINED)) {
-      output.print("Unexplained gap %s: %s".formatted(ReportedGaps.id(one.gap()), one.gap()));
+    for (Gap gap : findings.gapsIn(CheckedGap.State.UNEXPLAINED)) {
+      output.print("Unexplained gap %s: %s".formatted(ReportedGaps.id(gap), gap));
+    }
+    if (!findings.closedGaps.isEmpty()) {
+      output.print(
+          "Closed %s, of which nothing is lacking any more."
+              .formatted(Plural.of(findings.closedGaps.size(), "gap")));
     }
     resend.ifPresent(this::printResend);
     for (Step step : steps) {
@@ -68,12 +77,13 @@ final class FindingsPrinter {
 
   private void printCounts() {
     ReconcileRequest request = findings.request;
-    if (findings.keptCount() == 0 && findings.count(Verdict.UNKNOWN_TO_SENDER) == 0) {
+    if (findings.keptCount() == 0 && findings.count(MessageVerdict.UNKNOWN_TO_SENDER) == 0) {
       output.print(
-          "Nothing to check: outbox %s has kept no message of %s from %s%s."
+          "Nothing to check in group %s: outbox %s has kept no message of %s from %s%s."
               .formatted(
-                  request.outbox(),
-                  request.topic(),
+                  findings.group,
+                  outboxes(),
+                  findings.topic,
                   request.since().map(since -> since + " to ").orElse("before "),
                   Instant.ofEpochMilli(findings.until)));
       return;
@@ -81,13 +91,18 @@ final class FindingsPrinter {
     output.print(
         "Outbox %s sent %s to %s from %s to %s. In group %s:"
             .formatted(
-                request.outbox(),
+                outboxes(),
                 Plural.of(findings.keptCount(), "message"),
-                request.topic(),
+                findings.topic,
                 Instant.ofEpochMilli(findings.since),
                 Instant.ofEpochMilli(findings.until),
-                request.group()));
-    for (Verdict verdict : Verdict.values()) {
+                findings.group));
+    for (MessageVerdict verdict : MessageVerdict.values()) {
+      if (findings.count(verdict) == 0
+          && verdict != MessageVerdict.APPLIED
+          && verdict != MessageVerdict.MISSING) {
+        continue;
+      }
       String line =
           String.format(Locale.ROOT, "  %-17s %9d", verdict.label(), findings.count(verdict));
       if (findings.listed(verdict).isEmpty()) {
@@ -100,7 +115,7 @@ final class FindingsPrinter {
 
   private void printFirstMessages() {
     TextTable table = new TextTable("VERDICT", "ID", "KEY", "AT");
-    for (Verdict verdict : mostUrgentFirst()) {
+    for (MessageVerdict verdict : mostUrgentFirst()) {
       findings.listed(verdict).stream()
           .limit(MESSAGES_SHOWN)
           .forEach(
@@ -118,7 +133,7 @@ final class FindingsPrinter {
   }
 
   private void printResend(Resender.Result result) {
-    String group = findings.request.group();
+    String group = findings.group;
     output.print("");
     if (result.planned() == 0) {
       output.print("Nothing is resent.");
@@ -131,6 +146,27 @@ final class FindingsPrinter {
           "Resent %d of %s to group %s."
               .formatted(result.confirmed(), Plural.of(result.planned(), "message"), group));
     }
+    if (result.planned() > 0) {
+      output.print(
+          GroupCopies.describeOrder(result)
+              + (result.keysWithNewerMessages().isEmpty() ? "." : "; --json lists them."));
+    }
+  }
+
+  private String outboxes() {
+    return String.join(", ", findings.outboxes);
+  }
+
+  private static String jsonNameOf(MessageVerdict verdict) {
+    return switch (verdict) {
+      case ON_ITS_WAY -> "onItsWay";
+      case SET_ASIDE -> "setAside";
+      case OLDER_THAN_GROUP -> "tooOld";
+      case NOT_CHECKED -> "notChecked";
+      case REUSED_ID -> "reusedId";
+      case UNKNOWN_TO_SENDER -> "unknownToSender";
+      default -> verdict.label();
+    };
   }
 
   /** The document is printed in parts, so that its list of messages is never in memory as text. */
@@ -141,7 +177,7 @@ final class FindingsPrinter {
             (name, value) ->
                 output.printVerbatim("  \"%s\": %s,".formatted(name, output.toJsonLine(value))));
     output.printVerbatim("  \"messages\": [");
-    List<Listed> all =
+    List<JudgedMessage> all =
         mostUrgentFirst().stream().flatMap(verdict -> findings.listed(verdict).stream()).toList();
     for (int i = 0; i < all.size(); i++) {
       output.printVerbatim(
@@ -153,18 +189,18 @@ final class FindingsPrinter {
 
   private Map<String, @Nullable Object> summaryToJson(List<Step> steps) {
     Map<String, Long> counts = new LinkedHashMap<>();
-    for (Verdict verdict : Verdict.values()) {
-      counts.put(verdict.jsonName, findings.count(verdict));
+    for (MessageVerdict verdict : MessageVerdict.values()) {
+      counts.put(jsonNameOf(verdict), findings.count(verdict));
     }
     return fields(
-        "topic", findings.request.topic(),
-        "group", findings.request.group(),
-        "outbox", findings.request.outbox(),
+        "topic", findings.topic,
+        "group", findings.group,
+        "outbox", outboxes(),
         "since", Instant.ofEpochMilli(findings.since).toString(),
         "until", Instant.ofEpochMilli(findings.until).toString(),
         "kept", findings.keptCount(),
         "counts", counts,
-        "gaps", findings.gaps.stream().map(FindingsPrinter::toJson).toList(),
+        "gaps", findings.gaps.stream().map(this::toJson).toList(),
         "unchecked", output.uncheckedToJson(findings.unchecked),
         "resend", resend.map(this::toJson).orElse(null),
         "next", steps.stream().map(this::toJson).toList());
@@ -184,30 +220,37 @@ final class FindingsPrinter {
         "confirmed",
         result.confirmed(),
         "waitingForBacklog",
-        findings.waitingForBacklog,
+        findings.toResend.behindBacklog(),
         "olderThanInbox",
-        findings.olderThanInbox);
+        findings.count(MessageVerdict.OLDER_THAN_GROUP),
+        "keysWithNewerMessages",
+        result.keysWithNewerMessages());
   }
 
-  private static Map<String, @Nullable Object> toJson(CheckedGap one) {
+  private Map<String, @Nullable Object> toJson(CheckedGap one) {
     return fields(
-        "id", ReportedGaps.id(one.gap()), "state", one.state().name().toLowerCase(Locale.ROOT));
+        "id",
+        ReportedGaps.id(one.gap()),
+        "state",
+        one.state().name().toLowerCase(Locale.ROOT),
+        "closed",
+        findings.closedGaps.contains(one.gap()));
   }
 
-  private static Map<String, @Nullable Object> toJson(Listed one) {
+  private static Map<String, @Nullable Object> toJson(JudgedMessage one) {
     return fields(
-        "verdict", one.verdict().jsonName,
+        "verdict", jsonNameOf(one.verdict()),
         "id", one.id(),
         "key", keyOf(one).orElse(null),
         "at", Instant.ofEpochMilli(one.at()).toString());
   }
 
-  private static Optional<String> keyOf(Listed one) {
+  private static Optional<String> keyOf(JudgedMessage one) {
     return Optional.of(one.key()).filter(key -> !key.isEmpty());
   }
 
-  private static List<Verdict> mostUrgentFirst() {
-    List<Verdict> verdicts = new ArrayList<>(List.of(Verdict.values()));
+  private static List<MessageVerdict> mostUrgentFirst() {
+    List<MessageVerdict> verdicts = new ArrayList<>(List.of(MessageVerdict.values()));
     Collections.reverse(verdicts);
     return verdicts;
   }

@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.reconcile;
 
-import io.bowline.cli.reconcile.Findings.Listed;
-import io.bowline.cli.reconcile.OpenGapCheck.State;
 import io.bowline.cli.repair.ReportedGaps;
 import io.bowline.engine.Plural;
+import io.bowline.gap.Gap;
+import io.bowline.gap.engine.GapStoreAdmin;
+import io.bowline.repair.engine.CheckedGap;
+import io.bowline.repair.engine.JudgedMessage;
+import io.bowline.repair.engine.MessageVerdict;
+import io.bowline.repair.engine.Resender;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Says what the findings mean, and which command to run next. */
 final class NextSteps {
+  /** By how much the next run may measure the difference of two clocks otherwise. */
+  private static final long CLOCK_TOLERANCE_MILLIS = 250;
+
   private final Findings findings;
   private final CommandSuggestions commands;
   private final List<Step> steps = new ArrayList<>();
@@ -31,8 +38,8 @@ final class NextSteps {
     NextSteps next = new NextSteps(findings, commands);
     next.adviseOnLackingMessages();
     next.adviseOnPassedMessages();
-    next.adviseOnTooOldMessages();
-    next.adviseOnUnknownRows();
+    next.adviseOnOlderMessages();
+    next.adviseOnLostCommits();
     next.adviseOnGaps();
     next.adviseOnUnlistedMessages();
     return next.steps;
@@ -44,8 +51,8 @@ final class NextSteps {
     next.adviseOnUnsentMessages(result);
     if (dryRun && result.planned() > 0) {
       next.add(
-          "The copies arrive after newer messages of their keys. Other groups skip them, but"
-              + " consumers that do not use Bowline ignore the address. To send them, run:",
+          "Other groups skip the copies, but consumers that do not use Bowline ignore their"
+              + " address. To send them, run:",
           next.resendCommand());
     } else if (!dryRun) {
       next.add(
@@ -75,15 +82,15 @@ final class NextSteps {
     if (result.purged() > 0) {
       add(Plural.of(result.purged(), "message was", "messages were") + " no longer kept.", "");
     }
-    if (findings.rowsToResend.hasOverflowed()) {
+    if (findings.toResend.isCut()) {
       add("More messages are lacking than one run sends. Go on with:", resendCommand());
+    } else if (findings.count(MessageVerdict.MISSING) > result.planned()) {
+      add("Some missing messages were shed, and no outbox keeps them. Repair them by hand.", "");
     }
     adviseToWaitForBacklog();
-    if (findings.olderThanInbox > 0) {
-      add(
-          "%s older than the group's oldest inbox row, and never resent. If the inbox was added later, set --since after the end of the deployment that added it."
-              .formatted(Plural.of(findings.olderThanInbox, "message is", "messages are")),
-          "");
+    adviseOnOlderMessages();
+    if (findings.count(MessageVerdict.REUSED_ID) > 0) {
+      adviseOnLostCommits();
     }
     if (!findings.request.resendsPassed()) {
       adviseOnPassedMessages();
@@ -91,18 +98,18 @@ final class NextSteps {
   }
 
   private void adviseToWaitForBacklog() {
-    if (findings.waitingForBacklog > 0) {
+    if (findings.toResend.behindBacklog() > 0) {
       add(
           "%s may be in the group's backlog, and cannot be resent yet. Wait until the backlog is empty."
-              .formatted(Plural.of(findings.waitingForBacklog, "undecided message")),
+              .formatted(Plural.of(findings.toResend.behindBacklog(), "undecided message")),
           "");
     }
   }
 
   private void adviseOnLackingMessages() {
-    if (findings.rowsToResend.size() > 0) {
+    if (findings.toResend.size() > 0) {
       add(
-          findings.count(Verdict.UNDECIDED) > findings.waitingForBacklog
+          findings.count(MessageVerdict.UNDECIDED) > findings.toResend.behindBacklog()
               ? "An undecided message may be lost, and the inbox skips a copy if it is not. To"
                   + " send the missing and undecided messages to this group alone, run:"
               : "To send the missing messages to this group alone, run:",
@@ -114,76 +121,95 @@ final class NextSteps {
   private void adviseOnPassedMessages() {
     if (findings.passedAgain > 0) {
       add(
-          ("%s resent, and passed again. Either the group filters them, or a dedupe store beside"
-                  + " the inbox still remembers them. Then deploy the group without that store, and"
-                  + " run:")
+          ("%s resent, and passed again. Either the handler skips its inbox for them, or a dedupe"
+                  + " store beside the inbox still remembers them. Then deploy the group without"
+                  + " that store, and run:")
               .formatted(Plural.of(findings.passedAgain, "message was", "messages were")),
           commands.reconcile("--resend", "--include-passed"));
-    } else if (findings.count(Verdict.PASSED) > 0 && findings.needsAttention(Verdict.PASSED)) {
+    } else if (!findings.listed(MessageVerdict.PASSED).isEmpty()) {
       add(
-          "The group has finished the passed messages without an inbox row. If it filters"
-              + " messages, add --filtered. A message that has left a retry store as a dead letter"
-              + " looks the same. If the group's database has lost commits, run:",
+          "The group has finished the passed messages without an inbox row. That is correct if the"
+              + " handler skips its inbox for them, or a listener has handled their dead letters:"
+              + " then add --filtered. If they should have had an effect, run:",
           commands.reconcile("--resend", "--include-passed"));
     }
   }
 
-  private void adviseOnTooOldMessages() {
-    if (findings.count(Verdict.TOO_OLD) > 0) {
+  private void adviseOnOlderMessages() {
+    long older = findings.count(MessageVerdict.OLDER_THAN_GROUP);
+    if (older > 0) {
       add(
-          "Messages that are older than the group's inbox rows, or whose numbers are purged, cannot"
-              + " be judged. To leave them out, run:",
-          commands.reconcile("--since", toText(findings.lastTooOldSentAt + 1)));
+          ("%s older than the group's inbox, which could not skip a copy. If the group was added"
+                  + " later and needs them, backfill it by bowline outbox resend --group.")
+              .formatted(Plural.of(older, "message is", "messages are")),
+          "");
     }
   }
 
-  private void adviseOnUnknownRows() {
-    if (findings.count(Verdict.UNKNOWN_TO_SENDER) > 0) {
+  private void adviseOnLostCommits() {
+    if (findings.count(MessageVerdict.REUSED_ID) > 0) {
       add(
-          "The group has applied messages that the outbox does not know. If the sender's database"
-              + " has lost commits, undo their effects or enter the lost data again. Messages that"
-              + " were sent without the outbox look the same. Once they are settled, run:",
-          commands.reconcile("--since", toText(findings.afterUnknownRows)));
+          "The sender's database has lost messages, and has given their ids to new ones. The"
+              + " inbox has skipped those, and would skip a copy too. Undo the effects of the lost"
+              + " messages, and apply those of the new ones by hand.",
+          "");
+    }
+    if (findings.count(MessageVerdict.UNKNOWN_TO_SENDER) > 0) {
+      add(
+          "The group has applied messages that the sender's database has lost. Undo their effects,"
+              + " or enter the lost data again.",
+          "");
+    }
+    if (findings.lastOfLostCommits > 0) {
+      add(
+          "Once they are settled, leave them out:",
+          commands.reconcileFrom(findings.lastOfLostCommits + CLOCK_TOLERANCE_MILLIS));
     }
   }
 
+  /** A dismissal hides a gap's messages, so it is never advised for numbers. */
   private void adviseOnGaps() {
-    List<String> settled = idsOfGaps(State.SETTLED);
-    if (!settled.isEmpty()) {
+    int stillOpen = findings.gapsIn(CheckedGap.State.SETTLED).size() - findings.closedGaps.size();
+    if (stillOpen > 0) {
       add(
-          "Nothing is lacking any more in %s. To close %s, run:"
-              .formatted(
-                  Plural.of(settled.size(), "open gap"), settled.size() == 1 ? "it" : "them"),
-          commands.dismiss(settled, "reconciled"));
+          "Nothing is lacking any more in %s. A run with the account operator closes %s."
+              .formatted(Plural.of(stillOpen, "open gap"), stillOpen == 1 ? "it" : "them"),
+          "");
     }
-    List<String> unexplained = idsOfGaps(State.UNEXPLAINED);
-    if (!unexplained.isEmpty()) {
+    List<Gap> unexplained = findings.gapsIn(CheckedGap.State.UNEXPLAINED);
+    if (unexplained.stream().anyMatch(gap -> gap.cause() == Gap.Cause.UNKNOWN)) {
       add(
-          "An unexplained gap may be a loss that the broker has revealed, or have messages of"
-              + " another sender, of a replay, or from outside the span. Once you have accounted"
-              + " for them, run:",
-          commands.dismiss(unexplained, "accounted for"));
+          "A gap with numbers is unexplained if these outboxes do not keep its messages. If its"
+              + " source has an outbox in another database, add --outbox-store. If the source is a"
+              + " replay, the recorded letters have the verdicts. Otherwise: "
+              + GapStoreAdmin.UNKEPT_MESSAGES_ADVICE
+              + ".",
+          "");
     }
-  }
-
-  private List<String> idsOfGaps(State state) {
-    return findings.gapsIn(state).stream().map(one -> ReportedGaps.id(one.gap())).toList();
+    List<String> revealed =
+        unexplained.stream()
+            .filter(gap -> gap.cause() != Gap.Cause.UNKNOWN)
+            .map(ReportedGaps::id)
+            .toList();
+    if (!revealed.isEmpty() && !findings.hasMessagesThatNeedAttention()) {
+      add(
+          "The broker has reported a loss without saying whose messages it were. Nothing is lacking"
+              + " in this span. If no other sender or time can be concerned, run:",
+          commands.dismiss(revealed, "accounted for"));
+    }
   }
 
   private void adviseOnUnlistedMessages() {
-    for (Verdict verdict : List.of(Verdict.PASSED, Verdict.UNDECIDED, Verdict.MISSING)) {
-      List<Listed> listed = findings.listed(verdict);
+    for (MessageVerdict verdict : MessageVerdict.values()) {
+      List<JudgedMessage> listed = findings.listed(verdict);
       if (!listed.isEmpty() && listed.size() < findings.count(verdict)) {
+        String last = Instant.ofEpochMilli(listed.get(listed.size() - 1).at()).toString();
         add(
             "--json lists the first %d %s messages, while a resend covers all. To list the next, run:"
                 .formatted(listed.size(), verdict.label()),
-            commands.reconcile("--since", toText(listed.get(listed.size() - 1).at()), "--json"));
+            commands.reconcile("--since", last, "--json"));
       }
     }
-  }
-
-  private static String toText(long millis) {
-    return Instant.ofEpochMilli(millis).toString();
   }
 
   private void add(String advice, String command) {

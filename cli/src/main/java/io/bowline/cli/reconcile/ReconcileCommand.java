@@ -6,20 +6,34 @@ import io.bowline.cli.access.OutboxStoreOptions;
 import io.bowline.cli.access.StoreLoginOptions;
 import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.repair.OutboxRepair;
-import io.bowline.cli.repair.SqlOutboxes;
+import io.bowline.cli.repair.GroupCopies;
+import io.bowline.cli.terminal.CommandExceptionHandler;
+import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.TypedTime;
 import io.bowline.engine.Plural;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.repair.JdbcRepair;
+import io.bowline.jdbc.engine.repair.JdbcRepair.GroupOfTopic;
+import io.bowline.repair.engine.CheckedGap;
+import io.bowline.repair.engine.Receiver;
+import io.bowline.repair.engine.RepairConditions;
+import io.bowline.repair.engine.RepairRefused;
+import io.bowline.repair.engine.Resender;
+import io.bowline.repair.engine.Sender;
+import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,47 +43,59 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code bowline reconcile} says what has become of each kept message of an outbox in one group,
- * and sends the lacking ones to that group again.
+ * {@code bowline reconcile} says what has become of each kept message in each group, and sends the
+ * lacking ones to one group again.
  */
 @Command(
     name = "reconcile",
     description = "Checks that each kept message of an outbox took effect, and resends lost ones.",
     footer = {
       "",
-      "Exit status 1 if a message is missing or unknown to the sender, and 4 if that is in doubt.",
-      "With --resend, 0 if all copies are confirmed.",
+      "Exit status 1 if a message is missing, unknown to its sender or has a reused id, and 4 if",
+      "that is in doubt or no group could be checked. With --resend, 0 if all that lack are sent.",
+      "It closes the gaps whose messages have all taken effect.",
       "JSON: topic, group, outbox, since, until, kept, counts, gaps[], unchecked[], resend,"
           + " next[],",
-      "messages[] with verdict, id, key and at.",
+      "messages[] with verdict, id, key and at. Without GROUP: groups[] of those, and"
+          + " notChecked[].",
       "",
-      "  bowline reconcile kafka://localhost:9092 jdbc:postgresql://db/shop orders billing --outbox"
-          + " shop"
+      "  bowline reconcile kafka://localhost:9092 jdbc:postgresql://db/shop",
+      "  bowline reconcile kafka://localhost:9092 jdbc:postgresql://db/shop orders billing --resend"
     })
 public final class ReconcileCommand extends Subcommand.BrokerCommand {
-  @Spec private CommandSpec spec = CommandSpec.create();
+  private static final String NO_SENDER =
+      "no outbox that keeps its messages was found. If the sender has a database of its own, name"
+          + " it by --outbox-store";
 
+  @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final StoreLoginOptions storeLogin = new StoreLoginOptions();
-  @Mixin private final OutboxStoreOptions outboxStore = new OutboxStoreOptions();
+  @Mixin private final OutboxStoreOptions outboxStores = new OutboxStoreOptions();
 
   @Parameters(
       index = "1",
       paramLabel = "STORE",
-      description = "The SQL database with the group's inbox and gap store.")
+      description = "The SQL database with the inboxes and the gap store.")
   private String storeAddress = "";
 
-  @Parameters(index = "2", paramLabel = "TOPIC", description = "The topic.")
-  private String topic = "";
+  @Parameters(
+      index = "2",
+      arity = "0..1",
+      paramLabel = "TOPIC",
+      description = "The topic; all by default.")
+  private @Nullable String topic;
 
-  @Parameters(index = "3", paramLabel = "GROUP", description = "The group that reads it.")
-  private String group = "";
+  @Parameters(
+      index = "3",
+      arity = "0..1",
+      paramLabel = "GROUP",
+      description = "The group that reads it; all by default.")
+  private @Nullable String group;
 
   @Option(
       names = "--outbox",
-      required = true,
       paramLabel = "NAME",
-      description = "The name of the outbox; for a tenant also as in shop/north.")
-  private String outboxName = "";
+      description = "The outbox, for a tenant also as in shop/north; all of the topic by default.")
+  private @Nullable String outboxName;
 
   @Option(
       names = "--since",
@@ -83,12 +109,14 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
       description = "The end of that time; a minute ago by default.")
   private @Nullable TypedTime until;
 
-  @Option(names = "--filtered", description = "The group filters, so passed messages are correct.")
+  @Option(
+      names = "--filtered",
+      description = "The handler skips its inbox for some messages, so passed ones are correct.")
   private boolean filtered;
 
   @Option(
       names = "--resend",
-      description = "Sends the missing and undecided messages to this group alone.")
+      description = "Sends the missing and undecided messages to GROUP alone.")
   private boolean resend;
 
   @Option(names = "--include-passed", description = "Also resends the passed messages.")
@@ -107,24 +135,15 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
   public Integer call() {
     requireConsistentOptions();
     Duration timeout = brokerOptions.timeout();
-    DataSource receiver =
-        SetupCheck.requireSqlDatabase(storeLogin.createConnector(storeAddress, terminal, timeout));
-    DataSource sender =
-        outboxStore
-            .createConnector(terminal, timeout)
-            .map(SetupCheck::requireSqlDatabase)
-            .orElse(receiver);
-    // These run without a pool, which would hide why a database cannot be reached.
-    ReconcileRequest request = newRequest(findOutbox(sender));
-    SetupCheck.requireGapStore(receiver, topic, group);
-    try (Ledgers ledgers = new Ledgers(receiver, sender, request);
+    try (Databases databases =
+            Databases.open(
+                storeLogin.createConnector(storeAddress, terminal, timeout),
+                outboxStores.createConnectors(terminal, timeout));
         Bowline bowline = brokerOptions.connect();
         ProgressLine progress = new ProgressLine(terminal, output)) {
-      Findings findings = Reconciler.compare(bowline.admin(), ledgers, request, progress);
-      Optional<Resender.Result> resent =
-          resend ? Optional.of(resend(bowline, ledgers, findings, progress)) : Optional.empty();
-      progress.erase();
-      return printAndChooseStatus(findings, resent);
+      return topic == null || group == null
+          ? checkAllGroups(databases, bowline, progress)
+          : checkOneGroup(databases, bowline, new GroupOfTopic(topic, group), progress);
     }
   }
 
@@ -132,13 +151,16 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     if (!resend && (includePassed || changeOptions.isDryRun())) {
       throw new WrongUsage((includePassed ? "--include-passed" : "--dry-run") + " needs --resend");
     }
+    if (group == null && (resend || outboxName != null)) {
+      throw new WrongUsage((resend ? "--resend" : "--outbox") + " needs TOPIC and GROUP");
+    }
     if (since != null && !since.instant().isBefore(Instant.now())) {
       throw new WrongUsage("--since is %s, which is not in the past".formatted(since.instant()));
     }
     if (since != null && until != null && !since.instant().isBefore(until.instant())) {
       throw new WrongUsage("--until must be later than --since");
     }
-    if (topic.isBlank() || group.isBlank()) {
+    if (Stream.of(topic, group).filter(Objects::nonNull).anyMatch(String::isBlank)) {
       throw new WrongUsage("TOPIC and GROUP must not be empty");
     }
     if (resend) {
@@ -148,55 +170,189 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
     }
   }
 
-  private String findOutbox(DataSource sender) {
-    OutboxRepair outbox =
-        WrongUsage.wrapIllegalArgument(
-            () -> OutboxRepair.find(new SqlOutboxes(sender), outboxName));
-    if (!SetupCheck.hasOutbox(sender, outbox.name())) {
-      throw new IllegalStateException(
-          OutboxRepair.unknown(outboxName)
-              + ". If the sender has a database of its own, name it by --outbox-store");
-    }
-    return outbox.name();
-  }
-
-  private ReconcileRequest newRequest(String outbox) {
+  private ReconcileRequest newRequest() {
     return new ReconcileRequest(
-        topic, group, outbox, instantOf(since), instantOf(until), filtered, includePassed);
+        Optional.ofNullable(since).map(TypedTime::instant),
+        Optional.ofNullable(until).map(TypedTime::instant),
+        filtered,
+        includePassed);
   }
 
-  private static Optional<Instant> instantOf(@Nullable TypedTime time) {
-    return Optional.ofNullable(time).map(TypedTime::instant);
-  }
-
-  private Resender.Result resend(
-      Bowline bowline, Ledgers ledgers, Findings findings, ProgressLine progress) {
-    if (changeOptions.isDryRun()) {
-      return Resender.Result.unsent(findings.rowsToResend.size());
+  private int checkOneGroup(
+      Databases databases, Bowline bowline, GroupOfTopic reader, ProgressLine progress) {
+    List<Sender> found = databases.findSenders(reader.topic());
+    List<Sender> chosen =
+        outboxName == null ? found : databases.openNamedSenders(outboxName, reader.topic());
+    Receiver receiver = openReceiver(databases, reader);
+    if (found.isEmpty()
+        && JdbcRepair.isDeadLetterTopic(databases.ofGroups(), reader.topic())
+        && JdbcRepair.findGroups(databases.ofGroups()).contains(reader)) {
+      printNotChecked(Map.of(reader, describeLackOfSender(databases, reader)), true);
+      return ExitStatus.OK;
     }
-    SetupCheck.requireRightToResend(ledgers);
-    Resender.Result result = Resender.resend(bowline, ledgers, findings, progress);
+    if (chosen.isEmpty()) {
+      RepairConditions.requireGroup(receiver);
+      printNotChecked(Map.of(reader, NO_SENDER), true);
+      return ExitStatus.INCONCLUSIVE;
+    }
+    Findings findings = compare(bowline, receiver, chosen, found, progress);
+    Optional<Resender.Result> resent =
+        resend ? Optional.of(resend(bowline, findings, progress)) : Optional.empty();
+    progress.erase();
+    print(findings, resent);
+    return resent
+        .map(result -> findings.exitStatusAfter(result, changeOptions.isDryRun()))
+        .orElseGet(findings::exitStatus);
+  }
+
+  private static Receiver openReceiver(Databases databases, GroupOfTopic reader) {
+    return JdbcRepair.openReceiver(databases.ofGroups(), reader.topic(), reader.group());
+  }
+
+  private static String describeLackOfSender(Databases databases, GroupOfTopic reader) {
+    return JdbcRepair.isDeadLetterTopic(databases.ofGroups(), reader.topic())
+        ? "it reads dead letters, which are checked with the group in which they failed"
+        : NO_SENDER;
+  }
+
+  /** Each group is printed when it is done, so that only one is in memory. */
+  private int checkAllGroups(Databases databases, Bowline bowline, ProgressLine progress) {
+    List<GroupOfTopic> readers =
+        JdbcRepair.findGroups(databases.ofGroups()).stream()
+            .filter(one -> topic == null || one.topic().equals(topic))
+            .toList();
+    if (readers.isEmpty()) {
+      output.printToStderr(
+          "No group%s has an inbox or a gap store in this database: check STORE%s."
+              .formatted(topic == null ? "" : " of " + topic, topic == null ? "" : " and TOPIC"));
+    }
+    Map<GroupOfTopic, String> notChecked = new LinkedHashMap<>();
+    int status = ExitStatus.OK;
+    int checked = 0;
+    printIfJson("{\"groups\": [");
+    for (GroupOfTopic reader : readers) {
+      Findings findings = compareOrNote(databases, bowline, reader, progress, notChecked);
+      progress.erase();
+      if (findings != null) {
+        if (checked++ > 0) {
+          output.printVerbatim(output.isJson() ? "," : "");
+        }
+        print(findings, Optional.empty());
+        status = Findings.worseOf(status, findings.exitStatus());
+      }
+    }
+    printIfJson("],");
+    printNotChecked(notChecked, false);
+    return checked == 0 ? ExitStatus.INCONCLUSIVE : status;
+  }
+
+  private @Nullable Findings compareOrNote(
+      Databases databases,
+      Bowline bowline,
+      GroupOfTopic reader,
+      ProgressLine progress,
+      Map<GroupOfTopic, String> notChecked) {
+    try {
+      List<Sender> senders = databases.findSenders(reader.topic());
+      if (!senders.isEmpty()) {
+        return compare(bowline, openReceiver(databases, reader), senders, List.of(), progress);
+      }
+      notChecked.put(reader, describeLackOfSender(databases, reader));
+    } catch (RepairRefused | TransportException failure) {
+      if (ExitStatus.of(failure) == ExitStatus.UNREACHABLE) {
+        throw failure;
+      }
+      notChecked.put(reader, String.valueOf(output.hideSecrets(failure.getMessage())));
+    }
+    return null;
+  }
+
+  private void printIfJson(String text) {
+    if (output.isJson()) {
+      output.printVerbatim(text);
+    }
+  }
+
+  private void printNotChecked(Map<GroupOfTopic, String> reasons, boolean beginsDocument) {
+    List<Map<String, @Nullable Object>> all = new ArrayList<>();
+    reasons.forEach(
+        (reader, why) -> {
+          all.add(
+              CommandOutput.fields("topic", reader.topic(), "group", reader.group(), "why", why));
+          if (!output.isJson()) {
+            output.print(
+                "Not checked: group %s of %s: %s.".formatted(reader.group(), reader.topic(), why));
+          }
+        });
+    printIfJson(
+        "%s\"notChecked\": %s}".formatted(beginsDocument ? "{" : "", output.toJsonLine(all)));
+  }
+
+  private Findings compare(
+      Bowline bowline,
+      Receiver receiver,
+      List<Sender> chosen,
+      List<Sender> others,
+      ProgressLine progress) {
+    Findings findings =
+        GroupComparison.compare(
+            GroupCopies.connectionOf(bowline),
+            receiver,
+            chosen,
+            others,
+            newRequest(),
+            progress::show);
+    if (!changeOptions.isDryRun()) {
+      closeSettledGaps(receiver, findings);
+    }
+    return findings;
+  }
+
+  private void closeSettledGaps(Receiver receiver, Findings findings) {
+    try {
+      for (CheckedGap checked : findings.gaps) {
+        if (checked.closeIfSettled(receiver.gaps())) {
+          findings.closedGaps.add(checked.gap());
+          changeOptions.operator().log("closed " + checked.gap() + ": nothing of it is lacking");
+        }
+      }
+    } catch (JdbcStoreException failure) {
+      if (ExitStatus.of(failure) == ExitStatus.UNREACHABLE) {
+        throw failure;
+      }
+      CommandExceptionHandler.logStackTrace(failure); // an account that may only read
+    }
+  }
+
+  private Resender.Result resend(Bowline bowline, Findings findings, ProgressLine progress) {
+    if (changeOptions.isDryRun()) {
+      return Resender.dryRun(findings.toResend);
+    }
+    Resender.Result result =
+        Resender.resend(
+            bowline::producer, findings.topic, findings.group, findings.toResend, progress::show);
     if (result.planned() > 0) {
       changeOptions
           .operator()
           .log(
               "resent %s of outbox %s to group %s of %s"
-                  .formatted(Plural.of(result.confirmed(), "message"), outboxName, group, topic));
+                  .formatted(
+                      Plural.of(result.confirmed(), "message"),
+                      String.join(", ", findings.outboxes),
+                      findings.group,
+                      findings.topic));
     }
     return result;
   }
 
-  private int printAndChooseStatus(Findings findings, Optional<Resender.Result> resent) {
+  private void print(Findings findings, Optional<Resender.Result> resent) {
     boolean dryRun = changeOptions.isDryRun();
     CommandSuggestions commands =
-        new CommandSuggestions(spec.commandLine().getParseResult(), output);
+        new CommandSuggestions(spec.commandLine().getParseResult(), output, findings);
     new FindingsPrinter(output, findings, resent, dryRun)
         .print(
             resent
                 .map(result -> NextSteps.afterResend(findings, commands, result, dryRun))
                 .orElseGet(() -> NextSteps.afterComparison(findings, commands)));
-    return resent
-        .map(result -> ExitStatus.of(dryRun || result.confirmed() == result.planned()))
-        .orElseGet(findings::exitStatus);
   }
 }

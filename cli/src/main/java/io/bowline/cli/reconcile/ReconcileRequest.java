@@ -5,16 +5,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What the user has asked to compare.
+ * What the user has asked to compare in each group.
  *
- * @param outbox the name under which the database has the outbox
  * @param groupFilters whether passed messages are expected
  * @param resendsPassed whether passed messages count among those to resend
  */
 record ReconcileRequest(
-    String topic,
-    String group,
-    String outbox,
     Optional<Instant> since,
     Optional<Instant> until,
     boolean groupFilters,

@@ -445,12 +445,14 @@ final class ConsoleTest {
     Stores.miss(gaps, "beans", "service", true, 6);
     try (ConsoleVisit console = changing(broker.address())) {
       Answer page = console.open("/gaps").says("lost 3 messages", "17 to 19");
+      long waiting = broker.unaccepted("beans", "service");
 
       console.confirm(
           console
               .submit(page.target("/gaps/resend"), "outbox=0:trades")
               .says("Resend 3 messages?"));
-      assertEquals(3, outbox.pending().rows());
+      assertEquals(0, outbox.pending().rows(), "a relay would send them to every group");
+      assertEquals(waiting + 3, broker.unaccepted("beans", "service"));
       console.open("/gaps").says("Dismiss it once its messages are processed");
       console.submit(page.target("/gaps/resend"), "outbox=0:trades").says("already resent at");
       console.confirm(

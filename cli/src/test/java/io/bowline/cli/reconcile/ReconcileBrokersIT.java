@@ -12,16 +12,27 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.bowline.Bowline;
 import io.bowline.cli.RabbitTools;
+import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.rabbitmq.engine.names.TopicAndGroup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.TopicSpec;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,20 +77,109 @@ final class ReconcileBrokersIT {
   }
 
   @Test
-  void whatRabbitMqMayHoldIsUndecidedAndIsResentOnlyWhenItsLaneIsEmpty() {
+  void onRabbitMqCountsDecideABacklogAndALoss() {
     try (Shop shop = Shop.on(Broker.RABBITMQ.address(), POSTGRESQL)) {
       shop.startBilling().bill("a").lose("b").startBilling();
-      shop.expect(INCONCLUSIVE, Map.of("applied", 1, "undecided", 1));
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "missing", 1));
       shop.expectResend(1);
-      shop.expect(OK, Map.of("applied", 2));
+      shop.awaitInvoices("b").stopBilling().send("c", "d");
 
-      shop.stopBilling().send("c");
-      Patience.until(
-          "the order is ready",
-          () -> shop.bowline.admin().backlog(shop.topic, shop.group).messages() == 1);
-      shop.expect(INCONCLUSIVE, Map.of("applied", 2, "undecided", 1));
-      assertHas(shop.expectResend(0).out(), "Wait until the backlog is empty");
-      assertEquals(List.of("a", "b", "c"), shop.startBilling().awaitInvoices("c").invoices());
+      shop.expect(OK, Map.of("applied", 2, "onItsWay", 2));
+      shop.expectResend(0);
+    }
+  }
+
+  @Test
+  void aBacklogOfRabbitMqThatIsTooSmallIsUndecidedAndIsNotResent() {
+    try (Shop shop = Shop.on(Broker.RABBITMQ.address(), POSTGRESQL)) {
+      shop.startBilling().bill("a").lose("b").send("c");
+
+      shop.expect(INCONCLUSIVE, Map.of("applied", 1, "undecided", 2));
+      Result resend = shop.reconcile("--resend");
+
+      assertEquals(INCONCLUSIVE, resend.status(), resend::toString);
+      assertHas(resend.out(), "Wait until the backlog is empty");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aDeadLetterThatTheBrokerHasLostIsResentFromItsCopy(Broker broker) {
+    try (Shop shop = Shop.on(broker.address(), POSTGRESQL)) {
+      ReconcileLettersIT.lostLetterIsResentFromItsCopy(shop);
+    }
+  }
+
+  @Test
+  void aCompactedTopicIsRefusedAndGetsNoCopy() throws Exception {
+    String address = Broker.KAFKA.address();
+    TestDatabase database = new TestDatabase(POSTGRESQL);
+    try (Shop shop = new Shop(address, database, database);
+        Admin admin = Admin.create(settingsOfKafka(address))) {
+      NewTopic topic = new NewTopic(shop.topic, 1, (short) 1);
+      admin.createTopics(List.of(topic.configs(Map.of("cleanup.policy", "compact")))).all().get();
+      shop.open(1).startBilling().bill("a").lose("b");
+
+      for (Result refused :
+          List.of(
+              shop.reconcile("--resend"),
+              Shell.run(
+                  "outbox",
+                  "resend",
+                  database.address,
+                  "shop",
+                  shop.topic,
+                  "--since=1h",
+                  "--group=" + shop.group,
+                  "--broker=" + address,
+                  "--timeout=90s"))) {
+        assertEquals(PROBLEMS_FOUND, refused.status(), refused::toString);
+        assertHas(refused.err(), "is compacted");
+      }
+    }
+  }
+
+  @Test
+  void ordersBehindTheOpenTransactionOfAnotherProducerAreOnTheirWay() throws Exception {
+    String address = Broker.KAFKA.address();
+    TestDatabase database = new TestDatabase(POSTGRESQL);
+    Map<String, Object> settings = new HashMap<>(settingsOfKafka(address));
+    settings.putAll(Map.of("transactional.id", database.name, "transaction.timeout.ms", 600_000));
+    try (Shop shop = new Shop(address, database, database);
+        KafkaProducer<String, String> other =
+            new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+      shop.open(1).startBilling().bill("a");
+      other.initTransactions();
+      other.beginTransaction();
+      other.send(new ProducerRecord<>(shop.topic, "ben", "foreign")).get();
+
+      shop.send("b").expect(OK, Map.of("applied", 1, "onItsWay", 1));
+
+      other.abortTransaction();
+    }
+  }
+
+  private static Map<String, Object> settingsOfKafka(String address) {
+    return Map.of("bootstrap.servers", URI.create(address).getAuthority());
+  }
+
+  @Test
+  void anotherBrokerWithTheSameTopicIsRefusedAndGetsNoCopy() {
+    String other = Broker.KAFKA.address();
+    try (Shop shop = Shop.on(Broker.RABBITMQ.address(), POSTGRESQL);
+        Bowline elsewhere = Patience.connect(other)) {
+      elsewhere.admin().ensure(TopicSpec.of(shop.topic).lanes(2).groups(shop.group));
+      shop.startBilling().bill("a").lose("b");
+
+      Result refused =
+          Shell.run(
+              Stream.of(shop.command("--resend"))
+                  .map(word -> word.equals(shop.brokerAddress) ? other : word)
+                  .toArray(String[]::new));
+
+      assertEquals(PROBLEMS_FOUND, refused.status(), refused::toString);
+      assertHas(refused.err(), "is another one than rabbitmq://");
+      assertEquals(0, elsewhere.admin().backlog(shop.topic, shop.group).messages());
     }
   }
 

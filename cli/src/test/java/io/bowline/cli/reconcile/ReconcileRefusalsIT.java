@@ -106,6 +106,14 @@ final class ReconcileRefusalsIT {
       assertRefused(shop.reconcile(), "without their numbers", "bowline_outbox_number");
       shop.sender.run("delete from bowline_outbox_sent");
       assertRefused(shop.reconcile(), "kept no sent message", "keep-sent");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aMissingTableOfTheGapStoreIsNamedWithItsCure(TestDatabase.Kind kind) {
+    try (Shop shop = Shop.inMemory(kind)) {
+      shop.startBilling().bill("a").stopBilling();
       shop.receiver.run("drop table bowline_gap_lane");
       assertRefused(shop.reconcile(), "gap store has nothing", "gap-store=true");
     }
@@ -195,6 +203,8 @@ final class ReconcileRefusalsIT {
       Map.of(
               List.of("--include-passed"), "needs --resend",
               List.of("--dry-run"), "needs --resend",
+              List.of("--outbox-store=a", "--outbox-store=b", "--outbox-password-file=c"),
+                  "once for each",
               List.of("--since", "2999-01-01T00:00Z"), "not in the past",
               List.of("--since", "yesterday"), "is not a time",
               List.of("--resend", "--since", "2020-01-01 10:00"), "needs a zone",

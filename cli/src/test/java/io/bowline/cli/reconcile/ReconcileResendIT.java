@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.jdbc.JdbcDedupeStore;
+import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.engine.ResentCopies;
 import io.bowline.producer.ReliableProducer;
@@ -45,7 +46,7 @@ final class ReconcileResendIT {
 
     shop.expectResend(2);
     shop.startBilling(member -> member.tags("paid"));
-    shop.expect(OK, Map.of("applied", 2, "passed", 1), "--filtered");
+    shop.expect(OK, Map.of("applied", 2, "filtered", 1));
     shop.expectResend(0);
     shop.send(List.of(shop.order("d").tag("paid"))).awaitInvoices("d");
     Patience.until("the last mail", () -> mails.contains("d"));
@@ -67,7 +68,7 @@ final class ReconcileResendIT {
       shop.startBilling().bill("a").lose("bad").startBilling().bill("c").awaitGap();
       shop.expectResend(1);
 
-      assertHas(shop.expect(OK, Map.of("applied", 2, "setAside", 1)).out(), "gap dismiss");
+      shop.expect(OK, Map.of("applied", 2, "setAside", 1));
       shop.expectResend(0, "--include-passed");
     }
   }
@@ -110,7 +111,7 @@ final class ReconcileResendIT {
       shop.receiver.run("delete from invoice where order_id = 'b'");
 
       Result found = shop.expect(INCONCLUSIVE, Map.of("applied", 2, "passed", 1));
-      shop.expectResend(0);
+      assertEquals(INCONCLUSIVE, shop.reconcile("--resend").status(), "it has sent nothing");
       assertEquals(OK, shop.runSuggested(found, "--include-passed").status());
       shop.expect(OK, Map.of("applied", 3));
       assertEquals(List.of("a", "b", "c"), shop.invoices());
@@ -120,16 +121,59 @@ final class ReconcileResendIT {
   @Test
   void ordersWhoseInboxRowsArePurgedAreNeverResent() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
-      shop.startBilling().bill("a", "b").bill("c").stopBilling();
+      shop.startBilling().bill("a", "b").awaitLaterMillisecond().bill("c").stopBilling();
+      shop.receiver.run(
+          "update bowline_inbox_group set complete_since = (select max(done_at) + 1 from"
+              + " bowline_inbox where message_id <> 'c')");
       shop.receiver.run("delete from bowline_inbox where message_id in ('a', 'b')");
       // The relay has moved one of them late.
       shop.sender.run(
           "update bowline_outbox_sent set sent_at = (select max(done_at) from bowline_inbox)"
               + " where message_id = 'b'");
 
-      shop.expect(INCONCLUSIVE, Map.of("applied", 1, "passed", 2));
+      shop.expect(OK, Map.of("applied", 1, "tooOld", 2));
       Result resend = shop.expectResend(0, "--include-passed");
       assertEquals(2, resend.json().at("/resend/olderThanInbox").asInt());
+    }
+  }
+
+  @Test
+  void aResendListsTheKeysThatHaveHadNewerMessages() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling().bill("a");
+      shop.lose(List.of(shop.order("b"), shop.order("c").key("ben"), shop.order("d").key("ben")));
+      shop.startBilling().bill("e");
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "missing", 3));
+
+      assertEquals(
+          "[\"anna\"]", shop.expectResend(3).json().at("/resend/keysWithNewerMessages").toString());
+    }
+  }
+
+  @Test
+  void theResendOfAGapReachesOnlyItsGroupAndTheGapClosesWithoutADismissal() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      List<String> mails = new CopyOnWriteArrayList<>();
+      shop.bowline.consumer(shop.topic, shop.otherGroup).start(order -> mails.add(order.id()));
+      shop.startBilling().bill("a").lose("b").startBilling().bill("c").awaitGap();
+
+      Result resent =
+          Shell.run(
+              "gap",
+              "resend",
+              shop.receiver.address,
+              shop.topic,
+              shop.group,
+              "--all",
+              "--outbox=shop",
+              "--broker=" + shop.brokerAddress);
+
+      assertEquals(OK, resent.status(), resent::toString);
+      assertHas(resent.out(), "The copies of 1 key arrive after newer messages");
+      shop.awaitInvoices("b").bill("d").expect(OK, Map.of("applied", 4));
+      assertEquals(List.of(), JdbcGapStore.in(shop.receiver.pool).gaps(shop.topic, shop.group));
+      Patience.until("the last mail", () -> mails.contains("d"));
+      assertEquals(List.of("a", "b", "c", "d"), mails);
     }
   }
 
@@ -138,12 +182,12 @@ final class ReconcileResendIT {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       shop.start(
           shop.billing(), order -> shop.receiver.run("insert into invoice values (?)", order.id()));
-      shop.bill("a", "b").startBilling().bill("c").lose("d").startBilling();
+      shop.bill("a", "b").awaitLaterMillisecond().startBilling().bill("c").lose("d").startBilling();
 
-      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "passed", 2, "missing", 1));
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "tooOld", 2, "missing", 1));
       assertHas(
           shop.reconcile("--resend", "--include-passed", "--dry-run").out(),
-          "set --since after the end of the deployment");
+          "2 messages are older than the group's inbox");
       shop.expectResend(1, "--include-passed");
       assertEquals(List.of("a", "b", "c", "d"), shop.awaitInvoices("d").invoices());
     }
@@ -161,6 +205,7 @@ final class ReconcileResendIT {
               + " 'a'");
       // For the command, the receiver's clock is an hour behind. The row is 15 minutes old by it.
       shop.receiver.run("update bowline_inbox set done_at = done_at - 4500000");
+      shop.receiver.run("update bowline_inbox_group set complete_since = complete_since - 4500000");
       long behind = Long.parseLong(shop.receiver.run("select unix_timestamp() - 3600").get(0));
       String address = shop.receiver.address + "&sessionVariables=timestamp=" + behind;
 
@@ -214,18 +259,8 @@ final class ReconcileResendIT {
 
       assertHas(runAs(shop, "operator", shop.command("--resend")).out(), "Resent 1 of 1");
       shop.awaitInvoices("b");
-      Result dismissed =
-          runAs(
-              shop,
-              "operator",
-              "gap",
-              "dismiss",
-              database.address,
-              shop.topic,
-              shop.group,
-              "--all",
-              "--reason=resent");
-      assertEquals(OK, dismissed.status(), dismissed::toString);
+      assertHas(runAs(shop, "viewer", shop.command()).out(), "the account operator closes it");
+      assertHas(runAs(shop, "operator", shop.command()).out(), "Closed 1 gap");
       assertEquals(OK, runAs(shop, "viewer", shop.command()).status());
     }
   }

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.Stores;
+import io.bowline.engine.store.RowKeyDigest;
 import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.message.Message;
@@ -21,8 +22,10 @@ import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,12 +49,12 @@ final class ReconcileVerdictsIT {
       assertEquals("anna", found.json().at("/messages/0/key").textValue());
       Result dryRun = shop.reconcile("--resend", "--dry-run");
       assertHas(dryRun.out(), "3 messages would be resent");
-      assertHas(dryRun.out(), "after newer messages of their keys");
+      assertHas(dryRun.out(), "The copies of 1 key arrive after newer messages");
       shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "missing", 3));
 
       assertEquals(OK, shop.runSuggested(found, "--resend").status());
-      Result repaired = shop.expect(OK, Map.of("applied", 5));
-      assertEquals(OK, shop.runSuggested(repaired, "gap dismiss").status());
+      shop.expect(OK, Map.of("applied", 5));
+      assertEquals(List.of(), JdbcGapStore.in(shop.receiver.pool).gaps(shop.topic, shop.group));
       assertEquals(0, shop.expectResend(0).json().path("gaps").size());
       assertEquals(List.of("a", "b", "c", "d", "e"), shop.invoices());
     }
@@ -65,7 +68,7 @@ final class ReconcileVerdictsIT {
       shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "missing", 1));
 
       shop.startBilling().bill("c");
-      Result found = shop.expect(INCONCLUSIVE, Map.of("applied", 2, "undecided", 1));
+      Result found = shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "missing", 1));
       assertEquals(OK, shop.runSuggested(found, "--resend").status());
       shop.expect(OK, Map.of("applied", 3));
       assertEquals(List.of("a", "b", "c"), shop.invoices());
@@ -91,7 +94,7 @@ final class ReconcileVerdictsIT {
   }
 
   @Test
-  void aDeadLetterFromTheRetryStoreIsNeverMissing() {
+  void aDeadLetterFromTheRetryStoreIsSetAside() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       shop.startBilling(
           member ->
@@ -99,9 +102,7 @@ final class ReconcileVerdictsIT {
                   .retry(Retry.attempts(2).backoff(Duration.ofMillis(50), Duration.ofMillis(50)))
                   .retryStore(JdbcRetryStore.in(shop.receiver.pool), Duration.ZERO));
       shop.bill("a").send("late");
-
-      Result found = shop.expect(INCONCLUSIVE, Map.of("applied", 1, "passed", 1));
-      assertHas(found.out(), "left a retry store as a dead letter");
+      shop.expect(OK, Map.of("applied", 1, "setAside", 1));
     }
   }
 
@@ -125,93 +126,168 @@ final class ReconcileVerdictsIT {
     }
   }
 
-  @Test
-  void aPassedOrderIsCleanOnlyIfTheUserSaysThatTheGroupFilters() {
-    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+  @ParameterizedTest
+  @EnumSource
+  void aFilteredOrderIsCleanWithoutAnOption(TestDatabase.Kind kind) {
+    try (Shop shop = Shop.inMemory(kind)) {
       shop.startBilling(member -> member.filter(order -> !order.id().equals("b")));
       shop.bill("a").send("b").bill("c");
+      shop.expect(OK, Map.of("applied", 2, "filtered", 1));
+      shop.expectResend(0, "--include-passed");
+    }
+  }
+
+  @Test
+  void aPassedOrderIsCleanOnlyIfTheUserSaysThatTheHandlerSkipsItsInbox() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling().bill("a", "b", "c").stopBilling();
+      shop.receiver.run("delete from bowline_inbox where message_id = 'b'");
 
       assertHas(shop.expect(INCONCLUSIVE, Map.of("applied", 2, "passed", 1)).out(), "--filtered");
       shop.expect(OK, Map.of("applied", 2, "passed", 1), "--filtered");
-      shop.expectResend(0);
+      shop.expectResend(0, "--filtered");
     }
   }
 
   @Test
-  void ordersFromBeforeTheGroupBeganAreTooOldAndTheSuggestedSpanLeavesThemOut() {
+  void whatAnOlderMemberMayHaveFinishedIsNotCheckedAndResentOnlyOnRequest() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
-      shop.lose("a", "b").startBilling().bill("c");
+      shop.startBilling().bill("a", "b", "c").stopBilling();
+      shop.receiver.run("delete from bowline_inbox where message_id = 'b'");
+      shop.receiver.run(
+          "update bowline_inbox set group_key = ?, source = null, appended_at = null",
+          (Object) RowKeyDigest.of(shop.group, 2));
 
-      Result found = shop.expect(INCONCLUSIVE, Map.of("applied", 1, "tooOld", 2));
-      shop.expectResend(0, "--include-passed");
-      Result later = shop.runSuggested(found, "--since", "--json");
-      assertEquals(OK, later.status(), later::toString);
-      assertEquals(Map.of("applied", 1), Shop.countsOf(later));
+      assertHas(shop.expect(OK, Map.of("applied", 2, "notChecked", 1)).err(), "older version");
+      shop.expectResend(0);
+      shop.expectResend(1, "--include-passed");
     }
   }
 
   @Test
-  void anOrderWhoseNumberIsPurgedIsTooOld() {
+  void ordersFromBeforeTheGroupBeganAreCleanAndSentOnlyByABackfill() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      List<String> mails = new CopyOnWriteArrayList<>();
+      shop.bowline.consumer(shop.topic, shop.otherGroup).start(order -> mails.add(order.id()));
+      shop.lose("a", "b").awaitLaterMillisecond().startBilling().bill("c");
+      assertHas(shop.expect(OK, Map.of("applied", 1, "tooOld", 2)).out(), "outbox resend --group");
+      shop.expectResend(0, "--include-passed");
+
+      Result backfill =
+          Shell.run(
+              "outbox",
+              "resend",
+              shop.sender.address,
+              "shop",
+              shop.topic,
+              "--since=1h",
+              "--group=" + shop.group,
+              "--broker=" + shop.brokerAddress);
+
+      assertEquals(OK, backfill.status(), backfill::toString);
+      shop.bill("d").expect(OK, Map.of("applied", 4));
+      assertEquals(List.of("a", "b", "c", "d"), shop.invoices());
+      Patience.until("the last mail", () -> mails.contains("d"));
+      assertEquals(List.of("a", "b", "c", "d"), mails);
+    }
+  }
+
+  @Test
+  void aGroupThatHasHadNoMessageYetIsClean() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling();
+      shop.stopBilling().send("a");
+
+      shop.expect(OK, Map.of("onItsWay", 1));
+      shop.lose("b").expect(PROBLEMS_FOUND, Map.of("missing", 2));
+    }
+  }
+
+  @Test
+  void aFreshGapIsMissingOutsideTheSpanAndNoDismissalIsAdvised() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling().bill("a").lose("b").startBilling().bill("c").awaitGap();
+      List<String> words = shop.commandWithDefaultSpan();
+      words.addAll(List.of("--until=1h", "--json"));
+
+      Result found = Shell.run(words.toArray(String[]::new));
+
+      assertEquals(PROBLEMS_FOUND, found.status(), found::toString);
+      assertEquals(Map.of("missing", 1), Shop.countsOf(found));
+      assertFalse(found.out().contains("dismiss "), found::toString);
+      assertEquals(OK, shop.runSuggested(found, "--resend").status());
+      shop.awaitInvoices("b");
+    }
+  }
+
+  @Test
+  void theSuggestedCommandCoversTheSpanOfATimeWithoutAZone() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       shop.startBilling().bill("a").lose("b");
+      Result found =
+          shop.expect(
+              PROBLEMS_FOUND, Map.of("applied", 1, "missing", 1), "--since", "2020-01-01 09:00");
+      shop.lose("later");
+
+      assertHas(shop.runSuggested(found, "--resend").out(), "Resent 1 of 1 ");
+    }
+  }
+
+  @Test
+  void aSpanThatBeginsWithinTheLastMinuteReachesUpToNow() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling().bill("a").awaitLaterMillisecond();
+      List<String> words = shop.commandWithDefaultSpan();
+      words.addAll(List.of("--since=" + Instant.now(), "--json"));
+      shop.lose("b").awaitLaterMillisecond();
+
+      Result found = Shell.run(words.toArray(String[]::new));
+
+      assertEquals(Map.of("missing", 1), Shop.countsOf(found), found::toString);
+    }
+  }
+
+  @Test
+  void anOrderWithoutANumberIsUndecidedUnlessThePurgeExplainsThat() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling().bill("a").awaitLaterMillisecond().lose("b").lose("c");
+
       shop.sender.run("delete from bowline_outbox_number where message_id = 'b'");
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "undecided", 1, "missing", 1));
 
-      shop.expect(INCONCLUSIVE, Map.of("applied", 1, "tooOld", 1));
-      shop.expectResend(0);
+      shop.sender.run("delete from bowline_outbox_number where message_id = 'a'");
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "notChecked", 1, "missing", 1));
     }
   }
 
   @Test
-  void aFilteredOrderThatIsBeingPurgedIsLeftOut() {
+  void anOrderThatTookEffectLateIsNotUnknownWhenItsMessageIsPurged() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
-      shop.startBilling(member -> member.filter(order -> !order.id().startsWith("skipped")));
-      shop.send("skipped-1").send("skipped-2").bill("a").stopBilling();
-      ageSentOrder(shop, "skipped-1", Duration.ofDays(3));
-      ageSentOrder(shop, "skipped-2", Duration.ofDays(1));
-      shop.sender.run("delete from bowline_outbox_number where message_id = 'skipped-1'");
+      shop.startBilling().bill("purged").lose("resent").awaitLaterMillisecond();
+      shop.startBilling().bill("kept").awaitGap().expectResend(1);
+      shop.awaitInvoices("resent").expect(OK, Map.of("applied", 3));
 
-      Result found = shop.reconcile("--filtered", "--json");
-      assertEquals(OK, found.status(), found::toString);
-      assertEquals(Map.of("applied", 1, "passed", 1), Shop.countsOf(found));
-      assertHas(found.err(), "NOT CHECKED: 1 message among the oldest");
-
-      // No purge explains a number that is lacking so long before its time.
-      shop.sender.run("delete from bowline_outbox_number where message_id = 'skipped-2'");
-      shop.expect(INCONCLUSIVE, Map.of("applied", 1, "tooOld", 1), "--filtered");
-    }
-  }
-
-  @Test
-  void aResentOrderIsNotUnknownWhenItsMessageIsPurged() {
-    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
-      shop.startBilling().bill("purged").lose("resent").startBilling().bill("kept").awaitGap();
-      shop.expectResend(1);
-      shop.awaitInvoices("resent").stopBilling();
-      assertEquals(OK, shop.runSuggested(shop.reconcile("--json"), "gap dismiss").status());
-      ageSentOrder(shop, "kept", Duration.ofHours(5));
-      shop.receiver.run(
-          "update bowline_inbox set done_at = done_at - ? where message_id <> 'resent'",
-          Duration.ofHours(5).toMillis());
       shop.sender.run("delete from bowline_outbox_sent where message_id <> 'kept'");
 
-      Result found = shop.reconcile("--json");
-      assertEquals(OK, found.status(), found::toString);
-      assertEquals(Map.of("applied", 1), Shop.countsOf(found));
+      shop.expect(OK, Map.of("applied", 1));
     }
   }
 
-  private static void ageSentOrder(Shop shop, String id, Duration age) {
-    long millis = age.toMillis();
-    shop.sender.run(
-        "update bowline_outbox_sent set appended_at = appended_at - ?, sent_at = sent_at - ?"
-            + " where message_id = ?",
-        millis,
-        millis,
-        id);
-    shop.sender.run(
-        "update bowline_outbox_number set recorded = recorded - ? where message_id = ?",
-        millis,
-        id);
+  @Test
+  void aResentCopyNamesTheAppendOfItsOriginal() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling()
+          .bill("a")
+          .awaitLaterMillisecond()
+          .lose("b")
+          .startBilling()
+          .expectResend(1);
+      shop.awaitInvoices("b");
+
+      shop.sender.run("delete from bowline_outbox_sent where message_id = 'b'");
+
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "unknownToSender", 1));
+    }
   }
 
   @Test
@@ -232,7 +308,9 @@ final class ReconcileVerdictsIT {
 
       Result found = shop.expect(INCONCLUSIVE, Map.of("applied", 1));
       assertHas(shop.reconcile().out(), "missing=17..19");
-      assertEquals(OK, shop.runSuggested(found, "gap dismiss").status());
+      assertEquals(List.of("null"), found.json().path("next").findValuesAsText("command"));
+      Shell.run(
+          "gap", "dismiss", shop.receiver.address, shop.topic, shop.group, "--all", "--reason=x");
       shop.expect(OK, Map.of("applied", 1));
     }
   }
@@ -241,13 +319,13 @@ final class ReconcileVerdictsIT {
   @EnumSource
   void anInvoiceWhoseOrderHasVanishedIsUnknownToTheSender(TestDatabase.Kind kind) {
     try (Shop shop = Shop.inMemory(kind)) {
-      shop.startBilling().bill("a").bill("B", "b");
+      shop.startBilling().bill("a").awaitLaterMillisecond().bill("B", "b");
       String last = shop.sender.run("select max(id) from bowline_outbox_sent").get(0);
       shop.sender.run("delete from bowline_outbox_sent where id = " + last);
 
       Result found = shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "unknownToSender", 1));
       assertEquals("b", found.json().at("/messages/0/id").textValue());
-      assertEquals(OK, shop.runSuggested(found, "--since").status());
+      Patience.until("the later span", () -> shop.runSuggested(found, "--since").status() == OK);
     }
   }
 
@@ -258,47 +336,51 @@ final class ReconcileVerdictsIT {
       shop.deploySender(shop.outbox.keepSent(Duration.ZERO)).bill("not kept");
       shop.deploySender().bill("after");
 
-      assertHas(shop.expect(OK, Map.of("applied", 2)).err(), "NOT CHECKED");
+      shop.expect(OK, Map.of("applied", 2));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anOrderThatHasTheIdOfAVanishedOneIsReused(TestDatabase.Kind kind) {
+    try (Shop shop = Shop.inMemory(kind)) {
+      shop.startBilling().bill("a").awaitLaterMillisecond().bill("b").awaitLaterMillisecond();
+      shop.sender.run("delete from bowline_outbox_sent where message_id = 'b'");
+      shop.sender.run("delete from bowline_outbox_number where message_id = 'b'");
+
+      shop.send("b").bill("c");
+
+      Result found = shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "reusedId", 1));
+      assertEquals("b", found.json().at("/messages/0/id").textValue());
+      assertEquals(PROBLEMS_FOUND, shop.reconcile("--resend").status());
     }
   }
 
   @Test
-  void inboxRowsOfPurgedOrdersAreNotUnknown() {
+  void anIdThatIsKeptTwiceOrWasResentToAllGroupsIsNotReused() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
-      shop.startBilling().bill("purged-1", "straggler", "purged-2", "kept", "vanished");
-      // The group was an hour behind, and the purge has skipped a row.
-      Map<String, Integer> minutesAgo =
-          Map.of("purged-1", 602, "straggler", 601, "purged-2", 600, "kept", 500, "vanished", 100);
-      minutesAgo.forEach(
-          (id, minutes) -> {
-            shop.sender.run(
-                "update bowline_outbox_sent set sent_at = sent_at - ? where message_id = ?",
-                minutes * 60_000L,
-                id);
-            shop.receiver.run(
-                "update bowline_inbox set done_at = done_at - ? where message_id = ?",
-                (minutes - 60) * 60_000L,
-                id);
-          });
-      shop.sender.run("delete from bowline_outbox_sent where message_id like 'purged%'");
-      assertHas(shop.expect(OK, Map.of("applied", 3)).err(), "NOT CHECKED: inbox rows before");
+      shop.startBilling().bill("a").awaitLaterMillisecond().bill("twice", "resent");
+      shop.awaitLaterMillisecond().send("twice");
+      assertEquals(List.of("resent"), shop.outbox.sent().resend(List.of("resent")).resent());
+      shop.bill("z");
+
+      shop.expect(OK, Map.of("applied", 5));
+    }
+  }
+
+  @Test
+  void anotherSendersMessagesAreNotUnknownAndHideNoVanishedOrder() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL);
+        TestDatabase kiosk = new TestDatabase(POSTGRESQL);
+        ReliableProducer byHand = shop.bowline.producer("shop").open()) {
+      shop.startBilling().bill("a").awaitLaterMillisecond().bill("vanished");
+      byHand.send(shop.order("by hand")).join();
+      shop.sendFrom(kiosk, "kiosk", "from kiosk").awaitInvoices("by hand", "from kiosk");
+      shop.expect(OK, Map.of("applied", 2));
 
       shop.sender.run("delete from bowline_outbox_sent where message_id = 'vanished'");
-      shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "unknownToSender", 1));
-    }
-  }
 
-  @Test
-  void withAnotherSenderTheOtherDirectionIsReportedAsNotChecked() {
-    try (Shop shop = Shop.inMemory(POSTGRESQL);
-        ReliableProducer other = shop.bowline.producer("kiosk").open()) {
-      shop.startBilling().bill("a");
-      other.send(shop.order("b")).join();
-      shop.awaitInvoices("b").stopBilling();
-
-      Result found = shop.expect(OK, Map.of("applied", 1));
-      assertHas(found.err(), "NOT CHECKED: whether the inbox has rows");
-      assertHas(found.err(), "kiosk");
+      shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "unknownToSender", 1));
     }
   }
 

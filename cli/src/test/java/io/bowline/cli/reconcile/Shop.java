@@ -21,6 +21,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -90,7 +91,7 @@ final class Shop implements AutoCloseable {
     return deploySender();
   }
 
-  private String deadLetters() {
+  String deadLetters() {
     return topic + "-dead";
   }
 
@@ -129,7 +130,16 @@ final class Shop implements AutoCloseable {
   }
 
   Shop startBilling(UnaryOperator<ConsumerBuilder> settings) {
-    return start(settings.apply(billing().deadLetters(deadLetters())), invoicing());
+    start(settings.apply(billing().deadLetters(deadLetters())), invoicing());
+    return awaitRecordOf(group);
+  }
+
+  /** Waits until a member has recorded its group, which it does in the background. */
+  Shop awaitRecordOf(String name) {
+    Patience.until(
+        "the record of " + name,
+        () -> receiver.count("bowline_inbox_group where group_name = ?", name) == 1);
+    return this;
   }
 
   /** Replaces the running member of the group. */
@@ -203,6 +213,28 @@ final class Shop implements AutoCloseable {
     List<String> ids = messages.stream().map(one -> one.id().orElseThrow()).toList();
     Patience.until("the orders are taken", () -> taken.containsAll(ids), () -> taken);
     return stopBilling();
+  }
+
+  /** Sends an order through an outbox in another database. */
+  Shop sendFrom(TestDatabase database, String name, String id) {
+    JdbcOutbox other = JdbcOutbox.in(database.pool, name);
+    OutboxRelay otherRelay = OutboxRelay.of(other, bowline.producer(name)).start();
+    try {
+      other.inTransaction(connection -> other.append(connection, order(id)));
+      Patience.until("the outbox is empty", () -> database.count("bowline_outbox") == 0);
+      return this;
+    } catch (Exception failure) {
+      throw new IllegalStateException(failure);
+    } finally {
+      otherRelay.close();
+    }
+  }
+
+  /** Waits until the clock has moved on, so that what follows has a later time. */
+  Shop awaitLaterMillisecond() {
+    Instant later = Instant.now().plusMillis(5);
+    Patience.until("a later time", () -> Instant.now().isAfter(later));
+    return this;
   }
 
   /** Waits until the group has reported a gap. */

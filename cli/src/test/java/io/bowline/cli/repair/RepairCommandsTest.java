@@ -69,7 +69,9 @@ final class RepairCommandsTest {
     log.close();
   }
 
-  private Result run(String command, String arguments) {
+  /** The resends of this class go through the outbox, and so need no broker. */
+  private Result run(String command, String typed) {
+    String arguments = command.endsWith("resend") ? typed.strip() + " --all-groups" : typed;
     return Shell.run(
         Stream.of(command.split(" "), new String[] {address, log.by()}, arguments.split(" "))
             .flatMap(Stream::of)
@@ -211,13 +213,13 @@ final class RepairCommandsTest {
   @Test
   void aGapWithoutKeysIsResentByTimeExceptWhatTheInboxHas() throws Exception {
     Message order = Message.to("beans").key("user-7").text("1");
+    process(order.id("done"));
     List<Message> all = new ArrayList<>(Stream.of("done", "a", "b", "c").map(order::id).toList());
     all.add(Message.to("other").key("user-7").id("of another topic"));
     all.add(Message.to("other").key("user-7").id("a"));
     outbox.inTransaction(connection -> outbox.append(connection, all));
     outbox.beat("relay", LEASE);
     assertEquals(6, relay().size());
-    process(order.id("done"));
     Stores.missWithoutKeys(gaps, "beans", "service");
     assertTrue(Shell.run("gaps", address, "beans", "service").err().contains("--since"));
 
@@ -295,6 +297,24 @@ final class RepairCommandsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "outbox, trades beans --since=1h, either --group GROUP",
+    "outbox, trades beans --since=1h --group=a --all-groups, either --group GROUP",
+    "outbox, trades beans --since=1h --group=a, add --broker",
+    "gap, beans service --all --outbox=trades, add --broker"
+  })
+  void aResendThatDoesNotSayWhoGetsItIsRefused(String command, String arguments, String error)
+      throws Exception {
+    sendToTwoTopicsUnderTheSameIds();
+
+    Result result = Shell.run((command + " resend " + address + " " + arguments).split(" "));
+
+    assertEquals(ExitStatus.WRONG_USAGE, result.status(), result::toString);
+    assertTrue(result.err().contains(error), result::toString);
+    assertEquals(List.of(), relay());
+  }
+
+  @ParameterizedTest
   @CsvSource({"0, ''", "0, --since=1h", "5, ''", "6, ''"})
   void aResendFromAnOutboxThatHasKeptNothingSaysSo(long lastKeyNumber, String option)
       throws Exception {
@@ -350,7 +370,7 @@ final class RepairCommandsTest {
 
     Result result =
         Shell.run(
-            "gap resend %s beans service --all --outbox trades --outbox-store %s --dry-run"
+            "gap resend %s beans service --all --outbox trades --outbox-store %s --dry-run --all-groups"
                 .formatted(limited, address)
                 .split(" "));
 

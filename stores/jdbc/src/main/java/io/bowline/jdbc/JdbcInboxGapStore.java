@@ -4,6 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.gap.GapStore;
 import io.bowline.inbox.engine.InboxGapStore;
 import io.bowline.inbox.engine.InboxLedger;
+import io.bowline.jdbc.engine.gap.GapRows;
 import io.bowline.jdbc.engine.inbox.InboxGroupKeys;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.WritableTablesCheck;
@@ -19,7 +20,7 @@ final class JdbcInboxGapStore implements InboxGapStore {
   private static final WritableTablesCheck.Part PART =
       new WritableTablesCheck.Part(
           "its gap store",
-          List.of(JdbcGapStore.LANES, JdbcGapStore.CHAINS),
+          List.of(GapRows.LANES, GapRows.CHAINS),
           "gaps",
           HOW_TO_TURN_OFF,
           /* waitsWithInbox= */ false);
@@ -66,7 +67,7 @@ final class JdbcInboxGapStore implements InboxGapStore {
             transaction.countWithLimit(
                     selectUnsavedRowsSql(transaction.dialect()),
                     InboxGroupKeys.unsaved(group),
-                    JdbcGapStore.laneKey(lane),
+                    GapRows.laneKey(lane),
                     MAX_SEARCHED_RECORDS,
                     RowKey.truncateName(lane.topic()),
                     1)
@@ -79,7 +80,7 @@ final class JdbcInboxGapStore implements InboxGapStore {
             .formatted(
                 dialect.withIndexHint(InboxRows.TABLE_NAME, "bowline_inbox_old"),
                 dialect.toMillisSql("max(saved_at)"),
-                JdbcGapStore.CHAINS.name());
+                GapRows.CHAINS.name());
     return "select topic from (" + dialect.withLimit(newestRows) + ") newest where topic = ?";
   }
 }

@@ -4,9 +4,9 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.reconcile.InboxRecords;
-import io.bowline.jdbc.engine.reconcile.KeptMessages;
-import io.bowline.jdbc.engine.reconcile.KeptNumbers;
+import io.bowline.jdbc.engine.inbox.JdbcEffects;
+import io.bowline.jdbc.engine.outbox.JdbcKeptMessages;
+import io.bowline.jdbc.engine.outbox.JdbcKeptNumbers;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -25,9 +25,9 @@ final class ReconcileCostIT {
     List<String> tables = List.of("bowline_outbox_sent", "bowline_outbox_number", "bowline_inbox");
     try (CountingSession session = new CountingSession(TestDatabases.MARIADB, tables)) {
       fill(session);
-      KeptMessages kept = new KeptMessages(session.source(), "shop", "orders");
-      KeptNumbers numbers = new KeptNumbers(session.source(), "shop");
-      InboxRecords inbox = new InboxRecords(session.source(), "orders", "billing");
+      JdbcKeptMessages kept = new JdbcKeptMessages(session.source(), "shop", "orders");
+      JdbcKeptNumbers numbers = new JdbcKeptNumbers(session.source(), "shop");
+      JdbcEffects inbox = new JdbcEffects(session.source(), "orders", "billing", "billing");
       List<Object> found = new ArrayList<>();
       Map<String, Runnable> reads =
           Map.of(

@@ -62,6 +62,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 @Tag("long")
 final class DatabaseDrillIT {
   private static final String LIST_GAPS = "bowline gaps \"$STORE\" orders billing";
+  private static final String RESEND = " orders billing --resend";
   private static final String SHOW_BACKLOG = "bowline backlog \"$BROKER\" orders billing";
 
   /** Saves the minute that an operator waits before each comparison. */
@@ -217,7 +218,7 @@ final class DatabaseDrillIT {
 
     Recovery recovery = followAlertToRecovery(shop);
     recovery.restartAndResend(2);
-    recovery.dismissSettledGaps(recovery.compare(0));
+    recovery.compare(0);
     shop.awaitRecovery();
   }
 
@@ -260,7 +261,7 @@ final class DatabaseDrillIT {
 
     Recovery recovery = followAlertToRecovery(shop);
     recovery.restartAndResend(3);
-    recovery.dismissSettledGaps(recovery.compare(0));
+    recovery.compare(0);
     shop.awaitRecovery();
   }
 
@@ -291,7 +292,6 @@ final class DatabaseDrillIT {
     List<String> found = recovery.showMessagesOfVanishedOrders(findings);
     assertEquals(1, found.size(), found::toString);
     assertTrue(found.get(0).contains(stillAtBroker), found::toString);
-    recovery.dismissSettledGaps(findings);
     shop.order("ben", "cleo");
     shop.awaitRecovery();
     recovery.steps.runPrinted(findings, "--since", 0);
@@ -334,7 +334,7 @@ final class DatabaseDrillIT {
 
     Recovery recovery = new Recovery(shop);
     recovery.restartAndResend(3);
-    recovery.dismissSettledGaps(recovery.compare(0));
+    recovery.compare(0);
     shop.awaitRecovery();
   }
 
@@ -459,11 +459,12 @@ final class DatabaseDrillIT {
     String audit = runbook.run("bowline audit \"$BROKER\" orders", 1); // one node is too few
     assertFalse(audit.contains("tag monitoring"), audit);
     if (command.equals("reconcile")) {
-      reconcile(shop, runbook, " --resend", 0);
+      reconcile(shop, runbook, RESEND, 0);
       shop.awaitBilled();
-      runbook.runPrinted(reconcile(shop, runbook, "", 0), "gap dismiss", 0);
+      reconcile(shop, runbook, "", 0);
     } else {
-      resendAndDismissGaps(shop, runbook, gaps);
+      resendAndDismissGaps(
+          shop, shop.operator().open("database-failures.md", "Recover without reconcile"), gaps);
     }
     shop.awaitRecovery();
   }
@@ -471,7 +472,7 @@ final class DatabaseDrillIT {
   private static void resendAndDismissGaps(WatchedShop shop, Runbook runbook, String gaps) {
     for (String mode : List.of(" --dry-run", "")) {
       runbook.run(
-          "bowline gap resend \"$STORE\" orders billing --outbox shop --all",
+          "bowline gap resend \"$STORE\" orders billing --outbox shop --all --broker \"$BROKER\"",
           Map.of("--all", "--all --outbox-store '" + shop.outboxAddress() + "'" + mode),
           0);
     }
@@ -507,26 +508,30 @@ final class DatabaseDrillIT {
     steps.require("add `--outbox-store`");
     String sender = " --outbox-store '" + shop.outboxAddress() + "'";
     return steps.run(
-        "bowline reconcile \"$BROKER\" \"$STORE\" orders billing --outbox shop" + option,
-        Map.of("--outbox shop", "--outbox shop" + (shop.hasSender() ? sender : "") + UNTIL_NOW),
+        "bowline reconcile \"$BROKER\" \"$STORE\"" + option,
+        Map.of(
+            "\"$STORE\"" + option,
+            "\"$STORE\"" + option + (shop.hasSender() ? sender : "") + UNTIL_NOW),
         status);
   }
 
   /** The steps of "Recover lost commits". */
   private static final class Recovery {
     private final WatchedShop shop;
+    private final Runbook preparation;
     private final Runbook steps;
 
     Recovery(WatchedShop shop) {
       this.shop = shop;
-      steps = shop.operator().open("database-failures.md", "Recover lost commits");
+      preparation = shop.operator().open("database-failures.md", "Recover lost commits");
+      steps = shop.operator().open("BowlineMessagesMissing");
     }
 
     /** Takes the steps up to the resend, which must send exactly the lost messages. */
     void restartAndResend(int lost) throws IOException {
-      steps.require("Stop all instances");
+      preparation.require("Stop all instances");
       shop.stopService();
-      steps.require("key-sequences.md#a-store-that-went-back");
+      preparation.require("key-sequences.md#a-store-that-went-back");
       String raise = Manual.sql(Manual.page("guides/key-sequences.md"), "update");
       String operator = Operator.as("operator", shop.database().address());
       int raised = new JdbcTemplate(new DriverManagerDataSource(operator)).update(raise);
@@ -534,20 +539,15 @@ final class DatabaseDrillIT {
       shop.startService();
       shop.awaitEmptyOutbox();
       shop.awaitEmptyBacklog();
-      steps.run(SHOW_BACKLOG, 0);
-      String output = reconcile(shop, steps, " --resend", 0);
+      preparation.run(SHOW_BACKLOG, 0);
+      preparation.require("(runbooks.md#bowlinemessagesmissing)");
+      String output = reconcile(shop, steps, RESEND, 0);
       assertTrue(output.contains("Resent %d of %<d ".formatted(lost)), output);
       shop.awaitBilled();
     }
 
     String compare(int status) {
       return reconcile(shop, steps, "", status);
-    }
-
-    void dismissSettledGaps(String findings) {
-      if (findings.contains("gap dismiss")) {
-        steps.runPrinted(findings, "gap dismiss", 0);
-      }
     }
 
     List<String> showMessagesOfVanishedOrders(String findings) {
@@ -641,7 +641,7 @@ final class DatabaseDrillIT {
     void resend() {
       for (String mode : List.of(" --dry-run", "")) {
         steps.run(
-            "bowline outbox resend \"$STORE\" shop orders --since \"$SINCE UTC\"",
+            "bowline outbox resend \"$STORE\" shop orders --since \"$SINCE UTC\" --all-groups",
             Map.of("\"$STORE\"", "'" + shop.outboxAddress() + "'" + mode),
             0);
       }

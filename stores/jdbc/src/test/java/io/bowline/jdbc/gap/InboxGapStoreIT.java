@@ -14,9 +14,10 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.UrlDataSource;
-import io.bowline.jdbc.engine.reconcile.InboxRecords;
+import io.bowline.jdbc.engine.inbox.JdbcEffects;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
+import io.bowline.repair.engine.Effects;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
@@ -127,8 +128,8 @@ final class InboxGapStoreIT {
     run(member(), database);
 
     assertEquals(List.of(6L, 22L), loseOneAndListGaps(database));
-    List<InboxRecords.Applied> rows = new ArrayList<>();
-    new InboxRecords(database, topic, group).forEachPage(0, Long.MAX_VALUE, rows::addAll);
+    List<Effects.Effect> rows = new ArrayList<>();
+    new JdbcEffects(database, topic, group, group).forEachPage(0, Long.MAX_VALUE, rows::addAll);
     assertEquals(25, rows.size(), "reconcile reads the rows of all members");
   }
 

@@ -28,6 +28,7 @@ import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.GroupIndependentRetention;
 import io.bowline.transport.engine.InheritedRetentionCheck;
+import io.bowline.transport.engine.LogInspection;
 import io.bowline.transport.engine.LogTrimming;
 import java.time.Duration;
 import java.util.HashMap;
@@ -40,7 +41,6 @@ import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
-import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -55,6 +55,7 @@ public final class KafkaAdmin
     implements BrokerAdmin,
         BatchingAdmin,
         LogTrimming,
+        LogInspection,
         GroupIndependentRetention,
         InheritedRetentionCheck {
   private final SharedAdminClient admin;
@@ -66,7 +67,7 @@ public final class KafkaAdmin
   private final IntSupplier maxRequestBytes;
   private final KafkaTopicProvisioner provision;
   private final Optional<Growable> growth;
-  private final Supplier<Consumer<byte[], byte[]>> consumerFactory;
+  private final Function<Map<String, Object>, Consumer<byte[], byte[]>> consumerFactory;
   private final ConsumerStartAnswers startAnswers = new ConsumerStartAnswers();
 
   /**
@@ -74,14 +75,14 @@ public final class KafkaAdmin
    *
    * @param requestTimeout the longest wait for one answer
    * @param maxRequestBytes the limit of our producer, in bytes
-   * @param consumerFactory opens a consumer without a group
+   * @param consumerFactory opens a consumer without a group, with these further settings
    */
   public KafkaAdmin(
       SharedAdminClient admin,
       Duration requestTimeout,
       IntSupplier maxRequestBytes,
       Function<KafkaTopicProvisioner, Growable> growth,
-      Supplier<Consumer<byte[], byte[]>> consumerFactory) {
+      Function<Map<String, Object>, Consumer<byte[], byte[]>> consumerFactory) {
     this.consumerFactory = consumerFactory;
     this.admin = admin;
     this.foregroundLookups = new BatchedAdminLookups(admin, requestTimeout, RequestPace.PROMPT);
@@ -255,6 +256,24 @@ public final class KafkaAdmin
   }
 
   @Override
+  public BacklogCursor browseBeyondOpenTransactions(String topic, String group) {
+    KafkaBacklogCursor.UnreadRanges unread =
+        new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout)
+            .fetchUnreadRanges(describeTopic(topic));
+    return new KafkaBacklogCursor(
+        consumerFactory.apply(Map.of("isolation.level", "read_uncommitted")),
+        unread,
+        requestTimeout);
+  }
+
+  @Override
+  public Fact<Boolean> isCompacted(String topic) {
+    return newAudit()
+        .readTopicSettings(topic)
+        .then(all -> Fact.of(all.text("cleanup.policy").orElse("").contains("compact")));
+  }
+
+  @Override
   public Optional<BacklogCursor> browse(String topic) {
     KafkaBacklogQuery question =
         new KafkaBacklogQuery(
@@ -328,7 +347,7 @@ public final class KafkaAdmin
   }
 
   private KafkaBacklogCursor openCursor(KafkaBacklogCursor.UnreadRanges unread) {
-    return new KafkaBacklogCursor(consumerFactory.get(), unread, requestTimeout);
+    return new KafkaBacklogCursor(consumerFactory.apply(Map.of()), unread, requestTimeout);
   }
 
   /** The groups with a commit for the topic, as far as the user may describe them. */

@@ -379,6 +379,13 @@ public final class KafkaClientSettings {
     return settings;
   }
 
+  /** The settings of a cursor, of which these replace their namesakes. */
+  public Map<String, Object> forCursor(Map<String, Object> further) {
+    Map<String, Object> settings = forCursor();
+    settings.putAll(further);
+    return settings;
+  }
+
   public Map<String, Object> forAdmin() {
     Map<String, Object> settings = commonSettings(AdminClientConfig.configNames());
     Duration wait = config.connectTimeout();

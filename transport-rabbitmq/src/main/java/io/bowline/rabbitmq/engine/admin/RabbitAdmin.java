@@ -35,6 +35,7 @@ import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.ConcurrentTopicTasks;
 import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.GroupRoutingCheck;
+import io.bowline.transport.engine.QueueInspection;
 import io.bowline.transport.engine.TopicTask;
 import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.util.ArrayList;
@@ -56,7 +57,11 @@ import org.slf4j.LoggerFactory;
  * it finds all lanes. Thread-safe.
  */
 public final class RabbitAdmin
-    implements BrokerAdmin, BatchingAdmin, GroupRoutingCheck, UnroutedMessageCheck {
+    implements BrokerAdmin,
+        BatchingAdmin,
+        GroupRoutingCheck,
+        UnroutedMessageCheck,
+        QueueInspection {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
 
   /** Each takes a channel. That many are also used for the lanes of a single topic. */
@@ -385,6 +390,11 @@ public final class RabbitAdmin
             .filter(lane -> lane.getValue() == 0)
             .map(lane -> queues.get(lane.getKey()))
             .toList());
+  }
+
+  @Override
+  public Fact<List<QueueReport>> reportQueues(String topic, String group) {
+    return audit.reportQueues(queueNames(topic, group));
   }
 
   /**

@@ -7,6 +7,7 @@ import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
+import io.bowline.transport.engine.QueueInspection.QueueReport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -177,14 +178,38 @@ final class ManagementApi {
         });
   }
 
+  Fact<List<QueueReport>> reportQueues(List<String> names) {
+    return fetchFact(
+        "the queues",
+        MONITORING_TAG_ADVICE,
+        () -> {
+          List<QueueReport> reports = new ArrayList<>();
+          for (String name : names) {
+            ParsedJsonValue queue = client.fetch("queues", vhost, name);
+            reports.add(
+                new QueueReport(
+                    hasLeadingNode(queue),
+                    countOf(queue, "messages"),
+                    countOf(queue, "messages_unacknowledged")));
+          }
+          return reports;
+        });
+  }
+
+  /** Returns -1 if the queue has not reported it yet. */
+  private static long countOf(ParsedJsonValue queue, String field) {
+    return queue.get(field).value() instanceof Number reported ? reported.longValue() : -1;
+  }
+
   /**
    * RabbitMQ 4 judges a queue by its nodes alone. If they run while the queue does not, only the
    * count from its leader's last report shows that it is not empty.
    */
   private static boolean hasLeader(ParsedJsonValue queue) {
-    if (queue.get("messages").value() instanceof Number reported && reported.longValue() > 0) {
-      return false;
-    }
+    return countOf(queue, "messages") <= 0 && hasLeadingNode(queue);
+  }
+
+  private static boolean hasLeadingNode(ParsedJsonValue queue) {
     if (!(queue.get("online").value() instanceof List<?> online)
         || !(queue.get("members").value() instanceof List<?> members)) {
       return true; // a classic queue, for which AMQP fails if it is down

@@ -11,6 +11,7 @@ import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
 import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
 import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
+import io.bowline.transport.engine.QueueInspection.QueueReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -159,6 +160,11 @@ public final class RabbitAudit {
   /** Whether each of these queues, which AMQP counts as empty, is seen to have a leader. */
   public Fact<Boolean> haveLeaders(List<String> emptyQueues) {
     return managementApi.get().then(one -> one.haveLeaders(emptyQueues));
+  }
+
+  /** The broker's last report of each of these queues. */
+  public Fact<List<QueueReport>> reportQueues(List<String> queues) {
+    return managementApi.get().then(one -> one.reportQueues(queues));
   }
 
   /** The existing topics. */

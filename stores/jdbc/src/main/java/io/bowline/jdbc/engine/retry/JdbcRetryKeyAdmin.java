@@ -11,6 +11,8 @@ import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.StoredMessage;
+import io.bowline.retrystore.engine.StoredIdReader;
+import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -24,13 +26,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
  * The operations by which operators inspect and change a group's keys in the retry store. Each is
  * one transaction. Thread-safe.
  */
-public final class JdbcRetryKeyAdmin implements StoredKeys {
+public final class JdbcRetryKeyAdmin implements StoredKeys, StoredIdReader {
   private static final String SELECT_SUMMARY =
       "select count(*), count(due_at), sum(messages), min(first_stored_at), min(due_at), %s"
           + " from bowline_retry_key where group_key = ?";
@@ -53,6 +56,13 @@ public final class JdbcRetryKeyAdmin implements StoredKeys {
 
   private static final int MAX_KEYS_PER_TRANSACTION = 512;
   private static final QueueChange RETRY = (transaction, queue, now) -> !queue.hasActiveLease(now);
+  private static final String SELECT_IDS =
+      "select m.queue_key, m.row_id, m.whole_id from bowline_retry_key k join bowline_retry_message"
+          + " m on m.queue_key = k.queue_key where k.group_key = ? and k.queue_key >= ? and"
+          + " (m.queue_key > ? or m.row_id > ?) order by m.queue_key, m.row_id";
+  private static final int IDS_PER_PAGE = 10_000;
+
+  private record StoredId(ByteBuffer queueKey, long row, String id) {}
 
   private final JdbcTransactionRunner transactions;
   private final RetryGroupKeys group;
@@ -60,6 +70,39 @@ public final class JdbcRetryKeyAdmin implements StoredKeys {
   public JdbcRetryKeyAdmin(JdbcTransactionRunner transactions, String topic, String group) {
     this.transactions = transactions;
     this.group = new RetryGroupKeys(topic, group);
+  }
+
+  @Override
+  public void forEachId(Consumer<String> visitor) {
+    StoredId last = new StoredId(ByteBuffer.allocate(0), 0, "");
+    while (true) {
+      List<StoredId> page = readIdsAfter(last);
+      page.forEach(stored -> visitor.accept(stored.id));
+      if (page.size() < IDS_PER_PAGE) {
+        return;
+      }
+      last = page.get(IDS_PER_PAGE - 1);
+    }
+  }
+
+  @SuppressWarnings("ByteBufferBackingArray") // each buffer wraps a whole array
+  private List<StoredId> readIdsAfter(StoredId last) {
+    byte[] queue = last.queueKey.array();
+    return transactions.run(
+        "Reading the message ids of " + group,
+        transaction ->
+            transaction.queryWithLimit(
+                SELECT_IDS,
+                row ->
+                    new StoredId(
+                        ByteBuffer.wrap(row.getBytes(1)),
+                        row.getLong(2),
+                        LosslessTextCodec.decode(row.getBytes(3))),
+                group.groupKey,
+                queue,
+                queue,
+                last.row,
+                IDS_PER_PAGE));
   }
 
   @Override

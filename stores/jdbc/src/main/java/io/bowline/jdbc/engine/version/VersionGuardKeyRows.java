@@ -291,4 +291,16 @@ public final class VersionGuardKeyRows {
         row.getLong(7),
         Instant.ofEpochMilli(row.getLong(8)));
   }
+
+  /** Whether a guard has recorded a key of this topic and group. */
+  public static boolean hasAny(Transaction transaction, String topic, String group)
+      throws SQLException {
+    return new RequiredTable("bowline_version", "group_key, topic").isReadable(transaction)
+        && transaction.countWithLimit(
+                "select 1 as one from bowline_version where group_key = ? and topic = ?",
+                RowKey.of(group),
+                RowKey.truncateName(topic),
+                1)
+            > 0;
+  }
 }

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.jdbc.engine.reconcile;
+package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.jdbc.engine.outbox.OutboxTables;
-import io.bowline.jdbc.engine.outbox.SentLaneNumberRows;
+import io.bowline.engine.store.UnreadableTable;
+import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
+import io.bowline.repair.engine.KeptNumbers;
+import io.bowline.repair.engine.RepairRefused;
 import io.bowline.report.SentMark.SentChain;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -22,7 +25,7 @@ import javax.sql.DataSource;
  * Reads under which lane numbers an outbox has sent its messages, in short transactions. The table
  * has no index by message id, so it is read by time or by chain. Thread-safe.
  */
-public final class KeptNumbers {
+public final class JdbcKeptNumbers implements KeptNumbers {
   private static final int PAGE_ROWS = 5_000;
 
   private static final String TABLE = "bowline_outbox_number";
@@ -32,25 +35,18 @@ public final class KeptNumbers {
       SELECT + "outbox = ? and recorded >= ? and recorded < ? order by recorded";
   private static final String SELECT_BY_CHAIN =
       SELECT + "chain_key = ? and lane_number between ? and ? order by lane_number";
+  private static final String SELECT_HIGHEST =
+      SELECT + "chain_key = ? and recorded <= ? order by lane_number desc";
 
   private final JdbcTransactionRunner transactions;
   private final String outbox;
 
-  /**
-   * The number of one send.
-   *
-   * @param chainKey as from {@link #keyOf}
-   * @param idColumn the message's id, truncated to 255 characters
-   * @param recordedAt milliseconds since 1970 by the database's clock
-   */
-  public record SentNumber(String chainKey, long number, String idColumn, long recordedAt) {}
-
-  public KeptNumbers(DataSource database, String outbox) {
+  public JdbcKeptNumbers(DataSource database, String outbox) {
     this.transactions = new JdbcTransactionRunner(database, OutboxTables.SENT_LANE_NUMBERS);
     this.outbox = outbox;
   }
 
-  /** Identifies a chain of this outbox. Does not use the database. */
+  @Override
   public String keyOf(SentChain chain) {
     return HexFormat.of().formatHex(rowKeyOf(chain));
   }
@@ -59,28 +55,34 @@ public final class KeptNumbers {
     return RowKey.of(outbox, chain.topic(), chain.lane(), chain.source(), chain.epoch());
   }
 
-  /** Whether the outbox has no number of any topic. */
-  public boolean isEmpty() {
-    return findOldestRecordedAt().isEmpty();
-  }
-
-  /** When the oldest number of any topic was recorded. */
+  @Override
   public OptionalLong findOldestRecordedAt() {
-    return queryByTime(0, Long.MAX_VALUE, 1).stream().mapToLong(SentNumber::recordedAt).findFirst();
+    try {
+      return queryByTime(0, Long.MAX_VALUE, 1).stream()
+          .mapToLong(SentNumber::recordedAt)
+          .findFirst();
+    } catch (UnreadableTable unreadable) {
+      if (unreadable.isMissing()) {
+        return OptionalLong.empty();
+      }
+      throw unreadable;
+    }
   }
 
-  /** The lowest number of a chain that is still recorded. */
-  public OptionalLong findLowestNumber(SentChain chain) {
-    return queryByChain(chain, 0, Long.MAX_VALUE, 1).stream()
+  @Override
+  public long findHighestNumber(String chainKey, long recordedUpTo) {
+    return query(
+            SELECT_HIGHEST,
+            dialect -> dialect.withPrimaryKeyHint(TABLE),
+            HexFormat.of().parseHex(chainKey),
+            recordedUpTo,
+            1)
+        .stream()
         .mapToLong(SentNumber::number)
-        .findFirst();
+        .sum();
   }
 
-  /**
-   * Reads the numbers of a chain from one to another, both included.
-   *
-   * @param visitor receives pages, and returns whether it wants more
-   */
+  @Override
   public void forEachPageOfChain(
       SentChain chain, long from, long to, Predicate<List<SentNumber>> visitor) {
     for (long next = from; ; ) {
@@ -88,11 +90,11 @@ public final class KeptNumbers {
       if (!visitor.test(page) || page.size() < PAGE_ROWS) {
         return;
       }
-      next = page.get(PAGE_ROWS - 1).number + 1;
+      next = page.get(PAGE_ROWS - 1).number() + 1;
     }
   }
 
-  /** Reads the numbers of all topics that were recorded in a span, some of them twice. */
+  @Override
   public void forEachRecordedBetween(long since, long until, Consumer<SentNumber> visitor) {
     int limit = PAGE_ROWS;
     for (long next = since; ; ) {
@@ -102,25 +104,38 @@ public final class KeptNumbers {
         return;
       }
       // A page may end among the rows of one millisecond, so the next one begins with them.
-      long last = page.get(limit - 1).recordedAt;
+      long last = page.get(limit - 1).recordedAt();
       limit = last == next ? 2 * limit : PAGE_ROWS;
       next = last;
     }
   }
 
-  /** Records the numbers of resent copies, beside those of their originals. */
+  @Override
   public void record(Map<SentChain, Map<Long, String>> messageIdsByNumber) {
     transactions.run(
         "Recording the numbers of resent messages of outbox " + outbox,
         t -> new SentLaneNumberRows(t, outbox).recordNumbers(messageIdsByNumber));
   }
 
-  /**
-   * Fails unless this account may {@link #record} numbers. Changes nothing.
-   *
-   * @throws io.bowline.jdbc.JdbcStoreException if it may not
-   */
+  @Override
   public void requireWritable() {
+    try {
+      tryWriting();
+    } catch (JdbcStoreException failure) {
+      if (SqlFailureClassifier.findSqlException(failure)
+          .filter(SqlFailureClassifier::isAccessDenied)
+          .isEmpty()) {
+        throw failure;
+      }
+      throw new RepairRefused(
+          "Nothing is resent. Use the account operator in the outbox's database, as"
+              + " docs/operation/stores.md describes it. "
+              + failure.getMessage(),
+          failure);
+    }
+  }
+
+  private void tryWriting() {
     transactions.run(
         "Checking the right to record numbers in bowline_outbox_number",
         t ->
@@ -158,7 +173,7 @@ public final class KeptNumbers {
         transaction -> {
           transaction.forceIndexes();
           String sql = select.formatted(hintedTable.apply(transaction.dialect()));
-          return transaction.queryWithLimit(sql, KeptNumbers::readRow, valuesAndLimit);
+          return transaction.queryWithLimit(sql, JdbcKeptNumbers::readRow, valuesAndLimit);
         });
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.reconcile;
+package io.bowline.repair.engine;
 
 import java.util.Arrays;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.reconcile;
+package io.bowline.repair.engine;
 
 import io.bowline.engine.store.RowKeyDigest;
 import java.nio.ByteBuffer;

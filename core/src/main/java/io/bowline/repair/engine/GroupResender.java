@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.replay.engine;
+package io.bowline.repair.engine;
 
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport.engine;
+
+import io.bowline.audit.Fact;
+import io.bowline.transport.BacklogCursor;
+
+/** What the admin of a broker with a log can say about it, for a reconciliation. */
+public interface LogInspection {
+  /** Whether the broker keeps only the newest message of each key of a topic. */
+  Fact<Boolean> isCompacted(String topic);
+
+  /**
+   * Opens a group's backlog as {@link io.bowline.transport.BrokerAdmin#browse(String, String)}
+   * does, but reads on behind the open transaction of another producer.
+   */
+  BacklogCursor browseBeyondOpenTransactions(String topic, String group);
+}

@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
+import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
+import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import io.bowline.repair.engine.KeptMessages;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+
+/**
+ * Reads the messages that an outbox has sent to one topic and kept, in short transactions. Times
+ * are milliseconds since 1970 by the database's clock. Thread-safe.
+ */
+public final class JdbcKeptMessages implements KeptMessages {
+  private static final int PAGE_ROWS = 2_000;
+
+  /** The shortest id that its column may have truncated. */
+  private static final int MIN_TRUNCATED_ID_CHARS = 254;
+
+  /** Pages have the rows of all topics, so that a rare topic makes no slow statement. */
+  private static final String SELECT_PAGE =
+      "select id, message_id, key_name, appended_at, sent_at, topic from %s"
+          + " where outbox = ? and sent_at >= ? and sent_at < ? and (sent_at > ? or id > ?)"
+          + " order by sent_at, id";
+
+  private static final String SELECT_OLDEST =
+      "select sent_at from bowline_outbox_sent where outbox = ? order by sent_at";
+
+  private static final String SELECT_MESSAGE =
+      "select message, appended_at from bowline_outbox_sent where id = ?";
+  private static final String SELECT_BY_IDS =
+      "select id, message_id, key_name, appended_at, sent_at, topic from bowline_outbox_sent"
+          + " where outbox = ? and message_id in (%s)";
+  private static final String SELECT_KEY = "select line_key from bowline_outbox_sent where id = ?";
+  private static final String COUNT_OF_KEY =
+      "select count(*) from %s where outbox = ? and line_key = ? and id >= ?";
+
+  /** The most outboxes of a database that are searched. */
+  private static final int MAX_OUTBOXES = 100;
+
+  /** A row that moves between the first two queries, in either direction, is found by one. */
+  private static final List<String> TABLES_TO_SEARCH =
+      List.of("bowline_outbox_sent", "bowline_outbox", "bowline_outbox_sent");
+
+  private final JdbcTransactionRunner transactions;
+  private final String outbox;
+  private final String topicColumn;
+
+  private record Row(Kept message, boolean isOfTopic) {}
+
+  public JdbcKeptMessages(DataSource database, String outbox, String topic) {
+    this.transactions =
+        new JdbcTransactionRunner(
+            database, OutboxTables.SENT_MESSAGES, OutboxTables.PENDING_MESSAGES);
+    this.outbox = outbox;
+    this.topicColumn = RowKey.truncateName(topic);
+  }
+
+  @Override
+  public long queryNowMillis() {
+    return transactions.run("Reading the clock of outbox " + outbox, Transaction::queryNowMillis);
+  }
+
+  @Override
+  public long findKeptSince() {
+    return transactions.run(
+        "Reading since when outbox " + outbox + " keeps its messages",
+        t -> new KeptSinceRows(t, outbox).read());
+  }
+
+  @Override
+  public OptionalLong findOldestSentAt() {
+    return transactions
+        .run(
+            "Finding the oldest kept message of outbox " + outbox,
+            t -> t.queryWithLimit(SELECT_OLDEST, row -> row.getLong(1), outbox, 1))
+        .stream()
+        .mapToLong(Long::longValue)
+        .findFirst();
+  }
+
+  @Override
+  public void forEachPage(long since, long until, Predicate<List<Kept>> visitor) {
+    Kept last = new Kept(Long.MIN_VALUE, "", "", "", since, since);
+    while (true) {
+      Kept after = last;
+      List<Row> page =
+          transactions.run(
+              "Reading the kept messages of outbox " + outbox, t -> readPage(t, after, until));
+      List<Kept> ofTopic = page.stream().filter(Row::isOfTopic).map(Row::message).toList();
+      if ((!ofTopic.isEmpty() && !visitor.test(ofTopic)) || page.size() < PAGE_ROWS) {
+        return;
+      }
+      last = page.get(PAGE_ROWS - 1).message;
+    }
+  }
+
+  private List<Row> readPage(Transaction transaction, Kept after, long until) throws SQLException {
+    transaction.forceIndexes();
+    String table =
+        transaction.dialect().withIndexHint("bowline_outbox_sent", "bowline_outbox_sent_old");
+    return withWholeIds(
+        transaction,
+        transaction.queryWithLimit(
+            SELECT_PAGE.formatted(table),
+            this::toRow,
+            outbox,
+            after.sentAt(),
+            until,
+            after.sentAt(),
+            after.rowId(),
+            PAGE_ROWS));
+  }
+
+  /** Topics are compared here, since some collations treat different letters as equal. */
+  private Row toRow(ResultSet row) throws SQLException {
+    String id = row.getString(2);
+    return new Row(
+        new Kept(row.getLong(1), id, id, row.getString(3), row.getLong(4), row.getLong(5)),
+        topicColumn.equals(row.getString(6)));
+  }
+
+  /** The column truncates a long id, and has a question mark for a NUL character. */
+  private static List<Row> withWholeIds(Transaction transaction, List<Row> rows)
+      throws SQLException {
+    List<Row> whole = new ArrayList<>();
+    for (Row row : rows) {
+      Kept kept = row.message;
+      if (row.isOfTopic
+          && (kept.id().length() >= MIN_TRUNCATED_ID_CHARS || kept.id().contains("?"))) {
+        String id =
+            readMessage(transaction, kept.rowId())
+                .flatMap(stored -> stored.message().id())
+                .orElse(kept.id());
+        kept =
+            new Kept(
+                kept.rowId(), id, kept.idColumn(), kept.key(), kept.appendedAt(), kept.sentAt());
+      }
+      whole.add(new Row(kept, row.isOfTopic));
+    }
+    return whole;
+  }
+
+  @Override
+  public List<Kept> find(Collection<String> ids) {
+    Set<String> columns = ids.stream().map(RowKey::truncateName).collect(Collectors.toSet());
+    return transactions
+        .run(
+            "Looking for kept messages of outbox " + outbox,
+            transaction -> {
+              transaction.forceIndexes();
+              return withWholeIds(
+                  transaction,
+                  SqlInClause.queryInParts(
+                      transaction, SELECT_BY_IDS, this::toRow, List.copyOf(columns), outbox));
+            })
+        .stream()
+        .filter(row -> row.isOfTopic && columns.contains(row.message.idColumn()))
+        .map(Row::message)
+        .sorted(Comparator.comparingLong(Kept::rowId))
+        .toList();
+  }
+
+  @Override
+  public Optional<Stored> read(long rowId) {
+    return transactions.run(
+        "Reading a kept message of outbox " + outbox, t -> readMessage(t, rowId));
+  }
+
+  private static Optional<Stored> readMessage(Transaction transaction, long rowId)
+      throws SQLException {
+    return transaction.queryFirst(
+        SELECT_MESSAGE,
+        row -> new Stored(OutboxCodec.decode(row.getBytes(1)), row.getLong(2)),
+        rowId);
+  }
+
+  @Override
+  public long countOfKeyFrom(long rowId) {
+    return transactions.run(
+        "Looking for newer messages of a key in outbox " + outbox,
+        transaction -> {
+          transaction.forceIndexes();
+          Optional<byte[]> key = transaction.queryFirst(SELECT_KEY, row -> row.getBytes(1), rowId);
+          String table =
+              transaction.dialect().withIndexHint("bowline_outbox_sent", "bowline_outbox_sent_key");
+          return key.isEmpty()
+              ? 0
+              : transaction.queryLong(COUNT_OF_KEY.formatted(table), outbox, key.get(), rowId);
+        });
+  }
+
+  @Override
+  public Set<Append> findAppends(Collection<String> idColumns) {
+    List<String> ids = List.copyOf(idColumns);
+    Set<Append> found = new HashSet<>();
+    Set<String> outboxes = new HashSet<>(listOutboxes(transactions));
+    outboxes.add(outbox);
+    for (String name : outboxes) {
+      TABLES_TO_SEARCH.forEach(table -> found.addAll(findAppendsIn(table, name, ids)));
+    }
+    return found;
+  }
+
+  private List<Append> findAppendsIn(String table, String name, List<String> ids) {
+    String query =
+        "select message_id, appended_at, topic from %s where outbox = ? and message_id in (%%s)"
+            .formatted(table);
+    return transactions
+        .run(
+            "Looking for messages in " + table,
+            transaction -> {
+              transaction.forceIndexes();
+              return SqlInClause.queryInParts(
+                  transaction,
+                  query,
+                  row -> Map.entry(new Append(row.getString(1), row.getLong(2)), row.getString(3)),
+                  ids,
+                  name);
+            })
+        .stream()
+        .filter(appendAndTopic -> appendAndTopic.getValue().equals(topicColumn))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** The first outboxes of a database that keep a message; none if it has no table for that. */
+  public static List<String> listOutboxes(DataSource database) {
+    return listOutboxes(new JdbcTransactionRunner(database));
+  }
+
+  private static List<String> listOutboxes(JdbcTransactionRunner transactions) {
+    RequiredTable table = OutboxTables.SENT_MESSAGES;
+    return transactions.run(
+        "Listing the outboxes that keep messages",
+        t ->
+            table.isReadable(t)
+                ? OutboxSearch.listOutboxNames(t, List.of(table), MAX_OUTBOXES)
+                : List.of());
+  }
+
+  /** Whether one of so many newest kept messages is of the topic. */
+  public boolean hasTopicAmongNewest(int messages) {
+    return transactions.run(
+        "Reading the topics of outbox " + outbox,
+        transaction -> {
+          transaction.forceIndexes();
+          return transaction
+              .queryWithLimit(
+                  "select topic from bowline_outbox_sent where outbox = ? order by sent_at desc",
+                  row -> row.getString(1),
+                  outbox,
+                  messages)
+              .contains(topicColumn);
+        });
+  }
+}
