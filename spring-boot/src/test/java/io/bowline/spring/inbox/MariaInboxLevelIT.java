@@ -121,7 +121,7 @@ final class MariaInboxLevelIT {
   }
 
   @Test
-  void aMessageWithOneStatementTakesEightRoundTrips() throws Exception {
+  void withoutAWatchAMessageWithOneStatementTakesEightRoundTrips() throws Exception {
     assumeTrue(batchesStatements, "MySQL's driver sends each statement by itself");
     try (JdbcInbox inbox = open(new JdbcTransactionManager(pool))) {
       InboxHandler handler = (message, connection) -> insert(jdbc, message.id());

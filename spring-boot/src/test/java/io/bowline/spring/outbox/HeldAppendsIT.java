@@ -10,9 +10,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.consumer.Postponed;
+import io.bowline.jdbc.InboxHandler;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.spring.Shop;
+import io.bowline.spring.SpringTransactions;
 import io.bowline.spring.database.JpaServiceIT;
 import io.bowline.spring.inbox.CountedSockets;
 import io.bowline.spring.outbox.FaultySockets.Fault;
@@ -25,9 +31,12 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -38,6 +47,7 @@ import org.springframework.dao.PessimisticLockingFailureException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionSystemException;
@@ -172,6 +182,133 @@ final class HeldAppendsIT {
         connection -> {
           order(plain, connection);
           return true;
+        });
+  }
+
+  private static Received message(String id) {
+    return Received.of(new Received.Origin("orders", 0, "0", id), KEY, Map.of(), new byte[0]);
+  }
+
+  /** Runs a test with an inbox in its own transactions, and with one for each manager. */
+  private void runWithInboxes(BiConsumer<AppendingService, JdbcInbox> test) {
+    run(
+        service -> {
+          DataSource pool = poolOf(service);
+          for (JdbcInboxBuilder builder :
+              List.of(
+                  JdbcInbox.in(pool, "own"),
+                  JdbcInbox.in(pool, "jdbc")
+                      .transactions(SpringTransactions.ofInbox(service.jdbcBean, pool)),
+                  JdbcInbox.in(pool, "jpa")
+                      .transactions(SpringTransactions.ofInbox(service.jpaBean, pool)))) {
+            try (JdbcInbox inbox = builder.purgeByHand().open()) {
+              JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+              InboxHandler ordering = (message, connection) -> order(outbox, connection);
+              awaitRoundTrips(
+                  byDriver(3, 4, 0), () -> assertDoesNotThrow(() -> handle(inbox, ordering)));
+              test.accept(service, inbox);
+            }
+          }
+        });
+  }
+
+  private static void handle(JdbcInbox inbox, InboxHandler handler) throws Exception {
+    inbox.handler(handler).handle(message(UUID.randomUUID().toString()));
+  }
+
+  private static void execute(Connection connection, String sql) {
+    new JdbcTemplate(new SingleConnectionDataSource(connection, true)).execute(sql);
+  }
+
+  @Test
+  void aHandlerWhoseAppendIsRefusedFailsWithThatCause() {
+    assumeFalse(isOn("mysql"), "it has no scripts");
+    runWithInboxes(
+        (service, inbox) -> {
+          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+          service.jdbc.execute(
+              "alter table bowline_outbox add constraint no_bad_key check (key_name <> 'bad')");
+          int before = service.stored().size();
+          InboxHandler refused =
+              (message, connection) -> {
+                order(outbox, connection);
+                outbox.append(connection, AppendingService.message("bad", 0));
+              };
+
+          assertThatThrownBy(() -> handle(inbox, refused))
+              .isNotInstanceOf(Postponed.class)
+              .hasStackTraceContaining("no_bad_key");
+
+          assertOrders(service, before);
+          service.jdbc.execute("alter table bowline_outbox drop constraint no_bad_key");
+        });
+  }
+
+  @Test
+  void aHandlerOnMariaDbHasItsSettingsAndLeavesNone() {
+    assumeTrue(isOn("mariadb"), "only there do they travel in scripts");
+    shop.property("spring.datasource.hikari.maximum-pool-size", "1")
+        .property("spring.datasource.hikari.connection-init-sql", "set wait_timeout = 777");
+    JdbcTemplate other = new JdbcTemplate(new DriverManagerDataSource(address));
+    other.execute("create table seen (n int)");
+    Function<JdbcTemplate, String> describeSession =
+        jdbc -> {
+          Object before = jdbc.queryForList("select n from seen");
+          other.update("insert into seen values (1)");
+          return "reads commits: %s, own timeout: %s"
+              .formatted(
+                  !before.equals(jdbc.queryForList("select n from seen")),
+                  jdbc.queryForObject("select @@wait_timeout = 777", Boolean.class));
+        };
+    runWithInboxes(
+        (service, inbox) -> {
+          List<String> seen = new ArrayList<>();
+          Runnable lookInNextTransaction =
+              () -> commit(service.ofLibrary, () -> seen.add(describeSession.apply(service.jdbc)));
+          InboxHandler looking =
+              (message, connection) ->
+                  seen.add(
+                      describeSession.apply(
+                          new JdbcTemplate(new SingleConnectionDataSource(connection, true))));
+          for (int delivery = 0; delivery < 2; delivery++) {
+            assertDoesNotThrow(() -> inbox.handler(looking).handle(message("twice")));
+            lookInNextTransaction.run();
+          }
+          InboxHandler failing =
+              (message, connection) -> {
+                throw new UnsupportedOperationException("The handler fails");
+              };
+          assertThrows(UnsupportedOperationException.class, () -> handle(inbox, failing));
+          lookInNextTransaction.run();
+
+          String asItCame = "reads commits: false, own timeout: true";
+          assertEquals(
+              List.of("reads commits: true, own timeout: false", asItCame, asItCame, asItCame),
+              seen);
+        });
+  }
+
+  @Test
+  void aHandlerWhoseTransactionWasRolledBackCommitsNothingAndIsRepeated() {
+    assumeTrue(isOn("mariadb"), "only there does the commit check that");
+    runWithInboxes(
+        (service, inbox) -> {
+          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+          int before = service.stored().size();
+          AtomicInteger calls = new AtomicInteger();
+          InboxHandler rollingBackOnce =
+              (message, connection) -> {
+                if (calls.incrementAndGet() == 1) {
+                  execute(connection, "call roll_back()");
+                }
+                order(outbox, connection);
+              };
+          service.jdbc.execute("create or replace procedure roll_back() rollback");
+
+          assertDoesNotThrow(() -> handle(inbox, rollingBackOnce));
+
+          assertEquals(2, calls.get());
+          assertOrders(service, before + 1);
         });
   }
 

@@ -5,16 +5,19 @@ import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.ScriptSyntax;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
-import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
+import io.bowline.jdbc.engine.sql.statement.SqlCondition;
 import io.bowline.jdbc.engine.sql.transaction.CommitScript;
+import io.bowline.jdbc.engine.sql.transaction.ScriptedSession;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import io.bowline.jdbc.engine.sql.watch.HeldWrite;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,8 +29,8 @@ import org.slf4j.LoggerFactory;
 public final class CombinedCommit implements HeldWrite {
   private static final Logger log = LoggerFactory.getLogger(CombinedCommit.class);
 
-  /** The SQL states of a firewall, a syntax error and a feature that is not supported. */
-  private static final Pattern REFUSED_FORM = Pattern.compile("null|42000|42601|0A...");
+  /** The state of a script whose condition does not hold. */
+  private static final String FAILED_CONDITION_SQL_STATE = "45B01";
 
   /** PostgreSQL's state for a statement that was cancelled, which a commit never is. */
   private static final String CANCELLED_SQL_STATE = "57014";
@@ -37,7 +40,10 @@ public final class CombinedCommit implements HeldWrite {
   private final ScriptSyntax syntax;
   private @Nullable HeldAppends appends;
   private Function<SQLException, @Nullable RuntimeException> refusalTranslator = any -> null;
+  private @Nullable ScriptedSession session;
+  private @Nullable SqlCondition stillOpen;
   private boolean isCommitted;
+  private @Nullable SQLException ended;
 
   /** The failure of a script that may have committed. */
   private @Nullable SQLException failureInDoubt;
@@ -55,18 +61,8 @@ public final class CombinedCommit implements HeldWrite {
   private static Optional<CombinedCommit> create(ConnectionWatch watch, Dialect dialect)
       throws SQLException {
     return watch.hasRunStatement()
-        ? findAcceptedSyntax(watch, dialect).map(found -> new CombinedCommit(watch, dialect, found))
-        : Optional.empty();
-  }
-
-  /** How this connection takes a script; empty unless it is known to accept one. */
-  public static Optional<ScriptSyntax> findAcceptedSyntax(ConnectionWatch watch, Dialect dialect)
-      throws SQLException {
-    return JdbcMiddlewareDetector.isTransparent(watch.target())
-        ? dialect
-            .transactionControl()
-            .findScriptSyntax(watch.target())
-            .filter(any -> watch.scripts().isAccepted())
+        ? CommitScript.findAcceptedSyntax(watch, dialect)
+            .map(found -> new CombinedCommit(watch, dialect, found))
         : Optional.empty();
   }
 
@@ -91,8 +87,39 @@ public final class CombinedCommit implements HeldWrite {
     return watch.tryHold(held -> appends.equals(held) ? commit : null);
   }
 
+  /**
+   * Has the commit restore the session of this transaction, if it can. The commit must be next.
+   *
+   * @param stillOpen what holds unless the transaction has ended meanwhile; null for no check
+   * @return whether the commit will fail unless that holds
+   */
+  public static boolean tryEndSession(Transaction transaction, @Nullable SqlCondition stillOpen)
+      throws SQLException {
+    ScriptedSession session = transaction.findScriptedSession().orElse(null);
+    CombinedCommit fresh =
+        session == null ? null : create(session.watch(), transaction.dialect()).orElse(null);
+    return fresh != null
+        && fresh.watch.tryHold(
+            held -> {
+              HeldWrite next = held == null ? fresh : held;
+              if (!(next instanceof CombinedCommit commit)) {
+                return null;
+              }
+              commit.session = session;
+              commit.stillOpen = stillOpen;
+              return commit;
+            });
+  }
+
+  /** Leaves the session to its transaction, which restores it after the commit. */
   @Override
   public void send() throws SQLException {
+    if (stillOpen != null
+        && new Transaction(watch.target(), dialect)
+                .queryLong("select " + stillOpen.sql(), stillOpen.values().toArray())
+            == 0) {
+      throw TransactionIntegrityCheck.endedError();
+    }
     if (appends != null) {
       appends.send();
     }
@@ -117,7 +144,7 @@ public final class CombinedCommit implements HeldWrite {
       if (isCommitted) {
         log.debug("A statement has failed after the commit", failure);
       } else if (failure instanceof SQLException ofDatabase) {
-        throwCommitFailure(ofDatabase);
+        throwCommitFailure(Objects.requireNonNullElse(ended, ofDatabase));
       } else {
         throw failure;
       }
@@ -139,17 +166,28 @@ public final class CombinedCommit implements HeldWrite {
 
   private boolean runScript(Transaction transaction) throws SQLException {
     CommitScript script = new CommitScript(syntax, transaction);
+    if (stillOpen != null) {
+      script.add(
+          syntax.failUnless(stillOpen.sql(), FAILED_CONDITION_SQL_STATE).orElseThrow(),
+          stillOpen.values());
+    }
     if (appends != null) {
       appends.addTo(script, transaction);
     }
     List<String> toAutoCommit =
         watch.scripts().returnsToAutoCommit() ? syntax.enableAutoCommit() : List.of();
+    List<String> afterCommit =
+        new ArrayList<>(session == null ? List.of() : session.statementsToRestore());
+    afterCommit.addAll(toAutoCommit);
     try {
-      script.commit(toAutoCommit, () -> isCommitted = true);
+      script.commit(afterCommit, () -> isCommitted = true);
     } catch (SQLException failure) {
       classify(failure);
       throw failure;
     } finally {
+      if (isCommitted && session != null) {
+        session.recordRestored();
+      }
       if (isCommitted && !toAutoCommit.isEmpty()) {
         watch.recordEarlyAutoCommit();
       }
@@ -163,9 +201,9 @@ public final class CombinedCommit implements HeldWrite {
         && !state.equals(CANCELLED_SQL_STATE)) {
       failureInDoubt = failure;
     }
-    if (REFUSED_FORM.matcher(state).matches()
-        && dialect.errors().classify(failure) == DatabaseFailureKind.OTHER) {
-      watch.scripts().recordRefusal(failure);
+    if (state.equals(FAILED_CONDITION_SQL_STATE)) {
+      ended = TransactionIntegrityCheck.endedError();
     }
+    watch.scripts().recordFailure(failure);
   }
 }

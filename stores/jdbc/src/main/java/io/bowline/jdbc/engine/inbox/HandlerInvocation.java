@@ -118,8 +118,16 @@ final class HandlerInvocation {
   /**
    * Why the commit has stored nothing, if a statement that it took along is known to be the cause.
    */
-  Optional<SQLException> findCommitRefusal() {
-    return ConnectionWatch.of(connection).flatMap(ConnectionWatch::findCommitRefusal);
+  Optional<AttemptFailure> findCommitRefusal(Throwable thrownByCommit) {
+    return ConnectionWatch.of(connection)
+        .flatMap(ConnectionWatch::findCommitRefusal)
+        .map(
+            cause ->
+                cause instanceof TransactionIntegrityCheck.Ended
+                    ? new AttemptFailure(
+                        TransactionPhase.HANDLER, DatabaseFailureKind.CONFLICT, cause, databaseInfo)
+                    : AttemptFailure.classify(
+                        TransactionPhase.HANDLER, thrownByCommit, databaseInfo));
   }
 
   private Duration elapsed() {

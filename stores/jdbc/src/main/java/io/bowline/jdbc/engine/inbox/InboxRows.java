@@ -21,6 +21,7 @@ import io.bowline.jdbc.engine.sql.schema.InboxTimeIndex;
 import io.bowline.jdbc.engine.sql.schema.InboxTimeIndex.RowLocator;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlCondition;
 import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
@@ -343,6 +344,18 @@ public final class InboxRows implements MessageRecorder {
   public Optional<NoRollbackEvidence> recordExistenceCheck(
       Transaction transaction, List<Received> messages) {
     return Optional.of(() -> isFirstMessageRecorded(transaction, messages));
+  }
+
+  @Override
+  public Optional<SqlCondition> recordExistenceCondition(
+      Transaction transaction, List<Received> messages) {
+    return Optional.of(toEntry(messages.get(0)))
+        .filter(InboxEntry::hasOnePlainId)
+        .map(
+            entry ->
+                new SqlCondition(
+                    "exists (select 1 from bowline_inbox where message_key = ? and written_by = ?)",
+                    List.of(entry.baseIdRowKey, transaction.id())));
   }
 
   private boolean isFirstMessageRecorded(Transaction transaction, List<Received> messages)

@@ -6,12 +6,17 @@ import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.CombinedCommit;
 import io.bowline.jdbc.engine.deferred.IsolationRaised;
 import io.bowline.jdbc.engine.deferred.IsolationSettingWork;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.runner.ManagedTransactionGuard;
+import io.bowline.jdbc.engine.sql.statement.SqlCondition;
+import io.bowline.jdbc.engine.sql.transaction.ScriptedSession;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Received;
@@ -118,12 +123,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
     failure = null; // the manager may repeat its work
     boolean checksTables = inbox.transactions().cachedDatabaseInfo() == null;
     DatabaseInfo databaseInfo = inbox.transactions().detectDatabaseInfo(connection);
-    Transaction transaction =
-        lowersToReadCommitted
-            ? Transaction.joinManagedAtReadCommitted(
-                connection, databaseInfo.dialect(), inbox.timeouts())
-            : Transaction.joinManaged(
-                connection, databaseInfo.dialect(), setupStatements, inbox.timeouts());
+    Transaction transaction = join(connection, databaseInfo.dialect(), setupStatements);
     if (isolationLevel != null) {
       transaction.recordIsolationLevel(isolationLevel);
     }
@@ -146,7 +146,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
               databaseInfo,
               newMessages,
               task,
-              transactionAliveFlag,
+              transactionAliveFlag.or(() -> tryCheckWithCommit(transaction)),
               /* hasTransactionManager= */ true);
       if (lowersToReadCommitted) {
         invocation.guardedConnection().reportReadCommitted();
@@ -226,6 +226,33 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
     phase = TransactionPhase.COMMIT;
   }
 
+  private Transaction join(Connection connection, Dialect dialect, List<String> setupStatements)
+      throws SQLException {
+    TransactionTimeouts limits = inbox.timeouts();
+    Optional<ScriptedSession> session =
+        setupStatements.isEmpty()
+            ? ScriptedSession.find(
+                connection, dialect, limits, lowersToReadCommitted, /* begins= */ false)
+            : Optional.empty();
+    if (session.isPresent()) {
+      return Transaction.withScriptedSession(
+          session.get(), dialect, TransactionTimeouts.STATEMENT_TIMEOUT_SECONDS);
+    }
+    return lowersToReadCommitted
+        ? Transaction.joinManagedAtReadCommitted(connection, dialect, limits)
+        : Transaction.joinManaged(connection, dialect, setupStatements, limits);
+  }
+
+  /** Whether the commit, which is next, will itself fail if the messages have lost their rows. */
+  private boolean tryCheckWithCommit(Transaction transaction) throws SQLException {
+    if (transaction.findScriptedSession().isEmpty()) {
+      return false;
+    }
+    Optional<SqlCondition> isRecorded =
+        task.messageRecorder().recordExistenceCondition(transaction, newMessages);
+    return isRecorded.isPresent() && CombinedCommit.tryEndSession(transaction, isRecorded.get());
+  }
+
   private void throwIfFailed(@Nullable AttemptFailure detectedFailure) throws Exception {
     if (detectedFailure != null) {
       failure = detectedFailure;
@@ -245,10 +272,12 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
     if (phase == TransactionPhase.CONNECT) {
       return new AttemptFailure(phase, DatabaseFailureKind.CONNECTION_BROKEN, thrown, databaseInfo);
     }
-    if (phase == TransactionPhase.COMMIT
-        && handlerCall != null
-        && handlerCall.findCommitRefusal().isPresent()) {
-      return AttemptFailure.classify(TransactionPhase.HANDLER, thrown, databaseInfo);
+    Optional<AttemptFailure> refusal =
+        phase == TransactionPhase.COMMIT && handlerCall != null
+            ? handlerCall.findCommitRefusal(thrown)
+            : Optional.empty();
+    if (refusal.isPresent()) {
+      return refusal.get();
     }
     SQLException sqlFailure = SqlFailureClassifier.findSqlException(thrown).orElse(null);
     return phase == TransactionPhase.COMMIT && databaseInfo != null && sqlFailure != null

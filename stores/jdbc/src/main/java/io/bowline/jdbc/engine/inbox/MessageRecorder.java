@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.statement.SqlCondition;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
 import java.sql.SQLException;
@@ -53,5 +54,15 @@ public interface MessageRecorder {
   default boolean withdrawRecords(Transaction transaction, List<Received> messages, long writer)
       throws SQLException {
     return false;
+  }
+
+  /**
+   * As {@link #recordExistenceCheck}, as a condition that the database can check with the commit.
+   *
+   * @param transaction the one that has recorded the messages
+   */
+  default Optional<SqlCondition> recordExistenceCondition(
+      Transaction transaction, List<Received> messages) {
+    return Optional.empty();
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.inbox;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
 import io.bowline.inbox.engine.HandlerCallContext;
+import io.bowline.jdbc.engine.deferred.CombinedCommit;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
 import io.bowline.jdbc.engine.sql.runner.BorrowedConnection;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
@@ -14,6 +15,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt in a transaction that Bowline begins and ends itself. For one thread. */
@@ -48,7 +50,7 @@ final class OwnTransactionAttempt {
     }
     BorrowedConnection borrowed;
     try {
-      borrowed = inbox.transactions().beginOn(watch.target(), inbox.timeouts());
+      borrowed = inbox.transactions().beginOn(watch, inbox.timeouts());
     } catch (SQLException | RuntimeException failure) {
       return AttemptFailure.classify(
           TransactionPhase.BEFORE_HANDLER, failure, inbox.transactions().cachedDatabaseInfo());
@@ -80,7 +82,7 @@ final class OwnTransactionAttempt {
     int skipped = task.messages().size() - newMessages.size();
     if (newMessages.isEmpty()) {
       HandlerCallContext.recordHandlerSkipped();
-      return commit(connection, databaseInfo, skipped);
+      return commit(connection, transaction, databaseInfo, skipped);
     }
     HandlerInvocation call =
         new HandlerInvocation(
@@ -96,17 +98,23 @@ final class OwnTransactionAttempt {
     watch.recordStatement(); // those that have recorded the messages
     AttemptFailure failure = call.callHandler();
     failure = failure == null ? call.verifyTransaction() : failure;
-    failure = failure == null ? commit(connection, databaseInfo, skipped) : failure;
+    failure = failure == null ? commit(connection, transaction, databaseInfo, skipped) : failure;
     return failure == null ? null : call.withObservations(failure);
   }
 
   private @Nullable AttemptFailure commit(
-      Connection connection, DatabaseInfo databaseInfo, int skippedDuplicates) {
+      Connection connection,
+      Transaction transaction,
+      DatabaseInfo databaseInfo,
+      int skippedDuplicates) {
     try {
+      CombinedCommit.tryEndSession(transaction, null);
       connection.commit();
     } catch (SQLException failure) {
-      if (handlerCall != null && handlerCall.findCommitRefusal().isPresent()) {
-        return AttemptFailure.classify(TransactionPhase.HANDLER, failure, databaseInfo);
+      Optional<AttemptFailure> refusal =
+          handlerCall == null ? Optional.empty() : handlerCall.findCommitRefusal(failure);
+      if (refusal.isPresent()) {
+        return refusal.get();
       }
       DatabaseFailureKind kind = databaseInfo.dialect().errors().classifyCommitFailure(failure);
       return new AttemptFailure(TransactionPhase.COMMIT, kind, failure, databaseInfo);

@@ -5,6 +5,7 @@ import io.bowline.consumer.Postponed;
 import io.bowline.inbox.engine.CommitWatch;
 import io.bowline.jdbc.engine.gap.ServerNameQuery;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.statement.SqlCondition;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.message.Received;
 import java.sql.SQLException;
@@ -76,6 +77,12 @@ final class ServerCheckingRecorder implements MessageRecorder {
   public Optional<NoRollbackEvidence> recordExistenceCheck(
       Transaction transaction, List<Received> messages) {
     return commits.rows().recordExistenceCheck(transaction, messages);
+  }
+
+  @Override
+  public Optional<SqlCondition> recordExistenceCondition(
+      Transaction transaction, List<Received> messages) {
+    return commits.rows().recordExistenceCondition(transaction, messages);
   }
 
   @Override

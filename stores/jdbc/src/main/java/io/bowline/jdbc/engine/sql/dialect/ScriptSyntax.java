@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.sql.dialect;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * How a database takes the last statements of a transaction and its commit as one. None of them
@@ -21,6 +22,11 @@ public interface ScriptSyntax {
   /** The statement that turns auto-commit on; none if the driver does that without a round trip. */
   default List<String> enableAutoCommit() {
     return List.of();
+  }
+
+  /** The statement that fails with this SQL state unless a condition holds; empty if none does. */
+  default Optional<String> failUnless(String condition, String sqlState) {
+    return Optional.empty();
   }
 
   /** The statements as one text. */

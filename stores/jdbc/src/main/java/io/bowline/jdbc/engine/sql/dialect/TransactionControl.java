@@ -174,6 +174,15 @@ public abstract class TransactionControl {
   }
 
   /**
+   * The statements of {@link #setTimeouts}, or else of {@link #joinAtReadCommitted}; empty if the
+   * database needs none to restore its session.
+   */
+  public Optional<SessionStatements> findSessionStatements(
+      TransactionTimeouts limits, boolean lowersToReadCommitted) {
+    return Optional.empty();
+  }
+
+  /**
    * Whether the database has undone the transaction with this failure of a statement, and runs the
    * following ones in a new transaction.
    */

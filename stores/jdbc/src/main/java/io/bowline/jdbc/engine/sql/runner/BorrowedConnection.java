@@ -2,14 +2,17 @@
 package io.bowline.jdbc.engine.sql.runner;
 
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.dialect.TransactionControl;
 import io.bowline.jdbc.engine.sql.dialect.TransactionSettings;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
+import io.bowline.jdbc.engine.sql.transaction.ScriptedSession;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,11 +45,13 @@ public final class BorrowedConnection {
    * Prepares a connection for a transaction at READ COMMITTED. One that runs statements of the
    * application keeps a stricter level on which those may rely.
    *
+   * @param possiblyWatched the connection as the application gets it
    * @param databaseInfo runs outside a transaction of the caller, and leaves none open
    * @throws IllegalStateException if a transaction of the caller is open on it
    */
   static BorrowedConnection begin(
       Connection connection,
+      Connection possiblyWatched,
       Dialect dialect,
       TransactionTimeouts limits,
       DatabaseInfoReader databaseInfo)
@@ -55,7 +60,7 @@ public final class BorrowedConnection {
     try {
       borrowed.setNetworkTimeout(Math.toIntExact(limits.networkTimeout().toMillis()));
       borrowed.requireNoOpenTransaction();
-      borrowed.beginTransaction(databaseInfo.read(), limits);
+      borrowed.beginTransaction(possiblyWatched, databaseInfo.read(), limits);
       return borrowed;
     } catch (Throwable failure) {
       borrowed.restoreSettings();
@@ -80,7 +85,8 @@ public final class BorrowedConnection {
     }
   }
 
-  private void beginTransaction(DatabaseInfo database, TransactionTimeouts limits)
+  private void beginTransaction(
+      Connection possiblyWatched, DatabaseInfo database, TransactionTimeouts limits)
       throws SQLException {
     if (originalAutoCommit) {
       connection.setAutoCommit(false);
@@ -92,13 +98,19 @@ public final class BorrowedConnection {
                   .dialect()
                   .transactionControl()
                   .preventsLostUpdates(database.defaultIsolation());
-      TransactionSettings settings =
-          keepsLevel
-              ? dialect.transactionControl().setTimeouts(connection, limits)
-              : dialect
-                  .transactionControl()
-                  .beginReadCommitted(connection, database.defaultIsolation(), limits);
-      transaction = new Transaction(connection, dialect, limits.statementSeconds(), settings);
+      Optional<ScriptedSession> session =
+          ScriptedSession.find(possiblyWatched, dialect, limits, !keepsLevel, /* begins= */ true);
+      if (session.isPresent()) {
+        transaction =
+            Transaction.withScriptedSession(session.get(), dialect, limits.statementSeconds());
+      } else {
+        TransactionControl control = dialect.transactionControl();
+        TransactionSettings settings =
+            keepsLevel
+                ? control.setTimeouts(connection, limits)
+                : control.beginReadCommitted(connection, database.defaultIsolation(), limits);
+        transaction = new Transaction(connection, dialect, limits.statementSeconds(), settings);
+      }
       transaction.recordIsolationLevel(
           keepsLevel ? database.defaultIsolation() : Connection.TRANSACTION_READ_COMMITTED);
     } catch (SQLException | RuntimeException failure) {

@@ -332,15 +332,29 @@ public final class JdbcTransactionRunner {
   /** Begins a transaction on a connection of the data source; closes it if that fails. */
   public BorrowedConnection beginOn(Connection connection, TransactionTimeouts limits)
       throws SQLException {
+    return beginOn(connection, connection, limits);
+  }
+
+  /** As {@link #beginOn(Connection, TransactionTimeouts)}, for statements of the application. */
+  public BorrowedConnection beginOn(ConnectionWatch watch, TransactionTimeouts limits)
+      throws SQLException {
+    return beginOn(watch.target(), watch.connection(), limits);
+  }
+
+  private BorrowedConnection beginOn(
+      Connection connection, Connection possiblyWatched, TransactionTimeouts limits)
+      throws SQLException {
     try {
       DatabaseInfo known = databaseInfo;
       return known == null
           ? BorrowedConnection.begin(
               connection,
+              possiblyWatched,
               Dialects.of(connection.getMetaData()),
               limits,
               () -> inspectDatabase(connection))
-          : BorrowedConnection.begin(connection, known.dialect, limits, () -> known);
+          : BorrowedConnection.begin(
+              connection, possiblyWatched, known.dialect, limits, () -> known);
     } catch (Throwable failure) {
       JdbcCalls.closeAfterFailure(connection, failure);
       throw failure;

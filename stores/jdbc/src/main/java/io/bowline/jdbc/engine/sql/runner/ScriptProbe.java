@@ -5,6 +5,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.ScriptSyntax;
+import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
 import io.bowline.jdbc.engine.sql.transaction.CommitScript;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,6 +36,9 @@ public final class ScriptProbe implements ScriptSupport {
 
   /** How long after a trial without a result the next one may begin: 10 s. */
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
+
+  /** The SQL states of a syntax error, and of a feature that is not supported. */
+  private static final Pattern REFUSED_FORM = Pattern.compile("42000|42601|0A...");
 
   private enum Result {
     UNASKED,
@@ -80,7 +85,13 @@ public final class ScriptProbe implements ScriptSupport {
   }
 
   @Override
-  public void recordRefusal(SQLException refusal) {
+  public void recordFailure(SQLException failure) {
+    if (REFUSED_FORM.matcher(JdbcCalls.sqlStateOf(failure)).matches()) {
+      recordRefusal(failure);
+    }
+  }
+
+  private void recordRefusal(SQLException refusal) {
     if (result.getAndSet(Result.REFUSED) != Result.REFUSED) {
       log.info(
           "Commits take a round trip of their own, since the database or a proxy has refused one"

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql.transaction;
 
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.ScriptSyntax;
+import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The last statements of a transaction and its commit, which take one round trip together. */
 public final class CommitScript {
@@ -17,6 +21,17 @@ public final class CommitScript {
     this.syntax = syntax;
     this.transaction = transaction;
     statements.addAll(syntax.limitTime(transaction.statementTimeoutSeconds()));
+  }
+
+  /** How this connection takes a script; empty unless it is known to accept one. */
+  public static Optional<ScriptSyntax> findAcceptedSyntax(ConnectionWatch watch, Dialect dialect)
+      throws SQLException {
+    return JdbcMiddlewareDetector.isTransparent(watch.target())
+        ? dialect
+            .transactionControl()
+            .findScriptSyntax(watch.target())
+            .filter(any -> watch.scripts().isAccepted())
+        : Optional.empty();
   }
 
   public void add(String sql, List<?> parameters) {

@@ -9,6 +9,7 @@ import io.bowline.jdbc.engine.sql.dialect.TransactionSettings;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.driver.JdbcGuard;
 import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
 import io.bowline.jdbc.engine.sql.driver.JdbcUrlRedactor;
 import io.bowline.jdbc.engine.sql.statement.RowReader;
@@ -54,6 +55,7 @@ public final class Transaction implements StatementRunner {
   /** The isolation level; null while it is unknown. */
   private @Nullable Integer isolationLevel;
 
+  private @Nullable ScriptedSession scriptedSession;
   private @Nullable String serverName;
   private boolean awaitsServerNameFromInsert;
 
@@ -108,6 +110,23 @@ public final class Transaction implements StatementRunner {
     all.addAll(transaction.statementsToSendWithNext);
     transaction.statementsToSendWithNext = all;
     return transaction;
+  }
+
+  /** A transaction whose first statement takes the settings of its session along. */
+  public static Transaction withScriptedSession(
+      ScriptedSession session, Dialect dialect, int statementTimeoutSeconds) {
+    Transaction transaction =
+        new Transaction(
+            session.watch().connection(),
+            dialect,
+            statementTimeoutSeconds,
+            TransactionSettings.sessionScoped(session));
+    transaction.scriptedSession = session;
+    return transaction;
+  }
+
+  public Optional<ScriptedSession> findScriptedSession() {
+    return Optional.ofNullable(scriptedSession);
   }
 
   /** As {@link #joinManaged}, with {@link TransactionControl#joinAtReadCommitted}. */
@@ -217,6 +236,13 @@ public final class Transaction implements StatementRunner {
    * the next statement.
    */
   public void flushDeferredStatements() throws SQLException {
+    if (scriptedSession != null && !scriptedSession.isSent()) {
+      try {
+        JdbcCalls.execute(connection, scriptedSession.takeSetupWith());
+      } catch (SQLException failure) {
+        throw scriptedSession.onSetupFailed(failure);
+      }
+    }
     if (queryToSendWithNext != null && !statementsToSendWithNext.isEmpty()) {
       execute("select 1"); // takes the deferred statements along, and reads their results
     } else if (!statementsToSendWithNext.isEmpty()) {
@@ -301,6 +327,9 @@ public final class Transaction implements StatementRunner {
 
   @Override
   public boolean insertIfAbsent(String insert, Object... values) throws SQLException {
+    if (scriptedSession != null && !scriptedSession.isSent()) {
+      return insertIfAbsentWithSettings(scriptedSession, insert, values);
+    }
     try {
       return update(dialect.ignoringDuplicates(insert), values) > 0;
     } catch (SQLException failure) {
@@ -599,6 +628,9 @@ public final class Transaction implements StatementRunner {
 
   /** As {@link #insertIfAbsent}, for an insert with {@link Dialect#serverAsGeneratedKeySql}. */
   public boolean insertIfAbsentAndLearnServer(String insert, Object... values) throws SQLException {
+    if (scriptedSession != null && !scriptedSession.isSent()) {
+      return insertIfAbsentWithSettings(scriptedSession, insert, values);
+    }
     try {
       insertBatch(
           insert,
@@ -611,6 +643,29 @@ public final class Transaction implements StatementRunner {
         return false;
       }
       throw failure;
+    }
+  }
+
+  /** A script reports neither the count of one statement nor its key, so a query follows. */
+  private boolean insertIfAbsentWithSettings(
+      ScriptedSession session, String insert, Object[] values) throws SQLException {
+    boolean learnsServer = awaitsServerNameFromInsert;
+    String outcome =
+        "select row_count()" + (learnsServer ? ", " + dialect.serverNameSql().orElseThrow() : "");
+    RowReader<Boolean> isInserted =
+        row -> {
+          if (learnsServer) {
+            recordServerName(row.getString(2));
+          }
+          return row.getLong(1) > 0;
+        };
+    try {
+      return queryFirst(session.takeSetupWith(insert, outcome), isInserted, values).orElseThrow();
+    } catch (SQLException failure) {
+      if (dialect.errors().isDuplicateKey(failure)) {
+        return false;
+      }
+      throw session.onSetupFailed(failure);
     }
   }
 
@@ -639,7 +694,7 @@ public final class Transaction implements StatementRunner {
       sessionSettingsRestorer.close();
     } catch (SQLException | RuntimeException failure) {
       log.debug("The settings of a session could not be restored, so it is ended", failure);
-      JdbcCalls.abort(connection);
+      JdbcCalls.abort(JdbcGuard.withoutGuard(connection));
     }
   }
 

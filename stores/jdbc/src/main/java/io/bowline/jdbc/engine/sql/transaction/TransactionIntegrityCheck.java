@@ -214,6 +214,11 @@ public final class TransactionIntegrityCheck {
     return cause == null ? "" : ". The database said: " + cause.getMessage();
   }
 
+  /** The error for a transaction whose evidence is gone, although no failure was seen. */
+  public static Ended endedError() {
+    return new Ended(null);
+  }
+
   /** The transaction ended while user code ran in it. */
   public static final class Ended extends SQLTransactionRollbackException {
     private static final long serialVersionUID = 1;

@@ -11,6 +11,6 @@ public interface ScriptSupport {
   /** Whether the connections are in auto-commit mode outside transactions. */
   boolean returnsToAutoCommit();
 
-  /** Reports that a script was refused although the trial had passed, so that none follows. */
-  void recordRefusal(SQLException refusal);
+  /** Reports the failure of a script. If its form may be the cause, no further one follows. */
+  void recordFailure(SQLException failure);
 }
