@@ -17,6 +17,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -136,11 +138,29 @@ final class GroupProgress {
         .contains(number);
   }
 
-  /** How many numbers of a chain, up to this one, are neither finished nor in a reported gap. */
-  long countUnfinished(KnownChain chain, long highest) {
-    return NumberRangeSet.between(1, highest)
-        .intersect(numbersOf(chain).unfinished())
-        .cardinality();
+  /**
+   * How many numbers an outbox had sent in a chain up to a time that are neither finished nor in a
+   * reported gap. A lost one stays unfinished after its repair, so applied ones do not count.
+   */
+  long countUnfinished(KnownChain chain, KeptNumbers numbers, long recordedUpTo) {
+    AtomicLong count = new AtomicLong();
+    for (var range : numbersOf(chain).unfinished().ranges()) {
+      numbers.forEachPageOfChain(
+          chain.id,
+          range.from(),
+          range.to(),
+          page -> {
+            List<String> ids =
+                page.stream()
+                    .filter(sent -> sent.recordedAt() <= recordedUpTo)
+                    .map(SentNumber::idColumn)
+                    .toList();
+            Set<String> applied = receiver.effects().find(ids).keySet();
+            count.addAndGet(ids.stream().filter(id -> !applied.contains(id)).count());
+            return ids.size() == page.size();
+          });
+    }
+    return count.get();
   }
 
   private ChainReconciliation numbersOf(KnownChain chain) {

@@ -142,10 +142,7 @@ final class GroupSnapshot {
     for (KnownChain chain : progress.chains()) {
       if (lane.isEmpty() || lane.getAsInt() == chain.id().lane()) {
         for (Sender sender : beganAtBySender.keySet()) {
-          KeptNumbers numbers = sender.numbers();
-          count +=
-              progress.countUnfinished(
-                  chain, numbers.findHighestNumber(numbers.keyOf(chain.id()), beganAt(sender)));
+          count += progress.countUnfinished(chain, sender.numbers(), beganAt(sender));
         }
       }
     }
