@@ -710,6 +710,32 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="BowlineMessagesMissing", alertstate="firing", group="billing", severity="page", topic="orders"}'
             value: 1
+  - name: BowlineMessagesMissing
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_missing_messages{instance="a",group="billing",topic="orders"}'
+        values: '0x10 2x20'
+      - series: 'bowline_consumer_missing_messages{instance="a",group="healthy",topic="orders"}'
+        values: '0x30'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineMessagesMissing", alertstate="firing", group="billing", severity="page", topic="orders"}'
+            value: 1
+  - name: BowlineNotReconciled
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_reconciled_age_seconds{instance="a",group="billing",topic="orders"}'
+        values: '0+60x90'
+      - series: 'bowline_consumer_reconciled_age_seconds{instance="a",group="restarted",topic="orders"}'
+        values: '0x70 86400x2 60x20'
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 80m
+        exp_samples:
+          - labels: 'ALERTS{alertname="BowlineNotReconciled", alertstate="firing", group="billing", severity="ticket", topic="orders"}'
+            value: 1
   - name: BowlineCommitsLost
     interval: 1m
     input_series:

@@ -339,13 +339,25 @@ groups:
     rules:
       - alert: BowlineMessagesMissing
         expr: |-
+          max by (group, topic) (bowline_consumer_missing_messages) > 0
+          or
           sum by (group, topic) (bowline_consumer_gaps_open_numbers) > 0
         labels:
           severity: page
         annotations:
           summary: "{{ $value }} messages of {{ $labels.topic }} did not reach {{ $labels.group }}"
-          description: "A WARN has the lane, and the producer and numbers or what the broker did."
+          description: "A WARN has the first ids, or the lane with the producer and numbers, or what the broker did."
           runbook: docs/operation/runbooks.md#bowlinemessagesmissing
+      - alert: BowlineNotReconciled
+        expr: |-
+          min by (group, topic) (bowline_consumer_reconciled_age_seconds) > 3600
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $labels.group }} has not checked {{ $labels.topic }} for lost messages for an hour"
+          description: "A WARN has the last failure. Messages are processed as usual."
+          runbook: docs/operation/runbooks.md#bowlinenotreconciled
       # The second operand finds a loss that a new instance has counted before its first scrape.
       - alert: BowlineCommitsLost
         expr: |-

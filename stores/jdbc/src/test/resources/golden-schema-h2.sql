@@ -96,7 +96,8 @@ execute immediate (select case when count(*) = 0 then
   from information_schema.columns where table_schema = current_schema and lower(table_name) = 'bowline_inbox' and lower(column_name) = 'written_by');
 
 -- The groups that have an inbox here. It has the row of every message that took effect since
--- complete_since, in milliseconds since 1970.
+-- complete_since, in milliseconds since 1970. The last three columns are those of the group's own
+-- reconciliation; missing is null if that has no sender.
 create table if not exists bowline_inbox_group (
   reader_key binary(16) not null,
   topic varchar(255) not null,
@@ -104,7 +105,28 @@ create table if not exists bowline_inbox_group (
   inbox_name varchar(255) not null,
   dead_letter_topic varchar(255) not null,
   complete_since bigint not null,
+  check_due_at bigint,
+  checked_at bigint,
+  missing bigint,
   primary key (reader_key)
+);
+
+-- Up to which time of its own clock each outbox was reconciled with a group.
+create table if not exists bowline_inbox_checked (
+  reader_key binary(16) not null,
+  sender_key binary(16) not null,
+  sender varchar(255) not null,
+  checked_until bigint not null,
+  primary key (reader_key, sender_key)
+);
+
+-- The messages that a group's reconciliation checks again, and those whose loss is dismissed.
+create table if not exists bowline_inbox_unsettled (
+  reader_key binary(16) not null,
+  id_key binary(16) not null,
+  message_id varchar(255) not null,
+  verdict varchar(32) not null,
+  primary key (reader_key, id_key)
 );
 
 -- The messages that a group has set aside as dead letters or shed, with a copy of each letter's

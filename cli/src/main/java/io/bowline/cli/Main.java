@@ -8,6 +8,7 @@ import io.bowline.cli.find.FindCommand;
 import io.bowline.cli.gaps.GapDismissCommand;
 import io.bowline.cli.gaps.GapResendCommand;
 import io.bowline.cli.gaps.GapsCommand;
+import io.bowline.cli.gaps.MessageDismissCommand;
 import io.bowline.cli.letters.DeadLetterCorrectCommand;
 import io.bowline.cli.letters.DeadLetterDiscardCommand;
 import io.bowline.cli.letters.DeadLetterListCommand;
@@ -176,7 +177,10 @@ public final class Main implements Runnable {
     return CommandGroup.of(
         "gap",
         "Resends or dismisses the lost messages that gaps lists.",
-        List.of(new GapResendCommand(terminal), new GapDismissCommand(terminal)));
+        List.of(
+            new GapResendCommand(terminal),
+            new GapDismissCommand(terminal),
+            new MessageDismissCommand(terminal)));
   }
 
   private static CommandLine deadLetterCommands(Terminal terminal) {

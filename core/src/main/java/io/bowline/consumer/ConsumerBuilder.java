@@ -15,6 +15,8 @@ import io.bowline.consumer.engine.gap.GapStoreChoice;
 import io.bowline.consumer.engine.invocation.HandlerAdapter;
 import io.bowline.consumer.engine.invocation.InterceptorChain;
 import io.bowline.consumer.engine.invocation.SharedTransactionCall;
+import io.bowline.consumer.engine.reconcile.GroupRegistration;
+import io.bowline.consumer.engine.reconcile.SelfCheckScheduler;
 import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.consumer.engine.scheduling.VirtualThreads;
 import io.bowline.consumer.engine.settings.ConsumerSettingChecks;
@@ -33,7 +35,6 @@ import io.bowline.consumer.engine.settings.RedeliveryWindow;
 import io.bowline.consumer.engine.startup.BlockingRetryWarning;
 import io.bowline.consumer.engine.startup.ConsumerStartLogger;
 import io.bowline.consumer.engine.startup.EarlierReleaseCheck;
-import io.bowline.consumer.engine.startup.GroupRegistration;
 import io.bowline.consumer.engine.startup.HandlerCompatibilityCheck;
 import io.bowline.consumer.engine.startup.RenamedGroupCheck;
 import io.bowline.dedupe.DedupeStore;
@@ -63,6 +64,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -908,8 +910,10 @@ public final class ConsumerBuilder {
     EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(settings);
     RenamedGroupCheck renaming = new RenamedGroupCheck(broker, settings, isStartChosen);
     GroupRegistration registration = new GroupRegistration(settings, broker.machine().clock());
+    CompletableFuture<Void> ended = new CompletableFuture<>();
     Runnable closeChecks =
         () -> {
+          ended.complete(null);
           registration.close();
           renaming.close();
           earlierRelease.close();
@@ -927,6 +931,7 @@ public final class ConsumerBuilder {
     }
     if (!broker.isInMemory() || settings.arrival().gaps().store() != null) {
       registration.start();
+      var unused = ended.thenRun(SelfCheckScheduler.start(broker, settings, consumer.meters()));
     }
     boolean locksQueues = QueueLocking.isKnownOf(broker.transport());
     ConsumerStartLogger.logConsumerStarted(settings, locksQueues);

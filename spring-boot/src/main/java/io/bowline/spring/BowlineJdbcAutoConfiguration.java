@@ -28,6 +28,7 @@ import io.bowline.spring.engine.listener.JdbcListenerStoreProvider;
 import io.bowline.spring.engine.listener.ListenerInboxFactory;
 import io.bowline.spring.engine.listener.ListenerStoreProvider;
 import io.bowline.spring.engine.listener.ListenerTransactionAttributeReader;
+import io.bowline.spring.engine.listener.SenderDatabases;
 import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
@@ -152,6 +153,11 @@ public final class BowlineJdbcAutoConfiguration {
   }
 
   @Bean
+  SenderDatabases bowlineSenderDatabases(InboxProperties properties, BeanFactory beans) {
+    return new SenderDatabases(properties.senders(), beans);
+  }
+
+  @Bean
   @ConditionalOnBean(ManagedTransactions.class)
   ListenerInboxFactory bowlineInboxes(
       DataSource database,
@@ -159,6 +165,7 @@ public final class BowlineJdbcAutoConfiguration {
       BowlineTableCreator tables,
       DatabaseProperties routing,
       InboxProperties properties,
+      SenderDatabases senders,
       Optional<RoutedDatabaseRegistry> several,
       BeanFactory beans) {
     // With several databases, the listeners' concurrency is derived from the size of the first
@@ -174,6 +181,7 @@ public final class BowlineJdbcAutoConfiguration {
             database,
             routing,
             properties,
+            senders,
             SpringTransactions.unwrap(transactions),
             new ListenerTransactionAttributeReader(beans),
             new InboxConnectionAllocator(ConnectionPool.find(database, pool, beans)),

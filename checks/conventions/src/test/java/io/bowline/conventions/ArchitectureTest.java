@@ -73,7 +73,10 @@ final class ArchitectureTest {
   private static final Map<String, List<String>> ENGINE_USERS =
       Map.ofEntries(
           Map.entry("io.bowline.replay", List.of("io.bowline.cli..", "io.bowline.repair.engine")),
-          Map.entry("io.bowline.repair", List.of("io.bowline.cli..", "io.bowline.jdbc..")),
+          Map.entry(
+              "io.bowline.repair",
+              List.of(
+                  "io.bowline.consumer.engine.reconcile", "io.bowline.cli..", "io.bowline.jdbc..")),
           Map.entry(
               "io.bowline.message",
               List.of(
@@ -268,6 +271,7 @@ final class ArchitectureTest {
                   "io.bowline.dedupe",
                   "io.bowline.retrystore",
                   "io.bowline.backlog",
+                  "io.bowline.repair",
                   "io.bowline.id",
                   "io.bowline.telemetry",
                   "io.bowline.transport",

@@ -14,6 +14,7 @@ import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.framework.TagFilteringConsumer;
 import io.bowline.consumer.engine.gap.GapReportingComponents;
 import io.bowline.consumer.engine.gap.ServerChanged;
+import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.retrystore.RetryStoreCoordinator;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.consumer.engine.settings.GroupStartPosition;
@@ -143,6 +144,11 @@ public final class ReceiveEngine
       }
       throw failure;
     }
+  }
+
+  /** The consumer's meters, for parts that begin after its start. */
+  public ConsumerMeters meters() {
+    return parts.meters();
   }
 
   private void pollUntilClosed(Runnable onLeftGroup) {

@@ -5,6 +5,7 @@ import io.bowline.gap.Gap;
 import io.bowline.message.engine.NumberRangeSet;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,9 @@ public interface InboxLedger {
    */
   void recordGroup(
       String topic, String group, @Nullable String deadLetterTopic, Duration sinceStart);
+
+  /** What the store provides for a reconciliation, whose types this package cannot name. */
+  <T> Optional<T> capability(Class<T> type);
 
   /** Records the numbers of messages that the group has filtered, or skipped as unknown types. */
   void recordFiltered(Map<Gap.Chain, NumberRangeSet> numbers);

@@ -51,6 +51,9 @@ public interface Effects {
   /** Which of these numbers of a chain the group has filtered, or skipped as unknown types. */
   NumberRangeSet findFilteredNumbers(SentChain chain, long first, long last);
 
+  /** Reads for which message ids an operator has accepted the loss. */
+  Predicate<String> readDismissals();
+
   /** The first rows from a time on; empty only if there are none. */
   default List<Effect> findFirst(long since) {
     List<Effect> first = new ArrayList<>();

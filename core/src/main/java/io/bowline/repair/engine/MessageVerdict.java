@@ -18,7 +18,7 @@ public enum MessageVerdict {
   FILTERED(Severity.SETTLED),
   /** An operator has discarded its dead letter. */
   DISCARDED(Severity.SETTLED),
-  /** An operator has dismissed its gap. */
+  /** An operator has dismissed it, or its gap. */
   DISMISSED(Severity.SETTLED),
   /** It was sent before the time since which the group's inbox has every row. */
   OLDER_THAN_GROUP(Severity.SETTLED),

@@ -23,6 +23,8 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run that gives the messages of a group their verdicts. It writes nothing, its memory is
@@ -58,6 +60,9 @@ public final class Reconciliation {
   private final GroupSnapshot first;
   private GroupSnapshot snapshot;
   private long compared;
+
+  /** Null until a message is lacking. */
+  private @Nullable Predicate<String> isDismissed;
 
   /**
    * How a run looks.
@@ -138,7 +143,13 @@ public final class Reconciliation {
               return true;
             });
     batch.finish();
-    unknownRowsOf(sender).forEachUnknownRow(since, end, keptIds, options.progress(), visitor);
+    unknownRowsOf(sender)
+        .forEachUnknownRow(
+            since,
+            end,
+            keptIds,
+            options.progress(),
+            judged -> visitor.accept(applyDismissal(judged)));
   }
 
   /**
@@ -245,17 +256,39 @@ public final class Reconciliation {
         continue;
       }
       visitor.accept(
-          new JudgedMessage(
-              verdict,
-              letter.messageId(),
-              letter.key(),
-              letter.recordedAt(),
-              null,
-              letter.hasCopy() ? letter.reference() : null,
-              verdict == MessageVerdict.UNDECIDED && snapshot.hasUnreadBacklog(OptionalInt.empty()),
-              false));
+          applyDismissal(
+              new JudgedMessage(
+                  verdict,
+                  letter.messageId(),
+                  letter.key(),
+                  letter.recordedAt(),
+                  null,
+                  letter.hasCopy() ? letter.reference() : null,
+                  verdict == MessageVerdict.UNDECIDED
+                      && snapshot.hasUnreadBacklog(OptionalInt.empty()),
+                  false)));
     }
     return inDoubt;
+  }
+
+  private JudgedMessage applyDismissal(JudgedMessage judged) {
+    if (!isAlarming(judged.verdict())) {
+      return judged;
+    }
+    if (isDismissed == null) {
+      isDismissed = receiver.effects().readDismissals();
+    }
+    return isDismissed.test(judged.id())
+        ? new JudgedMessage(
+            MessageVerdict.DISMISSED,
+            judged.id(),
+            judged.key(),
+            judged.at(),
+            judged.original(),
+            judged.letter(),
+            false,
+            false)
+        : judged;
   }
 
   private static boolean isAlarming(MessageVerdict verdict) {
@@ -294,7 +327,7 @@ public final class Reconciliation {
         sender, one -> new UnknownRowFinder(receiver.effects(), one, senders, first));
   }
 
-  private static <T> List<List<T>> partition(List<T> all) {
+  static <T> List<List<T>> partition(List<T> all) {
     List<List<T>> parts = new ArrayList<>();
     for (int at = 0; at < all.size(); at += IDS_PER_LOOKUP) {
       parts.add(all.subList(at, Math.min(all.size(), at + IDS_PER_LOOKUP)));
@@ -310,7 +343,7 @@ public final class Reconciliation {
 
     Batch(Sender sender, BiConsumer<Kept, JudgedMessage> visitor) {
       this.sender = sender;
-      this.visitor = visitor;
+      this.visitor = (message, judged) -> visitor.accept(message, applyDismissal(judged));
     }
 
     void add(List<Kept> page) {

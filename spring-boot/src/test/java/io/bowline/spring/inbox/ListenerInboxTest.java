@@ -9,7 +9,10 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.Bowline;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.spring.Billing.Noting;
 import io.bowline.spring.BowlineListener;
@@ -21,6 +24,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -116,6 +120,38 @@ final class ListenerInboxTest {
           assertEquals(2, shop.broker.stored(DEAD).size());
           assertEquals(1, context.getBean(Trades.class).count());
         });
+  }
+
+  @Test
+  void aGroupChecksItselfAgainstTheSenderThatAPropertyNames() throws Exception {
+    String address = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;USER=sa";
+    DataSource trade = new DriverManagerDataSource(address);
+    JdbcSchema.of(trade).create();
+    JdbcOutbox outbox = JdbcOutbox.in(trade, "trades");
+    outbox.inTransaction(c -> outbox.append(c, Message.to(Shop.TOPIC).key("user-7").text("one")));
+    Shop shop =
+        shop(false, Storing.class)
+            .property("bowline.listener.gap-store", "true")
+            .property("bowline.inbox.reconcile-every", "100ms")
+            .property("bowline.inbox.senders.trade", address);
+    shop.run(
+        context -> {
+          OutboxRelay.of(outbox, context.getBean(Bowline.class).producer("trade")).start();
+          JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+          Patience.until(
+              "the sender is checked",
+              () ->
+                  jdbc.queryForList("select sender from bowline_inbox_checked", String.class)
+                      .contains("outbox trades of sender 1"));
+        });
+  }
+
+  @Test
+  void aSenderThatIsNoAddressAndNoBeanIsRefused() {
+    assertRefused(
+        shop(false, Storing.class)
+            .property("bowline.inbox.senders.trade", "postgres://me:secret@db/trade"),
+        "bowline.inbox.senders.trade is neither");
   }
 
   @Test

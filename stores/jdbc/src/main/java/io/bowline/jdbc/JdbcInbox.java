@@ -17,6 +17,7 @@ import io.bowline.jdbc.engine.inbox.JdbcInboxLedger;
 import io.bowline.jdbc.engine.inbox.RecordedLetterPurge;
 import io.bowline.jdbc.engine.inbox.RecordedLetterPurges;
 import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
+import io.bowline.jdbc.engine.repair.JdbcSelfCheckSource;
 import io.bowline.jdbc.engine.sql.purge.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
@@ -97,6 +98,11 @@ public final class JdbcInbox implements AutoCloseable {
         new JdbcInboxLedger(
             settings.database,
             settings.group,
+            new JdbcSelfCheckSource(
+                settings.database,
+                settings.group,
+                settings.senderDatabases,
+                settings.reconcileInterval),
             () -> purge.addTask(FilteredNumberRows.TABLE.name(), filteredNumberSweeper));
     this.stores =
         HandlerStores.inbox(

@@ -2,6 +2,8 @@
 package io.bowline.jdbc;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,8 @@ public final class JdbcInboxBuilder {
   Duration timeout = DEFAULT_TIMEOUT;
   @Nullable Duration purgeInterval = DEFAULT_PURGE_EVERY;
   @Nullable ManagedTransactions transactionManager;
+  final List<DataSource> senderDatabases = new ArrayList<>();
+  Duration reconcileInterval = Duration.ofMinutes(10);
 
   JdbcInboxBuilder(DataSource database, String group) {
     this.database = Objects.requireNonNull(database);
@@ -95,6 +99,31 @@ public final class JdbcInboxBuilder {
    */
   public JdbcInboxBuilder purgeByHand() {
     this.purgeInterval = null;
+    return this;
+  }
+
+  /**
+   * Also reconciles the group with the outboxes in a sender's database; call it once for each such
+   * database, in the same order on all replicas. The default is only the outboxes in the inbox's
+   * database.
+   *
+   * @param senderDatabase a pool whose account may read the tables of the outbox. One connection is
+   *     used at a time, and the inbox does not close the pool
+   */
+  public JdbcInboxBuilder reconcileWith(DataSource senderDatabase) {
+    senderDatabases.add(Objects.requireNonNull(senderDatabase));
+    return this;
+  }
+
+  /**
+   * How often one replica of the group checks that each message of its senders has taken effect.
+   * Zero turns that off. The default is 10 min.
+   *
+   * @throws IllegalArgumentException if it is negative
+   */
+  public JdbcInboxBuilder reconcileEvery(Duration interval) {
+    this.reconcileInterval =
+        interval.isZero() ? interval : requirePositiveAndCap("reconcileEvery", interval);
     return this;
   }
 

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.startup;
 
 import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.engine.reconcile.SelfCheckScheduler;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.transport.TagFilter;
 import org.slf4j.Logger;
@@ -16,7 +17,7 @@ public final class ConsumerStartLogger {
   public static void logConsumerStarted(ConsumerSettings settings, boolean locksQueues) {
     TagFilter tags = settings.subscription().tags();
     log.info(
-        "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}{}",
+        "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}{}{}",
         settings.group(),
         settings.topic(),
         tags.passesAll() ? "" : ", for the tags " + tags,
@@ -24,7 +25,10 @@ public final class ConsumerStartLogger {
         describeOrdering(settings),
         describeConcurrency(settings),
         describeDeadLetters(settings),
-        describeMissingGapStore(settings, locksQueues));
+        describeMissingGapStore(settings, locksQueues),
+        SelfCheckScheduler.reasonForNone(settings)
+            .map(why -> ", no reconciliation (" + why + ")")
+            .orElse(""));
   }
 
   private static String describeMissingGapStore(ConsumerSettings settings, boolean locksQueues) {

@@ -29,6 +29,7 @@ public record JdbcListenerInboxFactory(
     DataSource database,
     DatabaseProperties databaseProperties,
     InboxProperties properties,
+    SenderDatabases senders,
     ManagedTransactions defaultTransactions,
     ListenerTransactionAttributeReader transactionAttributeReader,
     InboxConnectionAllocator connectionAllocator,
@@ -118,6 +119,7 @@ public record JdbcListenerInboxFactory(
         properties
             .applyTo(JdbcInbox.in(target, listener.settings().annotationValues().group()))
             .transactions(transactionsWith(asked, connectionCheck));
+    senders.all().forEach(inbox::reconcileWith);
     // The inbox must not cut off what @Transactional allows.
     Duration allowed = Duration.ofSeconds(asked.timeoutSeconds());
     return allowed.compareTo(properties.timeout()) > 0 ? inbox.timeout(allowed) : inbox;

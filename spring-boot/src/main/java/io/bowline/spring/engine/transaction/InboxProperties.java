@@ -3,6 +3,7 @@ package io.bowline.spring.engine.transaction;
 
 import io.bowline.jdbc.JdbcInboxBuilder;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -20,6 +21,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     60 s.
  * @param purge Whether ids that need no longer be remembered are deleted in the background.
  * @param purgeEvery Pause after a purge that left nothing to delete.
+ * @param reconcileEvery How often one replica checks that each message of the group's senders has
+ *     taken effect; 0 turns that off.
+ * @param senders The databases of senders other than the service's own, for that check, under names
+ *     of your choice. Each is a JDBC address with a login that may read, or the name of a
+ *     DataSource bean.
  */
 @ConfigurationProperties(value = "bowline.inbox", ignoreUnknownFields = false)
 public record InboxProperties(
@@ -27,7 +33,15 @@ public record InboxProperties(
     @Nullable Duration keepsLetters,
     @DefaultValue("30s") Duration timeout,
     @DefaultValue("true") boolean purge,
-    @DefaultValue("1m") Duration purgeEvery) {
+    @DefaultValue("1m") Duration purgeEvery,
+    @DefaultValue("10m") Duration reconcileEvery,
+    @DefaultValue Map<String, String> senders) {
+
+  /** Leaves out the addresses of the senders, which have passwords. */
+  @Override
+  public String toString() {
+    return "InboxProperties[senders=" + senders.keySet() + "]";
+  }
 
   /**
    * Applies these properties to the builder of an inbox.
@@ -42,7 +56,7 @@ public record InboxProperties(
       if (keepsLetters != null) {
         inbox.keepsLetters(keepsLetters);
       }
-      inbox.timeout(timeout).purgeEvery(purgeEvery);
+      inbox.timeout(timeout).purgeEvery(purgeEvery).reconcileEvery(reconcileEvery);
       return purge ? inbox : inbox.purgeByHand();
     } catch (IllegalArgumentException wrong) {
       throw new IllegalStateException(

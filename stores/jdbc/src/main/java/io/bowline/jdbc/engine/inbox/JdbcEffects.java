@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 
@@ -124,6 +125,18 @@ public final class JdbcEffects implements Effects {
         .stream()
         .findFirst()
         .orElse(0L);
+  }
+
+  @Override
+  public Predicate<String> readDismissals() {
+    Set<String> dismissed =
+        transactions.run(
+            "Reading the dismissed messages of group " + group,
+            t ->
+                UnsettledMessageRows.TABLE.isReadable(t)
+                    ? new UnsettledMessageRows(t, topic, inboxName).read(true).keySet()
+                    : Set.of());
+    return id -> dismissed.contains(RowKey.truncateName(id));
   }
 
   private static String tableByAge(Transaction transaction) throws SQLException {

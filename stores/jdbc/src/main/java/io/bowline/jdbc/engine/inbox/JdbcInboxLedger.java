@@ -6,8 +6,10 @@ import io.bowline.inbox.engine.InboxLedger;
 import io.bowline.jdbc.engine.gap.FilteredNumberRows;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.engine.NumberRangeSet;
+import io.bowline.repair.engine.SelfCheckSource;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** The records beside a SQL inbox. Thread-safe. */
 public final class JdbcInboxLedger implements InboxLedger {
   private final String inboxName;
+  private final SelfCheckSource selfCheck;
   private final JdbcTransactionRunner groups;
   private final JdbcTransactionRunner filtered;
   private final Runnable startPurgeOfFiltered;
@@ -24,7 +27,12 @@ public final class JdbcInboxLedger implements InboxLedger {
    * @param startPurgeOfFiltered called once, after the first filtered number. So a group without a
    *     filter never asks for that table
    */
-  public JdbcInboxLedger(DataSource database, String inboxName, Runnable startPurgeOfFiltered) {
+  public JdbcInboxLedger(
+      DataSource database,
+      String inboxName,
+      SelfCheckSource selfCheck,
+      Runnable startPurgeOfFiltered) {
+    this.selfCheck = selfCheck;
     this.inboxName = inboxName;
     this.groups = new JdbcTransactionRunner(database, InboxGroupRows.TABLE);
     this.filtered = new JdbcTransactionRunner(database, FilteredNumberRows.TABLE);
@@ -40,6 +48,11 @@ public final class JdbcInboxLedger implements InboxLedger {
           InboxGroupRows.record(transaction, topic, group, inboxName, deadLetterTopic, sinceStart);
           return true;
         });
+  }
+
+  @Override
+  public <T> Optional<T> capability(Class<T> type) {
+    return Optional.of(selfCheck).filter(type::isInstance).map(type::cast);
   }
 
   @Override

@@ -15,7 +15,7 @@ public final class TableGrants {
 
   /** The tables that the command line and the console change. */
   private static final Pattern REPAIRED_TABLE =
-      Pattern.compile("bowline_(outbox|retry|gap|key_sequence|inbox_letter).*");
+      Pattern.compile("bowline_(outbox|retry|gap|key_sequence|inbox_letter|inbox_unsettled).*");
 
   private final List<String> tables;
 

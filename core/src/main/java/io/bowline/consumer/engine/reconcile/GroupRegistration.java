@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.bowline.consumer.engine.startup;
+package io.bowline.consumer.engine.reconcile;
 
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.engine.Threads;

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.reconcile;
+
+import io.bowline.engine.Durations;
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.Plural;
+import io.bowline.engine.store.UnreadableTable;
+import io.bowline.repair.engine.SelfCheckRun;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import org.slf4j.Logger;
+
+/** Logs what the reconciliation of one consumer finds, each state once. Confined to one thread. */
+final class SelfCheckLog {
+  /** The most different reasons that are logged. */
+  private static final int MAX_REASONS = 100;
+
+  private final Logger log;
+  private final String topic;
+  private final String group;
+  private final Set<String> loggedStates = new HashSet<>();
+  private String lastFailure = "see the log of the other replicas";
+  private long lateHours = -1;
+
+  SelfCheckLog(Logger log, String topic, String group) {
+    this.log = log;
+    this.topic = topic;
+    this.group = group;
+  }
+
+  private boolean isNew(String state) {
+    return loggedStates.size() < MAX_REASONS && loggedStates.add(state);
+  }
+
+  void logResult(Set<String> senders, SelfCheckRun.Losses losses) {
+    lateHours = -1;
+    if (isNew(senders.toString())) {
+      log.info("Group {} of {} is reconciled with {}", group, topic, String.join(", ", senders));
+    }
+    if (losses.count() > 0) {
+      log.warn(
+          "Group {} of {} lacks {}, such as {}. To repair that, run: {} --resend",
+          group,
+          topic,
+          Plural.of(losses.count(), "message"),
+          LogSafeText.formatList(losses.firstIds()),
+          command());
+    }
+    if (!losses.unknownToSender().isEmpty()) {
+      log.warn(
+          "Group {} of {} has processed messages that their sender does not know, such as {}. The"
+              + " sender's database may have lost commits. To list them, run: {}",
+          group,
+          topic,
+          LogSafeText.formatList(losses.unknownToSender()),
+          command());
+    }
+  }
+
+  private String command() {
+    return "bowline reconcile $BROKER $STORE %s %s".formatted(topic, group);
+  }
+
+  void logNotChecked(String reason) {
+    if (isNew(reason)) {
+      log.info("Group {} of {} is not reconciled. {}", group, topic, reason);
+    }
+  }
+
+  void logFailure(Throwable failure) {
+    lastFailure = failure.toString();
+    if (failure instanceof UnreadableTable unreadable && isNew(unreadable.table())) {
+      log.warn("Group {} of {} is not reconciled. {}", group, topic, unreadable.getMessage());
+    } else {
+      log.debug("The reconciliation of group {} of {} has failed", group, topic, failure);
+    }
+  }
+
+  void logLateness(Duration sinceLastCheck) {
+    if (sinceLastCheck.toHours() != lateHours) {
+      lateHours = sinceLastCheck.toHours();
+      log.warn(
+          "The reconciliation of group {} of {} has not completed for {}, so a loss may go"
+              + " unnoticed: {}. Logged once an hour",
+          group,
+          topic,
+          Durations.format(sinceLastCheck),
+          lastFailure);
+    }
+  }
+}

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.reconcile;
+
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
+import io.bowline.consumer.engine.settings.ConsumerSettings;
+import io.bowline.engine.Durations;
+import io.bowline.engine.Threads;
+import io.bowline.gap.GapStore;
+import io.bowline.repair.engine.Receiver;
+import io.bowline.repair.engine.RepairConditions;
+import io.bowline.repair.engine.RepairRefused;
+import io.bowline.repair.engine.SelfCheckRun;
+import io.bowline.repair.engine.SelfCheckSource;
+import io.bowline.repair.engine.SelfCheckStore;
+import io.bowline.repair.engine.Sender;
+import io.bowline.transport.engine.Connected;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a group reconcile itself. Each replica reads the shared result, and the first that finds a
+ * run due does it. A failure is only logged. Thread-safe.
+ */
+public final class SelfCheckScheduler {
+  private static final Logger log = LoggerFactory.getLogger(SelfCheckScheduler.class);
+
+  /** How often the result is read, and how old a message must be to be judged: 1 minute. */
+  private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
+
+  /** A check is late after so many intervals, which is an hour by default. */
+  private static final int INTERVALS_UNTIL_LATE = 6;
+
+  /** One thread, so that the checks of many consumers take one connection. */
+  private static final ScheduledExecutorService TIMER =
+      Threads.newTimer("bowline-reconcile", 1, Duration.ofSeconds(1));
+
+  private final Connected broker;
+  private final ConsumerSettings settings;
+  private final SelfCheckSource source;
+  private final SelfCheckStore store;
+  private final ConsumerMeters meters;
+  private final SelfCheckLog findings;
+  private final Duration interval;
+  private final Duration pause;
+  private volatile double missing = Double.NaN;
+  private volatile long checkedAtNanos;
+  private boolean hasGauges;
+  private boolean closed;
+  private @Nullable Future<?> nextStep;
+
+  private SelfCheckScheduler(
+      Connected broker, ConsumerSettings settings, SelfCheckSource source, ConsumerMeters meters) {
+    this.broker = broker;
+    this.settings = settings;
+    this.source = source;
+    this.store = source.openCheckStore(settings.topic());
+    this.meters = meters;
+    this.findings = new SelfCheckLog(log, settings.topic(), settings.group());
+    this.interval = source.checkInterval();
+    this.pause = Durations.min(interval, MAX_PAUSE);
+  }
+
+  /** Starts the checks if the consumer can have them, and returns what ends them. */
+  public static Runnable start(Connected broker, ConsumerSettings settings, ConsumerMeters meters) {
+    Optional<SelfCheckSource> source =
+        sourceOf(settings).filter(any -> reasonForNone(settings).isEmpty());
+    if (source.isEmpty()) {
+      return () -> {};
+    }
+    SelfCheckScheduler scheduler = new SelfCheckScheduler(broker, settings, source.get(), meters);
+    scheduler.scheduleStep(scheduler.pause);
+    return scheduler::close;
+  }
+
+  private static Optional<SelfCheckSource> sourceOf(ConsumerSettings settings) {
+    return settings
+        .invocation()
+        .handlerStores()
+        .ledger()
+        .flatMap(ledger -> ledger.capability(SelfCheckSource.class));
+  }
+
+  /** Why a consumer with a SQL inbox is not reconciled, as far as its start can know. */
+  public static Optional<String> reasonForNone(ConsumerSettings settings) {
+    Optional<SelfCheckSource> source = sourceOf(settings);
+    if (source.isEmpty()) {
+      return Optional.empty();
+    }
+    if (source.get().checkInterval().isZero()) {
+      return Optional.of("it is turned off");
+    }
+    if (settings.invocation().identity().idHeader() != null) {
+      return Optional.of("its ids come from a header");
+    }
+    return settings.arrival().gaps().store() == null
+        ? Optional.of("it has no gap store")
+        : Optional.empty();
+  }
+
+  private synchronized void scheduleStep(Duration delay) {
+    if (!closed) {
+      nextStep = TIMER.schedule(this::runStep, delay.toMillis(), TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void runStep() {
+    Duration delay = pause;
+    try {
+      delay = store.readStatus().map(this::runIfDueAndPublish).orElse(interval);
+    } catch (RuntimeException | Error failure) {
+      if (!isClosed()) {
+        findings.logFailure(failure);
+      }
+    } finally {
+      scheduleStep(delay);
+    }
+  }
+
+  /** Returns the pause before the next step. */
+  private Duration runIfDueAndPublish(SelfCheckStore.Status seen) {
+    SelfCheckStore.Status status = seen;
+    publish(seen);
+    if (seen.dueAt() <= seen.now() && store.tryClaimRun(seen, seen.now() + interval.toMillis())) {
+      runCheck();
+      status = store.readStatus().orElse(seen);
+      publish(status);
+    }
+    // Without a sender nothing can change before the next run, unless one is under way.
+    boolean isIdle =
+        status.missing().isEmpty() && status.checkedAt() > status.dueAt() - interval.toMillis();
+    return isIdle
+        ? Duration.ofMillis(Math.max(pause.toMillis(), status.dueAt() - status.now()))
+        : pause;
+  }
+
+  private void runCheck() {
+    try {
+      GapStore gaps = settings.arrival().gaps().store();
+      if (gaps == null) {
+        throw new RepairRefused("It has no gap store, since its group reads two brokers");
+      }
+      Map<String, Sender> senders = findSendersOnThisBroker();
+      RetryStoreSettings retries = settings.diversion().retryStore();
+      Receiver receiver =
+          source.openReceiver(
+              settings.topic(), settings.group(), gaps, retries == null ? null : retries.store());
+      SelfCheckRun.Losses losses =
+          new SelfCheckRun(broker, receiver, store, this::isClosed).judgeAndSave(senders, pause);
+      findings.logResult(senders.keySet(), losses);
+    } catch (RepairRefused refused) {
+      findings.logNotChecked(String.valueOf(refused.getMessage()));
+      SelfCheckStore.State state = store.readState();
+      long stillLost =
+          state.unsettled().values().stream().filter(SelfCheckRun::lacksEffect).count();
+      store.saveRun(
+          state, state, stillLost > 0 ? OptionalLong.of(stillLost) : OptionalLong.empty());
+    }
+  }
+
+  private Map<String, Sender> findSendersOnThisBroker() {
+    Map<String, Sender> senders = new LinkedHashMap<>();
+    RepairRefused refusal =
+        new RepairRefused(
+            "No outbox in its databases keeps messages of that topic. To name the database of a"
+                + " sender, call reconcileWith, or in Spring set bowline.inbox.senders");
+    for (Map.Entry<String, Sender> found : source.findSenders(settings.topic()).entrySet()) {
+      try {
+        RepairConditions.requireBroker(
+            broker, settings.topic(), settings.group(), null, List.of(found.getValue()));
+        senders.put(found.getKey(), found.getValue());
+      } catch (RepairRefused refused) {
+        findings.logNotChecked(String.valueOf(refused.getMessage()));
+        refusal = refused;
+      }
+    }
+    if (senders.isEmpty()) {
+      throw refusal;
+    }
+    return senders;
+  }
+
+  private void publish(SelfCheckStore.Status status) {
+    Duration age =
+        Duration.ofMillis(status.checkedAt() == 0 ? 0 : status.now() - status.checkedAt());
+    boolean isLate = age.compareTo(interval.multipliedBy(INTERVALS_UNTIL_LATE)) > 0;
+    checkedAtNanos = broker.machine().clock().nanos() - age.toNanos();
+    missing = status.missing().isPresent() ? status.missing().getAsLong() : Double.NaN;
+    // After a long stop, the first run is still to come.
+    if (isLate && status.dueAt() > status.now()) {
+      findings.logLateness(age);
+    }
+    if (status.missing().isPresent() || isLate) {
+      registerGauges();
+    }
+  }
+
+  private synchronized void registerGauges() {
+    if (hasGauges || closed) {
+      return;
+    }
+    hasGauges = true;
+    meters.registerGroupWideGauge(
+        "bowline.consumer.missing",
+        "messages",
+        "Sent messages that the group's own reconciliation has found lost",
+        () -> missing);
+    meters.registerGroupWideGauge(
+        "bowline.consumer.reconciled.age",
+        "seconds",
+        "How long ago the group's own reconciliation last completed",
+        () -> (broker.machine().clock().nanos() - checkedAtNanos) / 1e9);
+  }
+
+  private synchronized boolean isClosed() {
+    return closed;
+  }
+
+  private synchronized void close() {
+    closed = true;
+    if (nextStep != null) {
+      nextStep.cancel(false);
+    }
+  }
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.repair.engine;
+
+import io.bowline.transport.engine.Connected;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+
+/**
+ * One run of the reconciliation inside a service. It judges the unsettled messages again, and then
+ * what was sent since the last run. It resends nothing, and receives from no queue. Confined to one
+ * thread.
+ */
+public final class SelfCheckRun {
+  /** The most unsettled ids that are stored. The span of any further one is judged again. */
+  static final int MAX_UNSETTLED = 20_000;
+
+  /** How far a sender's first run looks back, and how much of its time is judged in one piece. */
+  private static final long SLICE_MILLIS = Duration.ofHours(1).toMillis();
+
+  /** A run that catches up begins no further piece after this time. */
+  private static final long MAX_WORK_MILLIS = Duration.ofMinutes(5).toMillis();
+
+  private final Connected broker;
+  private final Receiver receiver;
+  private final SelfCheckStore store;
+  private final BooleanSupplier isCancelled;
+  private final Map<String, MessageVerdict> unsettled = new HashMap<>();
+  private final Set<String> judgedAgain = new HashSet<>();
+  private final Losses losses = new Losses();
+
+  /** When the first message of the current span was sent whose id was not stored. */
+  private long firstUnstoredAt;
+
+  /** The lost messages of a run. */
+  public static final class Losses {
+    private static final int MAX_NAMED = 10;
+
+    private final IdSet counted = new IdSet();
+    private final List<String> firstIds = new ArrayList<>();
+    private final List<String> unknownToSender = new ArrayList<>();
+    private long count;
+
+    private void add(String id, MessageVerdict verdict) {
+      if (verdict == MessageVerdict.UNKNOWN_TO_SENDER && unknownToSender.size() < MAX_NAMED) {
+        unknownToSender.add(id);
+      } else if (lacksEffect(verdict) && !counted.contains(id)) {
+        counted.add(id);
+        if (count++ < MAX_NAMED) {
+          firstIds.add(id);
+        }
+      }
+    }
+
+    /** How many messages have no effect, and will have none without a repair. */
+    public long count() {
+      return count;
+    }
+
+    public List<String> firstIds() {
+      return List.copyOf(firstIds);
+    }
+
+    /** The first ids of effects whose messages their sender does not know. */
+    public List<String> unknownToSender() {
+      return List.copyOf(unknownToSender);
+    }
+  }
+
+  /**
+   * Prepares a run.
+   *
+   * @param isCancelled ends the run with a {@link CancellationException}
+   */
+  public SelfCheckRun(
+      Connected broker, Receiver receiver, SelfCheckStore store, BooleanSupplier isCancelled) {
+    this.broker = broker;
+    this.receiver = receiver;
+    this.store = store;
+    this.isCancelled = isCancelled;
+  }
+
+  /** Whether a verdict belongs into the count of missing messages. */
+  public static boolean lacksEffect(MessageVerdict verdict) {
+    return verdict == MessageVerdict.MISSING || verdict == MessageVerdict.REUSED_ID;
+  }
+
+  /**
+   * Judges the messages, and saves the result. After a failure nothing is saved.
+   *
+   * @param senders at least one, by their names
+   * @param settleTime younger messages are left to the next run
+   * @throws RepairRefused as {@link Reconciliation#begin}
+   */
+  public Losses judgeAndSave(Map<String, Sender> senders, Duration settleTime) {
+    SelfCheckStore.State before = store.readState();
+    long deadline = broker.machine().clock().millis() + MAX_WORK_MILLIS;
+    Reconciliation run =
+        Reconciliation.begin(
+            broker, receiver, List.copyOf(senders.values()), Reconciliation.Options.UNATTENDED);
+    senders
+        .values()
+        .forEach(
+            sender -> run.judgeIds(sender, before.unsettled().keySet(), this::recordJudgedAgain));
+    keepLossesOfPurgedMessages(before.unsettled());
+    Map<String, Long> checkedUntil = new HashMap<>(before.checkedUntil());
+    senders.forEach(
+        (name, sender) -> {
+          long until = run.beganAt(sender) - settleTime.toMillis();
+          long since = checkedUntil.getOrDefault(name, until - SLICE_MILLIS);
+          checkedUntil.put(name, judgeSlices(run, sender, since, until, deadline));
+        });
+    run.judgeOtherLetters(judged -> losses.add(store.toStoredId(judged.id()), judged.verdict()));
+    run.judgeOpenGaps(false).forEach(gap -> gap.closeIfSettled(receiver.gaps()));
+    store.saveRun(
+        before, new SelfCheckStore.State(checkedUntil, unsettled), OptionalLong.of(losses.count));
+    return losses;
+  }
+
+  /** Returns the time from which the next run goes on. */
+  private long judgeSlices(
+      Reconciliation run, Sender sender, long since, long until, long deadline) {
+    firstUnstoredAt = Long.MAX_VALUE;
+    long reached = since;
+    do {
+      long end = Math.max(reached, Math.min(until, reached + SLICE_MILLIS));
+      run.judgeSpan(sender, reached, end, this::record);
+      reached = end;
+    } while (reached < until && broker.machine().clock().millis() < deadline);
+    return Math.max(since, Math.min(reached, firstUnstoredAt));
+  }
+
+  private void recordJudgedAgain(JudgedMessage judged) {
+    judgedAgain.add(store.toStoredId(judged.id()));
+    record(judged);
+  }
+
+  private void record(JudgedMessage judged) {
+    if (isCancelled.getAsBoolean()) {
+      throw new CancellationException("The consumer is closed");
+    }
+    MessageVerdict verdict = judged.verdict();
+    if (verdict.severity() == MessageVerdict.Severity.SETTLED) {
+      return;
+    }
+    String id = store.toStoredId(judged.id());
+    losses.add(id, verdict);
+    // A recorded letter is judged at each run anyway, and only the inbox has an unknown message.
+    if (judged.letter() != null || verdict == MessageVerdict.UNKNOWN_TO_SENDER) {
+      return;
+    }
+    if (unsettled.size() < MAX_UNSETTLED || unsettled.containsKey(id)) {
+      unsettled.merge(id, verdict, (one, other) -> one.compareTo(other) >= 0 ? one : other);
+    } else {
+      firstUnstoredAt = Math.min(firstUnstoredAt, judged.at());
+    }
+  }
+
+  /** A lost message stays lost when its sender no longer keeps it. */
+  private void keepLossesOfPurgedMessages(Map<String, MessageVerdict> earlier) {
+    Map<String, MessageVerdict> lost = new HashMap<>(earlier);
+    lost.keySet().removeAll(judgedAgain);
+    lost.values().removeIf(verdict -> !lacksEffect(verdict));
+    for (List<String> some : Reconciliation.partition(List.copyOf(lost.keySet()))) {
+      receiver.effects().find(some).keySet().forEach(id -> lost.remove(id, MessageVerdict.MISSING));
+    }
+    unsettled.putAll(lost);
+    lost.forEach(losses::add);
+  }
+}
