@@ -82,6 +82,8 @@ final class ConsoleRouter implements AutoCloseable {
 
     GapPages gaps = new GapPages(broker, stores, monitor, outboxes, changeWorkflow != null);
     pagesByPath.put("/gaps", gaps::indexView);
+    changeActionsByPath.put("/gaps/repair", gaps::repairRequest);
+    changeActionsByPath.put("/gaps/close", gaps::closeRequest);
     changeActionsByPath.put("/gaps/resend", gaps::resendRequest);
     changeActionsByPath.put("/gaps/dismiss", gaps::dismissRequest);
 

@@ -106,11 +106,19 @@ record FoundMessage(
   /** Whether another place says more about a copy than its group's position at the broker does. */
   private boolean isExplainedByAnotherStep(Sighting one) {
     return one.place() instanceof Place.Group
-        && (hasVerdict(one, GroupVerdict.FAILED) || hasVerdict(one, GroupVerdict.APPLIED));
+        && (hasVerdict(one, GroupVerdict.FAILED)
+            || hasVerdict(one, GroupVerdict.APPLIED)
+            || sightings.stream()
+                .anyMatch(
+                    other ->
+                        other.place() instanceof Place.Judged judged
+                            && judged.group().equals(one.place().group())));
   }
 
   private static boolean isInStoreOfGroup(Sighting one) {
-    return one.place() instanceof Place.RetryStore || one.place() instanceof Place.Processed;
+    return one.place() instanceof Place.RetryStore
+        || one.place() instanceof Place.Processed
+        || one.place() instanceof Place.Judged;
   }
 
   /**
@@ -200,6 +208,18 @@ record FoundMessage(
           ? new Description("parked in the outbox", "bad", outbox + ": " + in.reason())
           : new Description("in the outbox", "warn", outbox + ", waiting for a relay");
     }
+    if (place instanceof Place.Kept in) {
+      return new Description("sent", "none", "Outbox " + in.outbox() + " keeps a copy");
+    }
+    if (place instanceof Place.Judged judged) {
+      return new Description(
+          judged.verdict().label(),
+          GapVerdicts.levelOf(judged.verdict()),
+          place.state() == State.MISSING
+              ? "It has no effect in this group. Resend it from its gap, or by bowline reconcile"
+                  + " --resend"
+              : "The inbox of this group has no record of it");
+    }
     if (place instanceof Place.Group position) {
       return describePosition(step, position);
     }
@@ -278,6 +298,9 @@ record FoundMessage(
     }
     if (place instanceof Place.Outbox || place instanceof Place.Scheduled) {
       return link("Open the outbox", new ConsoleLink("/outbox"));
+    }
+    if (place.state() == State.MISSING) {
+      return link("Open the gaps", new ConsoleLink("/gaps"));
     }
     if (place instanceof Place.RetryStore in) {
       ConsoleTopicGroup group = new ConsoleTopicGroup(in.topic(), in.group());

@@ -91,8 +91,7 @@ final class GapPages {
   Map<String, Object> overviewTile(PageContext page) {
     OverviewTile tile = new OverviewTile(page);
     List<GroupGaps> all = readAllGaps(page);
-    List<Gap> gaps = all.stream().flatMap(one -> one.gaps().stream()).toList();
-    long reported = gaps.stream().filter(GapPages::isReportedAsLost).count();
+    long reported = all.stream().mapToLong(one -> countUnrepaired(page, one)).sum();
     int without = groupsWithoutStore(page, all).size();
     String checked =
         PageFormatter.formatCount(all.size(), "group")
@@ -101,6 +100,29 @@ final class GapPages {
     return all.isEmpty()
         ? tile.unknownCountModel("Gaps", "/gaps", "no gap store")
         : tile.problemCountModel("Gaps", "/gaps", reported, checked);
+  }
+
+  private long countUnrepaired(PageContext page, GroupGaps group) {
+    GapVerdicts verdicts = readVerdicts(page, group).orElse(GapVerdicts.NONE);
+    return group.gaps().stream()
+        .filter(gap -> isReportedAsLost(gap) && !verdicts.isSettled(gap))
+        .count();
+  }
+
+  /** Empty while the verdicts are being read. */
+  private Optional<GapVerdicts> readVerdicts(PageContext page, GroupGaps group) {
+    List<Gap> reported =
+        group.gaps().stream().limit(MAX_GAPS_SHOWN).filter(GapPages::isReportedAsLost).toList();
+    if (reported.isEmpty()) {
+      return Optional.of(GapVerdicts.NONE);
+    }
+    GroupGapJudge judge = new GroupGapJudge(broker, stores, group.store, group.group);
+    // It may wait for the broker, which must not take the threads of the store.
+    return page.queryWithCache(
+        broker.queryCache,
+        List.of("verdicts", group.store.index(), reported),
+        PageContext.DEFAULT_CACHE_TIME,
+        () -> GapVerdicts.read(judge, reported));
   }
 
   private List<ConsoleTopicGroup> groupsWithoutStore(PageContext page, List<GroupGaps> checked) {
@@ -136,7 +158,7 @@ final class GapPages {
         "Gaps",
         PageView.model(
             "groups",
-            all.stream().map(one -> groupModel(one, outboxesOfGap)).toList(),
+            all.stream().map(one -> groupModel(page, one, outboxesOfGap)).toList(),
             "limit",
             all.isEmpty() ? null : GroupGapSnapshot.COVERAGE_NOTICE,
             "others",
@@ -172,9 +194,15 @@ final class GapPages {
             .toList());
   }
 
-  private static Map<String, Object> groupModel(
-      GroupGaps groupGaps, Function<Gap, Map<String, Object>> outboxesOfGap) {
+  private Map<String, Object> groupModel(
+      PageContext page, GroupGaps groupGaps, Function<Gap, Map<String, Object>> outboxesOfGap) {
+    Optional<GapVerdicts> read = readVerdicts(page, groupGaps);
+    GapVerdicts verdicts = read.orElse(GapVerdicts.NONE);
     return groupGaps.group.toModel(
+        "answered",
+        read.isPresent(),
+        "noVerdicts",
+        verdicts.whyNone() == null ? null : page.formatter.formatLine(verdicts.whyNone()),
         "unchecked",
         groupGaps.facts.lossDetectionCaveats().stream().map(SkippedCheck::toString).toList(),
         "cut",
@@ -184,12 +212,12 @@ final class GapPages {
         "gaps",
         groupGaps.gaps().stream()
             .limit(MAX_GAPS_SHOWN)
-            .map(gap -> gapRow(groupGaps, gap, outboxesOfGap.apply(gap)))
+            .map(gap -> gapRow(groupGaps, gap, verdicts, outboxesOfGap.apply(gap)))
             .toList());
   }
 
   private static Map<String, Object> gapRow(
-      GroupGaps groupGaps, Gap gap, Map<String, Object> outboxChoice) {
+      GroupGaps groupGaps, Gap gap, GapVerdicts verdicts, Map<String, Object> outboxChoice) {
     Function<String, ConsoleLink> link =
         path ->
             groupGaps
@@ -203,6 +231,14 @@ final class GapPages {
         ReportedGaps.id(gap),
         "reported",
         isReportedAsLost(gap),
+        "repaired",
+        verdicts.isSettled(gap),
+        "verdicts",
+        verdicts.modelOf(gap),
+        "repair",
+        verdicts.needsResend(gap) ? link.apply("/gaps/repair") : null,
+        "close",
+        link.apply("/gaps/close"),
         "count",
         describeMessageCount(gap),
         "source",
@@ -280,6 +316,25 @@ final class GapPages {
         });
   }
 
+  /** Resends the messages of a gap that the group's inbox lacks. */
+  ChangePlan.Request repairRequest(HttpRequestParameters parameters) {
+    return new ChangePlan.Request(new ConsoleLink("/gaps"), openRepair(parameters)::planResend);
+  }
+
+  ChangePlan.Request closeRequest(HttpRequestParameters parameters) {
+    return new ChangePlan.Request(new ConsoleLink("/gaps"), openRepair(parameters)::planClose);
+  }
+
+  private JudgedGapRepair openRepair(HttpRequestParameters parameters) {
+    return new JudgedGapRepair(
+        new GroupGapJudge(
+            broker, stores, stores.selectedBy(parameters), ConsoleTopicGroup.of(parameters)),
+        currentGapReader(parameters));
+  }
+
+  /**
+   * Resends all messages of a gap that has no verdicts, from the outbox that the operator names.
+   */
   ChangePlan.Request resendRequest(HttpRequestParameters parameters) {
     Supplier<Gap> current = currentGapReader(parameters);
     String outbox = parameters.required("outbox");

@@ -47,6 +47,9 @@ import picocli.CommandLine.Parameters;
       "STATE: SCHEDULED, OUTBOX, OUTBOX_PARKED; STORED (the topic has no group); WAITING (from the",
       "group's position on, so it may be running or done), ACKNOWLEDGED; RETRYING, RETRY_PARKED;",
       "DEAD_LETTER, REPLAYED, DISCARDED, REPLAYED_OR_DISCARDED; APPLIED (inbox or dedupe store).",
+      "KEPT is a sent message that its outbox keeps. Where a group's inbox lacks it, it is"
+          + " MISSING,",
+      "or NOT_APPLIED with the verdict of bowline reconcile as its REASON.",
       "AT: when it is due, if SCHEDULED or RETRYING; otherwise when it was stored, or failed.",
       "It is in UTC, or in the zone of a range of time.",
       "ACKNOWLEDGED is only the group's position, and APPLIED only a record of the id. A group's",

@@ -46,7 +46,9 @@ public enum GroupVerdict {
       return Optional.of(
           isOfAnotherMessage(subject, sameId, searched) ? POSSIBLY_SKIPPED : APPLIED);
     }
-    return subject.place().group() == null ? Optional.empty() : Optional.of(FAILED);
+    return subject.place().group() == null || subject.place() instanceof Place.Judged
+        ? Optional.empty()
+        : Optional.of(FAILED);
   }
 
   private static GroupVerdict judgePosition(

@@ -66,7 +66,7 @@ public final class MessageSearch {
   }
 
   private void searchAllPlaces(@Nullable Bowline bowline) {
-    stores.forEach(store -> store.searchUnsent(findings));
+    stores.forEach(store -> store.searchOutboxes(findings));
     stores.forEach(store -> store.searchRetryStore(findings));
     Set<String> groups = new TreeSet<>(request.groups());
     boolean topicWasRead = false;
@@ -84,7 +84,12 @@ public final class MessageSearch {
       findings.recordIncomplete(Evidence.RETRY_STORES);
       findings.recordIncomplete(Evidence.PROCESSED_IDS);
     }
+    KeptMessageVerdicts verdicts = new KeptMessageVerdicts(findings, stores);
+    groups.addAll(verdicts.findGroupsWithInbox());
     searchInboxesAndDedupeStores(groups, topicWasRead);
+    if (bowline != null) {
+      verdicts.addToFindings(bowline);
+    }
   }
 
   /**

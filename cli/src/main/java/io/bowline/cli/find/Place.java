@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
+import io.bowline.repair.engine.MessageVerdict;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,7 @@ public sealed interface Place {
     SCHEDULED,
     OUTBOX,
     OUTBOX_PARKED,
+    KEPT,
     /** The message is in the topic, and no group of that topic is known. */
     STORED,
     WAITING,
@@ -21,7 +23,11 @@ public sealed interface Place {
     REPLAYED,
     DISCARDED,
     REPLAYED_OR_DISCARDED,
-    APPLIED
+    APPLIED,
+    /** A kept message has no effect in a group, and is nowhere on its way. */
+    MISSING,
+    /** A kept message has no effect in a group, and another verdict. */
+    NOT_APPLIED
   }
 
   /** What became of a dead letter. */
@@ -89,6 +95,37 @@ public sealed interface Place {
     @Override
     public String describe() {
       return "outbox " + outbox + " in " + store.label;
+    }
+  }
+
+  /** The messages that an outbox has sent and keeps. */
+  record Kept(StoreName store, String outbox) implements Place {
+    @Override
+    public State state() {
+      return State.KEPT;
+    }
+
+    @Override
+    public String describe() {
+      return "outbox " + outbox + " in " + store.label;
+    }
+  }
+
+  /** The verdict of a kept message that the inbox of a group does not have. */
+  record Judged(StoreName store, String group, MessageVerdict verdict) implements Place {
+    @Override
+    public State state() {
+      return verdict.severity() == MessageVerdict.Severity.LOSS ? State.MISSING : State.NOT_APPLIED;
+    }
+
+    @Override
+    public String describe() {
+      return "inbox in " + store.label;
+    }
+
+    @Override
+    public String reason() {
+      return verdict.label();
     }
   }
 

@@ -20,6 +20,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import javax.sql.DataSource;
 
 /**
  * The part of a search that reads one store. A search of several topics uses one for all of them.
@@ -71,8 +72,13 @@ public abstract sealed class StoreSearch {
   /** Reports, as a part and a reason, what the size of a table has left out for all topics. */
   public void reportLargeTables(BiConsumer<String, String> unchecked) {}
 
-  /** Searches for messages that the broker does not have yet. */
-  void searchUnsent(SearchFindings findings) {}
+  /** The database, if this is a SQL store that answers. */
+  Optional<DataSource> database() {
+    return Optional.empty();
+  }
+
+  /** Searches the messages of outboxes. */
+  void searchOutboxes(SearchFindings findings) {}
 
   /** Searches the retry store. */
   void searchRetryStore(SearchFindings findings) {}
@@ -94,6 +100,11 @@ public abstract sealed class StoreSearch {
     }
 
     @Override
+    Optional<DataSource> database() {
+      return unreachable ? Optional.empty() : Optional.of(tables.database);
+    }
+
+    @Override
     public Set<String> findTopicsWithMatches() {
       return tables.findTopics();
     }
@@ -112,9 +123,10 @@ public abstract sealed class StoreSearch {
     }
 
     @Override
-    void searchUnsent(SearchFindings findings) {
+    void searchOutboxes(SearchFindings findings) {
       searchMessages(findings, TableMatches.Table.SCHEDULED, "first");
       searchMessages(findings, TableMatches.Table.OUTBOX, "first");
+      searchMessages(findings, TableMatches.Table.KEPT, "newest");
     }
 
     @Override

@@ -46,6 +46,7 @@ final class TableMatches {
   enum Table {
     SCHEDULED("scheduled messages", MessagePlace.SCHEDULED),
     OUTBOX("outboxes", MessagePlace.OUTBOX),
+    KEPT("kept messages", MessagePlace.KEPT),
     RETRY("retry store", MessagePlace.RETRYING);
 
     final String label;
@@ -54,6 +55,11 @@ final class TableMatches {
     Table(String label, MessagePlace inDatabase) {
       this.label = label;
       this.inDatabase = inDatabase;
+    }
+
+    /** Whether a limit keeps its newest matches, and not its first ones. */
+    boolean prefersNewest() {
+      return this == KEPT || this == RETRY;
     }
   }
 
@@ -157,7 +163,7 @@ final class TableMatches {
             all -> {
               boolean more = all.size() == query.maxResults();
               List<Sighting> kept = new ArrayList<>(all.subList(0, all.size() - (more ? 1 : 0)));
-              if (table == Table.RETRY) {
+              if (table.prefersNewest()) {
                 Collections.reverse(kept);
               }
               return new Rows(kept, more);
@@ -246,7 +252,7 @@ final class TableMatches {
     Comparator<Row> byAge = Comparator.comparing(Row::storedAt).thenComparing(Row::index);
     Comparator<Row> worstFirst =
         Comparator.comparing(Row::fit)
-            .thenComparing(table == Table.RETRY ? byAge : byAge.reversed());
+            .thenComparing(table.prefersNewest() ? byAge : byAge.reversed());
     scan.rowsByTopic
         .computeIfAbsent(match.topic(), first -> new BestMatches<>(worstFirst, limit))
         .offer(new Row(fit, match.storedAt(), scan.matchCount++, toSighting(match)));
@@ -265,6 +271,7 @@ final class TableMatches {
               new Place.Outbox(store, found.holder(), match.keyToken(), false, found.reason());
           case OUTBOX_PARKED ->
               new Place.Outbox(store, found.holder(), match.keyToken(), true, found.reason());
+          case KEPT -> new Place.Kept(store, found.holder());
           case RETRYING ->
               new Place.RetryStore(
                   store, match.topic(), found.holder(), found.at(), found.reason());

@@ -99,6 +99,37 @@ final class ConsoleDrillIT {
   }
 
   @Test
+  void oneGapIsRepairedForTwoGroupsOfWhichEachHandlesEveryMessageOnce() throws Exception {
+    String address = Servers.kafka().address();
+    String store = Servers.postgres().address();
+    try (ServerWorkspace folder = ServerWorkspace.create("gaps");
+        LostOrders orders = new LostOrders(address, store)) {
+      Browser browser = new Browser(folder);
+      browser.open(startConsole(folder, address, orders.topic, "--store=" + store));
+      browser.type("//input[@name='q']", "lost-1");
+      browser.click("//button[.='Search']");
+      browser.await("//summary[.='What was checked']");
+      assertEquals(2, browser.count("//li//span[.='missing']"), browser::text);
+      browser.screenshot(SCREENSHOTS.resolve("search-missing.png"));
+      browser.click("//a[.='Open the gaps']");
+
+      for (String group : List.of(orders.billing, orders.loyalty)) {
+        String card = "//section[.//h2[contains(., '%s')]]".formatted(group);
+        browser.await(card + "//tr[td='missing'][td='anna'][td='lost-2']");
+        browser.screenshot(SCREENSHOTS.resolve("gaps-" + group.split("-", -1)[0] + ".png"));
+        browser.click("//main[@aria-busy='false']" + card + "//button[.='Resend']");
+        browser.await("//h1[normalize-space()='Resend 2 messages?']");
+        browser.click("//button[.='Confirm']");
+        browser.await("//*[@role='status'][starts-with(., '2 messages sent again.')]");
+        browser.click("//a[.='Back']");
+        browser.await(card + "//span[@class='badge good'][.='no gaps' or .='repaired']");
+      }
+      orders.assertEachGroupHasEveryOrderOnce();
+      assertEquals(List.of(), browser.errors());
+    }
+  }
+
+  @Test
   void aLineCopiedFromAFoundMessageFindsItAgain() throws Exception {
     String address = Servers.kafka().address();
     try (ServerWorkspace folder = ServerWorkspace.create("copy");

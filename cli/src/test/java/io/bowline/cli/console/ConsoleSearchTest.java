@@ -134,7 +134,7 @@ final class ConsoleSearchTest {
   @Test
   void notFoundIsSaidOnlyIfEverythingWasChecked() throws Exception {
     orders.travel();
-    console.search("none").says("Not found No message", "keeps after sending are not searched");
+    console.search("none").says("Not found No message", "kept by an outbox matches");
     try (ConsoleVisit hasty =
         new ConsoleVisit(Map.of(), broker.address(), "--store", orders.store, "--timeout=1s")) {
       broker.kill();

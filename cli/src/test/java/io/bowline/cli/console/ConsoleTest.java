@@ -67,6 +67,8 @@ final class ConsoleTest {
           "/outbox/retry",
           "/outbox/correct",
           "/outbox/drop",
+          "/gaps/repair",
+          "/gaps/close",
           "/gaps/resend",
           "/gaps/dismiss",
           "/confirm");

@@ -36,6 +36,9 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -480,6 +483,27 @@ final class MoveCommandTest {
 
   private ReliableConsumer billingThrough(JdbcInbox inbox, Bowline on) {
     return on.consumer(ORDERS, "billing").start(inbox.handler((order, connection) -> bill(order)));
+  }
+
+  @Test
+  void aRecordedLetterMovesAndIsNotRecordedAsDiscarded() throws Exception {
+    try (JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
+      ReliableConsumer billing =
+          old.consumer(ORDERS, "billing").start(inbox.handler((order, connection) -> bill(order)));
+      send(old, "anna", "bad");
+      send(old, "anna", "1");
+      awaitHandled("1");
+      billing.close();
+
+      assertSays(ExitStatus.OK, "Moved orders", move());
+    }
+    assertEquals(List.of(0L, 1L), List.of(letters(old), letters(fresh)));
+    try (Connection connection = database.getConnection();
+        Statement statement = connection.createStatement();
+        ResultSet waiting =
+            statement.executeQuery("select 1 from bowline_inbox_letter where state = 'recorded'")) {
+      assertTrue(waiting.next());
+    }
   }
 
   @Test

@@ -164,7 +164,7 @@ public final class BeanIncident {
     System.out.println(
         """
         The mailer's server was down, and is back: replay its dead letters.
-        The broker has lost 3 orders of user-7: resend the gap from the outbox.
+        The broker has lost 3 orders of user-7: on the page Gaps, resend them to both groups.
         The bean service has parked user-3, and waits with user-12.
         An order of user-18 is too large for the broker, and analytics falls behind.
         The outbox of refunds has no relay. Search for müller to see where her order is,
@@ -266,7 +266,10 @@ public final class BeanIncident {
         .gapStore(JdbcGapStore.in(database))
         .deadLetters(DEAD_LETTER_TOPIC)
         .parkKey()
-        .start(this::deductBeans);
+        .start(
+            JdbcInbox.in(database, BeanService.GROUP)
+                .open()
+                .handler((order, connection) -> deductBeans(order)));
   }
 
   /** With an inbox and a gap store, this group can be reconciled. */

@@ -11,9 +11,13 @@ import io.bowline.jdbc.engine.find.JdbcMessageSearch.ExactMatches;
 import io.bowline.jdbc.engine.search.MessagePlace;
 import io.bowline.jdbc.retry.RetryFixture;
 import io.bowline.message.Message;
+import io.bowline.outbox.LaneLease;
+import io.bowline.testkit.engine.store.RelayCalls;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -42,6 +46,20 @@ final class LargeTableSearchIT {
           ExactMatches.NOT_SEARCHED,
           JdbcMessageSearch.findExactlyIfLarge(database, table, 5, "anna", any -> true, any -> {}));
     }
+    JdbcOutbox keeping = outbox.keepSent(Duration.ofDays(1));
+    for (LaneLease lease : keeping.take("relay", keeping.lanes(), Duration.ofMinutes(5))) {
+      RelayCalls.deleteRows(keeping, lease, RelayCalls.readLane(keeping, lease, 100, 1_000));
+    }
+    List<String> kept = findIds(database, MessagePlace.KEPT);
+    assertEquals("anna", kept.get(0));
+    assertEquals(List.of("anna", "by-key", "by-text"), kept.stream().sorted().toList());
+    assertEquals(
+        Optional.of(List.of("by-key")),
+        JdbcMessageSearch.in(database, "b")
+            .search(
+                MessagePlace.KEPT,
+                new JdbcMessageSearch.Query(List.of(), "anna", null, 9),
+                match -> match.found().id()));
     new RetryFixture(database, "a")
         .append(
             RetryFixture.messages("anna", RetryFixture.PARKED, "by-key"),
@@ -54,7 +72,9 @@ final class LargeTableSearchIT {
   private static List<String> findIds(DataSource database, MessagePlace table) {
     List<String> ids = new ArrayList<>();
     assertEquals(
-        table == MessagePlace.RETRYING ? ExactMatches.SOME : ExactMatches.ALL,
+        table == MessagePlace.RETRYING || table == MessagePlace.KEPT
+            ? ExactMatches.SOME
+            : ExactMatches.ALL,
         JdbcMessageSearch.findExactlyIfLarge(
             database,
             table,

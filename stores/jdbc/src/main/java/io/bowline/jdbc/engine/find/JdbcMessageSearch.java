@@ -124,8 +124,8 @@ public final class JdbcMessageSearch {
       String topic, Found found, Instant storedAt, String keyToken, List<Received> versions) {}
 
   /**
-   * Finds the first scheduled or waiting messages, or the newest retrying ones, with one body in
-   * memory at a time.
+   * Finds the first scheduled or waiting messages, or the newest kept or retrying ones, with one
+   * body in memory at a time.
    *
    * @param mapper reduces a match to what the caller keeps; it may be called again for a row
    */
@@ -138,6 +138,7 @@ public final class JdbcMessageSearch {
     return switch (table) {
       case SCHEDULED -> OutboxTables.SCHEDULED;
       case OUTBOX -> OutboxTables.PENDING_MESSAGES;
+      case KEPT -> OutboxTables.SENT_MESSAGES;
       default -> RetryMessageRows.TABLE;
     };
   }
@@ -150,8 +151,7 @@ public final class JdbcMessageSearch {
           .find(topic, query.ids, query.key, query.text, newestRetries, maxRows);
     }
     String id = query.ids.isEmpty() ? null : query.ids.get(0);
-    return new OutboxSearch(transaction, table == MessagePlace.SCHEDULED)
-        .find(topic, id, query.key, query.text, maxRows);
+    return new OutboxSearch(transaction, table).find(topic, id, query.key, query.text, maxRows);
   }
 
   private <T> List<T> readMatches(
@@ -241,14 +241,15 @@ public final class JdbcMessageSearch {
           List<SearchedRow> rows =
               table == MessagePlace.RETRYING
                   ? new RetryMessageSearch(transaction).findInAllTopics(term, SCAN_PAGE_ROWS)
-                  : new OutboxSearch(transaction, table == MessagePlace.SCHEDULED)
-                      .findInAllTopics(term, SCAN_PAGE_ROWS);
+                  : new OutboxSearch(transaction, table).findInAllTopics(term, SCAN_PAGE_ROWS);
           for (SearchedRow row : rows) {
             if (topics.test(row.topic())) {
               visitor.accept(readMatch(row));
             }
           }
-          return table == MessagePlace.RETRYING || rows.size() == SCAN_PAGE_ROWS
+          return table == MessagePlace.RETRYING
+                  || table == MessagePlace.KEPT
+                  || rows.size() == SCAN_PAGE_ROWS
               ? ExactMatches.SOME
               : ExactMatches.ALL;
         };
@@ -282,8 +283,7 @@ public final class JdbcMessageSearch {
         List<SearchedRow> rows =
             table == MessagePlace.RETRYING
                 ? new RetryMessageSearch(transaction).readPage(lastRow, SCAN_PAGE_ROWS)
-                : new OutboxSearch(transaction, table == MessagePlace.SCHEDULED)
-                    .readPage(lastRow, SCAN_PAGE_ROWS);
+                : new OutboxSearch(transaction, table).readPage(lastRow, SCAN_PAGE_ROWS);
         for (SearchedRow row : rows) {
           if (topics.test(row.topic())) {
             visitor.accept(readMatch(row));

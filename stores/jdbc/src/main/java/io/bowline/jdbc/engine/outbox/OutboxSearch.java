@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Finds scheduled or waiting messages in all outboxes, in one transaction. */
+/** Finds scheduled, waiting or kept messages in all outboxes, in one transaction. */
 public final class OutboxSearch {
   private static final String SELECT_DISPLAY_COLUMNS =
       "select %s, o.outbox, o.message_id, o.key_name, o.line_key, o.topic,";
@@ -43,6 +43,15 @@ public final class OutboxSearch {
           + " bowline_outbox_parked p on p.outbox = o.outbox and p.line_key = o.line_key and"
           + " (p.parked_at > 0 or o.lane < 0) where %s order by %s";
 
+  private static final String SELECT_KEPT =
+      SELECT_DISPLAY_COLUMNS
+          + " o.sent_at, o.appended_at, o.id from bowline_outbox_sent o where %s order by %s";
+
+  /** How many of the newest kept messages are compared with a text if the table is large. */
+  private static final int NEWEST_KEPT_ROWS = 200_000;
+
+  private static final int MAX_OUTBOXES = 100;
+
   private static final String SMALL_MESSAGE =
       "case when octet_length(o.message) <= %d then o.message end"
           .formatted(SearchedRow.MAX_INLINE_BYTES);
@@ -52,15 +61,20 @@ public final class OutboxSearch {
   private static final String SELECT_WAITING_MESSAGE =
       "select message from bowline_outbox where id = ?";
 
+  private static final String SELECT_KEPT_MESSAGE =
+      "select message from bowline_outbox_sent where id = ?";
+
   private final Transaction transaction;
   private final boolean scheduled;
+  private final boolean kept;
 
   /**
-   * @param scheduled whether to search the scheduled messages, and not those that wait
+   * @param table the scheduled messages, those that wait, or the kept ones
    */
-  public OutboxSearch(Transaction transaction, boolean scheduled) {
+  public OutboxSearch(Transaction transaction, MessagePlace table) {
     this.transaction = transaction;
-    this.scheduled = scheduled;
+    this.scheduled = table == MessagePlace.SCHEDULED;
+    this.kept = table == MessagePlace.KEPT;
   }
 
   /** Lists the outboxes that have a message or a parked key, or that a relay has used. */
@@ -92,7 +106,8 @@ public final class OutboxSearch {
   }
 
   /**
-   * Finds the first messages of a topic by id, key and text, of which null matches all.
+   * Finds the first messages of a topic, or the newest kept ones, by id, key and text, of which
+   * null matches all.
    *
    * @param text selects the rows that have it anywhere in their message, also outside of the body
    */
@@ -103,6 +118,9 @@ public final class OutboxSearch {
     String storedId = id == null ? null : RowKey.truncateName(id);
     String condition = "o.topic = ?";
     List<Object> values = new ArrayList<>(List.of(storedTopic));
+    if (kept) {
+      condition += " and " + anyKeepingOutbox(values);
+    }
     if (storedId != null) {
       condition += " and o.message_id = ?";
       values.add(storedId);
@@ -117,16 +135,49 @@ public final class OutboxSearch {
     }
     values.add(maxRows);
     // The database's collation may equate other topics and ids with these.
-    return select("null", condition, scheduled ? "o.due_at, o.id" : "o.id", values).stream()
+    return select(
+            "null", condition, scheduled ? "o.due_at, o.id" : kept ? "o.id desc" : "o.id", values)
+        .stream()
         .filter(row -> row.topic().equals(storedTopic))
         .filter(row -> storedId == null || row.found().id().equals(storedId))
         .toList();
+  }
+
+  /** A condition that every kept row meets, and that lets the database use its indexes. */
+  private String anyKeepingOutbox(List<Object> values) throws SQLException {
+    List<String> names =
+        listOutboxNames(transaction, List.of(OutboxTables.SENT_MESSAGES), MAX_OUTBOXES);
+    if (names.isEmpty() || names.size() == MAX_OUTBOXES) {
+      return "o.id > 0";
+    }
+    values.addAll(names);
+    return "o.outbox in (?" + ", ?".repeat(names.size() - 1) + ")";
+  }
+
+  /** Finds kept rows of any age by their id, and the newest ones also by key and text. */
+  private List<SearchedRow> findKeptInAllTopics(String term, int maxRows) throws SQLException {
+    String name = RowKey.truncateName(term);
+    List<Object> values = new ArrayList<>();
+    String byId = anyKeepingOutbox(values) + " and o.message_id = ?";
+    values.addAll(List.of(name, maxRows));
+    List<SearchedRow> rows = new ArrayList<>(select(SMALL_MESSAGE, byId, "o.id desc", values));
+    long newest = transaction.queryLong("select coalesce(max(id), 0) from bowline_outbox_sent");
+    rows.addAll(
+        select(
+            SMALL_MESSAGE,
+            "o.id > ? and o.message_id <> ? and (o.key_name = ? or position(? in o.message) > 0)",
+            "o.id desc",
+            List.of(newest - NEWEST_KEPT_ROWS, name, name, term.getBytes(UTF_8), maxRows)));
+    return rows;
   }
 
   /**
    * Finds the first rows of all topics that have this term, and before them those that it names.
    */
   public List<SearchedRow> findInAllTopics(String term, int maxRows) throws SQLException {
+    if (kept) {
+      return findKeptInAllTopics(term, maxRows);
+    }
     String name = RowKey.truncateName(term);
     String isNamed = "o.message_id = ? or o.key_name = ?";
     return select(
@@ -147,7 +198,8 @@ public final class OutboxSearch {
   private List<SearchedRow> select(
       String message, String condition, String order, List<Object> values) throws SQLException {
     String query =
-        (scheduled ? SELECT_SCHEDULED : SELECT_WAITING).formatted(message, condition, order);
+        (scheduled ? SELECT_SCHEDULED : kept ? SELECT_KEPT : SELECT_WAITING)
+            .formatted(message, condition, order);
     return transaction.queryWithLimit(query, this::readRow, values.toArray());
   }
 
@@ -158,18 +210,19 @@ public final class OutboxSearch {
     String topic = row.getString(6);
     boolean hasKey =
         !name.isEmpty() || Arrays.equals(keyDigest, OutboxMessages.keyDigest(topic, ""));
-    String reason = scheduled ? null : row.getString(10);
+    String reason = scheduled || kept ? null : row.getString(10);
     MessagePlace waiting = reason == null ? MessagePlace.OUTBOX : MessagePlace.OUTBOX_PARKED;
     Found found =
         new Found(
-            scheduled ? MessagePlace.SCHEDULED : waiting,
+            scheduled ? MessagePlace.SCHEDULED : kept ? MessagePlace.KEPT : waiting,
             row.getString(2),
             row.getString(3),
             hasKey ? Optional.of(name) : Optional.empty(),
             Instant.ofEpochMilli(row.getLong(7)),
             Objects.requireNonNullElse(reason, ""));
     Object primaryKey = scheduled ? row.getBytes(9) : (Object) row.getLong(9);
-    String query = scheduled ? SELECT_SCHEDULED_MESSAGE : SELECT_WAITING_MESSAGE;
+    String query =
+        scheduled ? SELECT_SCHEDULED_MESSAGE : kept ? SELECT_KEPT_MESSAGE : SELECT_WAITING_MESSAGE;
     return new SearchedRow(
         topic,
         found,

@@ -9,6 +9,8 @@ public enum MessagePlace {
   OUTBOX,
   /** The message is in an outbox, and its key is parked. */
   OUTBOX_PARKED,
+  /** An outbox has sent the message, and keeps it. */
+  KEPT,
   /** The message is in the retry store, and its key will be tried again. */
   RETRYING,
   /** The message is in the retry store, and its key is parked. */
