@@ -6,6 +6,7 @@ import io.bowline.gap.Gap;
 import io.bowline.gap.engine.ChainRetentionPolicy;
 import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.message.engine.NumberRangeSet;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.repair.engine.KeptNumbers.SentNumber;
 import io.bowline.repair.engine.MessageJudge.NumberState;
 import io.bowline.report.SentMark.SentChain;
@@ -84,6 +85,14 @@ final class GroupProgress {
             });
       }
     }
+  }
+
+  /** Whether a send was resent to another group. This one finishes its number without a look. */
+  boolean isCopyForOtherGroup(Sender sender, SentNumber sent) {
+    return chainOf(sender, sent)
+        .flatMap(chain -> ReplayGroups.ownerOf(chain.id.source()))
+        .filter(owner -> !owner.equals(receiver.group()))
+        .isPresent();
   }
 
   /** The chain of a send, which is known only if the group has received something of it. */

@@ -72,7 +72,10 @@ final class SentNumberFinder {
    * to a message of another topic with the same id, so it counts only if the message has no other.
    */
   List<SentNumber> numbersOf(Kept message) {
-    List<SentNumber> found = originalsById.getOrDefault(message.idColumn(), List.of());
+    List<SentNumber> found =
+        originalsById.getOrDefault(message.idColumn(), List.of()).stream()
+            .filter(one -> !progress.isCopyForOtherGroup(sender, one))
+            .toList();
     List<SentNumber> known =
         found.stream().filter(one -> progress.chainOf(sender, one).isPresent()).toList();
     return known.isEmpty() ? found : known;
