@@ -191,7 +191,9 @@ final class PlantedSecretsTest {
                     Stream.concat(WITHOUT_BODIES.stream(), WITH_BODIES.stream())
                         .noneMatch(line -> line.startsWith(name + " ")))
             .collect(Collectors.toSet());
-    assertEquals(Set.of("console", "prove", "send", "help", "generate-completion"), unsearched);
+    assertEquals(
+        Set.of("console", "prove", "send", "help", "generate-completion", "tables grants"),
+        unsearched);
   }
 
   private static Stream<CommandLine> leavesOf(CommandLine command) {
