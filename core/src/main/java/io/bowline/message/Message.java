@@ -353,6 +353,7 @@ public final class Message {
    */
   @Internal
   @CheckReturnValue
+  @SuppressWarnings("exports")
   public Message withAppendOrigin(@Nullable AppendOrigin origin) {
     return new Message(
         new TopicIdAndKey(topicIdAndKey.topic, topicIdAndKey.id, topicIdAndKey.key, origin),
@@ -367,6 +368,7 @@ public final class Message {
    * @hidden for Bowline's producer
    */
   @Internal
+  @SuppressWarnings("exports")
   public @Nullable AppendOrigin appendOrigin() {
     return topicIdAndKey.origin;
   }

@@ -10,18 +10,28 @@ import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.reconcile.ReconcileBrokersIT.Broker;
-import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.jdbc.JdbcDeadLetterRecords;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
+import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -29,8 +39,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * {@code bowline reconcile} raises no false alarm for three replicas that send, relay and bill
- * orders while both purges run.
+ * Neither {@code bowline reconcile} nor a service's own check raises a false alarm for three
+ * replicas that send, relay and bill orders while both purges run. Some orders are filtered, become
+ * dead letters, are discarded or wait in a retry store. A backlog forms, and a new group starts.
  */
 @Tag("long")
 final class ReconcileHealthyServiceIT {
@@ -42,6 +53,8 @@ final class ReconcileHealthyServiceIT {
 
   private final List<AutoCloseable> replicas = new ArrayList<>();
   private final ScheduledExecutorService background = Executors.newScheduledThreadPool(2);
+  private final List<ReliableConsumer> members = new ArrayList<>();
+  private final List<MeterRegistry> registries = new ArrayList<>();
   private final AtomicLong placed = new AtomicLong();
   private final AtomicLong purgedMessages = new AtomicLong();
   private final AtomicLong purgedInboxRows = new AtomicLong();
@@ -56,24 +69,39 @@ final class ReconcileHealthyServiceIT {
   void everyRunIsClean(Broker broker) throws Exception {
     TestDatabase database = new TestDatabase(POSTGRESQL);
     try (Shop shop = new Shop(broker.address(), database, database)) {
-      shop.open(4).startBilling();
+      shop.open(4);
+      JdbcInbox inbox = openInbox(shop, shop.group);
       try {
-        startFurtherReplicas(shop);
+        startReplicas(shop, inbox);
         List<Future<?>> work =
-            List.of(every(200, () -> placeOrders(shop)), every(300, () -> purge(shop)));
+            List.of(every(200, () -> placeOrders(shop)), every(300, () -> purge(shop, inbox)));
         Patience.until(
             "both purges have deleted rows",
             () -> purgedMessages.get() > 0 && purgedInboxRows.get() > 0);
         long purgedBefore = purgedInboxRows.get();
+        int runsWithAppliedOrders = 0;
 
         for (int run = 0; run < RUNS; run++) {
           long placedBefore = placed.get();
+          changeTheDay(shop, run);
           Result result = reconcile(shop, broker);
+          awaitNextOwnCheck(shop);
+          assertEquals(
+              Set.of(0.0),
+              readGauges(shop.group),
+              () ->
+                  ""
+                      + shop.receiver.run(
+                          "select concat(message_id, ' ', verdict) from bowline_inbox_unsettled"
+                              + " where verdict = 'MISSING'"));
           assertEquals(OK, result.status(), result::toString);
-          assertTrue(result.json().at("/counts/applied").asInt() > 0, result::toString);
+          runsWithAppliedOrders += Math.min(1, result.json().at("/counts/applied").asInt());
           Patience.until("further orders", () -> placed.get() > placedBefore + 10);
         }
 
+        // On RabbitMQ, the purge can overtake the span of a run that a backlog has shortened.
+        assertTrue(runsWithAppliedOrders > RUNS / 2, runsWithAppliedOrders + " runs");
+        assertEquals(Set.of(0.0), readGauges(shop.otherGroup));
         assertTrue(purgedInboxRows.get() > purgedBefore);
         assertTrue(work.stream().noneMatch(Future::isDone), "the traffic or a purge has failed");
       } finally {
@@ -86,17 +114,84 @@ final class ReconcileHealthyServiceIT {
     }
   }
 
-  private void startFurtherReplicas(Shop shop) {
-    for (int replica = 1; replica < REPLICAS; replica++) {
-      Bowline bowline = Patience.connect(shop.brokerAddress);
-      replicas.add(OutboxRelay.of(shop.outbox, bowline.producer("shop")).start());
-      replicas.add(
+  private JdbcInbox openInbox(Shop shop, String group) {
+    JdbcInbox inbox =
+        JdbcInbox.in(shop.receiver.pool, group)
+            .purgeByHand()
+            .reconcileEvery(Duration.ofSeconds(1))
+            .open();
+    replicas.add(inbox);
+    return inbox;
+  }
+
+  private Bowline connectReplica(Shop shop) {
+    MeterRegistry registry = new SimpleMeterRegistry();
+    registries.add(registry);
+    Bowline bowline =
+        Bowline.at(shop.brokerAddress).connectTimeout(Patience.limit()).metrics(registry).connect();
+    replicas.add(0, bowline);
+    return bowline;
+  }
+
+  private void startReplicas(Shop shop, JdbcInbox inbox) {
+    for (int replica = 0; replica < REPLICAS; replica++) {
+      Bowline bowline = connectReplica(shop);
+      if (replica > 0) {
+        OutboxRelay.of(shop.outbox, bowline.producer("shop")).start();
+      }
+      members.add(
           bowline
               .consumer(shop.topic, shop.group)
-              .gapStore(JdbcGapStore.in(shop.receiver.pool))
-              .start(shop.invoicing()));
-      replicas.add(bowline);
+              .deadLetters(shop.deadLetters())
+              .filter(order -> !order.id().startsWith("sample"))
+              .retry(Retry.forever().backoff(Duration.ofSeconds(5), Duration.ofSeconds(5)))
+              .retryStore(JdbcRetryStore.in(shop.receiver.pool), Duration.ofMillis(100))
+              .start(Shop.invoicing(inbox)));
     }
+  }
+
+  private void changeTheDay(Shop shop, int run) {
+    switch (run) {
+      case 4 -> assertTrue(discardSomeLetters(shop) > 0);
+      case 8 -> members.forEach(member -> member.pause("a backlog forms"));
+      case 9 -> members.forEach(ReliableConsumer::resume);
+      case 12 ->
+          connectReplica(shop)
+              .consumer(shop.topic, shop.otherGroup)
+              .start(openInbox(shop, shop.otherGroup).handler((order, connection) -> {}));
+      default -> {}
+    }
+  }
+
+  private static long discardSomeLetters(Shop shop) {
+    return shop.bowline
+        .replay(shop.deadLetters(), shop.group)
+        .recordedIn(JdbcDeadLetterRecords.in(shop.receiver.pool))
+        .key("bad-customer-0")
+        .discard(Patience.limit())
+        .discarded();
+  }
+
+  private static void awaitNextOwnCheck(Shop shop) {
+    long now = System.currentTimeMillis();
+    Patience.until(
+        "the service has checked itself",
+        () ->
+            shop.receiver.count(
+                    "bowline_inbox_group where group_name = ? and checked_at > ? and missing is not"
+                        + " null",
+                    shop.group,
+                    now)
+                == 1);
+  }
+
+  private Set<Double> readGauges(String group) {
+    return registries.stream()
+        .flatMap(
+            registry ->
+                registry.find("bowline.consumer.missing").tag("group", group).gauges().stream())
+        .map(Gauge::value)
+        .collect(Collectors.toSet());
   }
 
   private Future<?> every(long millis, Runnable task) {
@@ -107,15 +202,26 @@ final class ReconcileHealthyServiceIT {
     shop.append(
         IntStream.range(0, 10)
             .mapToLong(i -> placed.incrementAndGet())
-            .mapToObj(number -> shop.order("order-" + number).key("customer-" + number % 100))
+            .mapToObj(number -> order(shop, number))
             .toList());
+  }
+
+  private static Message order(Shop shop, long number) {
+    if (number % 100 == 1) {
+      return shop.order("bad-" + number).key("bad-customer-" + number / 100 % 2);
+    }
+    if (number % 500 == 2) {
+      return shop.order("late-" + number).key("late-customer");
+    }
+    return shop.order((number % 7 == 0 ? "sample-" : "order-") + number)
+        .key("customer-" + number % 100);
   }
 
   /**
    * Runs both purges by the age of an applied order, so that they keep pace on a slow machine. An
    * inbox purges nothing younger than an hour, so its oldest rows are aged first.
    */
-  private void purge(Shop shop) {
+  private void purge(Shop shop, JdbcInbox inbox) {
     String doneAt = "select done_at from bowline_inbox order by done_at desc limit 1 offset ?";
     for (String time : shop.receiver.run(doneAt, KEPT_ORDERS)) {
       Duration age = Duration.between(Instant.ofEpochMilli(Long.parseLong(time)), Instant.now());
@@ -126,7 +232,7 @@ final class ReconcileHealthyServiceIT {
           "update bowline_inbox set done_at = 1 where done_at < ? and message_id not in"
               + " (select message_id from bowline_outbox_sent)",
           Long.parseLong(time));
-      purgedInboxRows.addAndGet(shop.inbox.purge());
+      purgedInboxRows.addAndGet(inbox.purge());
     }
   }
 
@@ -139,8 +245,8 @@ final class ReconcileHealthyServiceIT {
     String firstUnbilled =
         shop.sender
             .run(
-                "select least(min(sent_at), (select max(sent_at) from bowline_outbox_sent))"
-                    + " from bowline_outbox_sent where message_id not in"
+                "select least(min(sent_at), (select max(sent_at) from bowline_outbox_sent)) from"
+                    + " bowline_outbox_sent where message_id like 'order%' and message_id not in"
                     + " (select order_id from invoice)")
             .get(0);
     Instant settled = Instant.ofEpochMilli(Long.parseLong(firstUnbilled));

@@ -113,6 +113,10 @@ final class Shop implements AutoCloseable {
   }
 
   Handler invoicing() {
+    return invoicing(inbox);
+  }
+
+  static Handler invoicing(JdbcInbox inbox) {
     return inbox.handler(
         (order, connection) -> {
           if (order.text().startsWith("bad")) {
