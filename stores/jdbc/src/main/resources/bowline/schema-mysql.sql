@@ -81,6 +81,9 @@ create table if not exists bowline_inbox (
   group_name varchar(255) not null,
   message_id varchar(255) not null,
   done_at bigint not null,
+  source varchar(255),
+  appended_at bigint,
+  written_by bigint,
   primary key (message_key),
   index bowline_inbox_old (group_key, done_at)
 ) character set utf8mb4;
