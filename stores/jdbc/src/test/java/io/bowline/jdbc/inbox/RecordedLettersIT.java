@@ -20,12 +20,14 @@ import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.engine.inbox.InboxLetterLog;
 import io.bowline.jdbc.engine.letters.RecordedLetter;
 import io.bowline.jdbc.engine.letters.RecordedLetter.State;
 import io.bowline.jdbc.engine.letters.RecordedLetterRows;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.message.engine.AppendOrigin;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.DiscardReport;
@@ -327,6 +329,20 @@ final class RecordedLettersIT {
     awaitAcknowledged();
     assertEquals(1, lettersAtBroker());
     assertEquals(Map.of("a", State.RECORDED), states());
+  }
+
+  @Test
+  void aMessageThatIsTooLargeForTheDatabaseIsRecordedWithoutACopy() {
+    database = withTables(TestDatabases.MARIADB.source());
+    int packet = query(t -> (int) t.queryLong("select @@max_allowed_packet"));
+    Received large =
+        Received.of(
+            new Received.Origin("orders", 0, "0", "a"), null, Map.of(), new byte[packet + 1]);
+
+    new InboxLetterLog(database, group, topic -> {}).record(large, "a", DEAD, false);
+
+    assertEquals(Map.of("a", State.RECORDED), states());
+    assertEquals(Optional.empty(), copyOf("a"));
   }
 
   @Test
