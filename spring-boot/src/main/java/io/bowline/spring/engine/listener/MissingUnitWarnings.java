@@ -21,10 +21,10 @@ final class MissingUnitWarnings {
       Map.of(
           "backoff|retry-store\\.after", Duration.ofMillis(50),
           "max-backoff|max-block|watermarks|sent-log", Duration.ofMillis(100),
-          "(connect-|confirm-|lock-|inbox\\.)timeout|deadline|lease|purge-every|leave-within",
+          "(connect-|confirm-|lock-|inbox\\.)timeout|deadline|lease|(purge|reconcile)-every|leave-within",
               Duration.ofSeconds(1),
           "(warn|stuck|give-up)-after", Duration.ofSeconds(5),
-          "(dead-letter-)?retention|remembers|redelivered-for|keep-sent|forget-after.+",
+          "(dead-letter-)?retention|remembers|redelivered-for|keep-sent|keeps-letters|forget-after.+",
               Duration.ofHours(1));
 
   private MissingUnitWarnings() {}

@@ -23,6 +23,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -125,7 +126,8 @@ final class InboxLedgerIT {
         "all are finished", () -> bowline.admin().backlog("orders", "billing").messages() == 0);
     consumer.close();
 
-    Gap.Chain chain = new Gap.Chain("orders", "billing", "trade", stamp.get().epoch(), 0);
+    Gap.Chain chain =
+        new Gap.Chain("orders", "billing", "trade", Objects.requireNonNull(stamp.get()).epoch(), 0);
     var filtered = transactions.run("Reading", t -> FilteredNumberRows.read(t, chain, 1, 4));
     assertEquals(
         List.of(2L, 4L), LongStream.rangeClosed(1, 5).filter(filtered::contains).boxed().toList());
