@@ -7,6 +7,8 @@ import io.bowline.transport.BrokerAdmin;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -68,10 +70,14 @@ record ConsoleTopology(
     Set<ConsoleTopicGroup> groups = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
     Set<ConsoleTopicGroup> dead = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
     dead.addAll(allTopicGroupPairs(named.deadLetters(), named.groups()));
+    Map<String, List<String>> known = tryReadAllGroups(admin, topics);
     for (String topic : topics) {
       List<String> unlisted = named.groups().isEmpty() ? omissions : new ArrayList<>();
       for (String name :
-          listOrNoteOmission(() -> admin.groups(topic), "Name groups with --group.", unlisted)) {
+          listOrNoteOmission(
+              () -> Objects.requireNonNullElseGet(known.get(topic), () -> admin.groups(topic)),
+              "Name groups with --group.",
+              unlisted)) {
         String owner = ReplayGroups.ownerOf(name).orElse(null);
         if (owner != null) {
           dead.add(new ConsoleTopicGroup(topic, chooseSpelling(owner, named.groups(), spellings)));
@@ -98,6 +104,19 @@ record ConsoleTopology(
         truncateToLimit(dead, "groups with dead letters", omissions),
         omissions,
         spellings);
+  }
+
+  /** After a refusal it is empty, so that each topic is asked for, and the others are shown. */
+  private static Map<String, List<String>> tryReadAllGroups(
+      BrokerAdmin admin, List<String> topics) {
+    try {
+      return admin.groupsByTopic(topics);
+    } catch (RuntimeException failure) {
+      if (!LazyBrokerConnection.isRefusal(failure)) {
+        throw failure;
+      }
+      return Map.of();
+    }
   }
 
   /** Spells a listed name as the operator has, or else in the usual way. */

@@ -10,8 +10,11 @@ import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.UrlDatabase;
 import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.inbox.engine.HandlerStores;
+import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
+import io.bowline.jdbc.engine.repair.JdbcRepair;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
@@ -94,6 +97,25 @@ final class TablesCommandsTest {
   private void assertRemoved(Result result, String... gone) {
     assertEquals(ExitStatus.OK, result.status(), result::toString);
     assertEquals(ALL.stream().filter(rows -> !List.of(gone).contains(rows)).toList(), listed());
+  }
+
+  @Test
+  void aRemovedGroupIsNoLongerReconciled() {
+    for (String group : List.of("old", "new")) {
+      HandlerStores.of(
+              JdbcInbox.in(database, group)
+                  .purgeByHand()
+                  .open()
+                  .handler((message, connection) -> {}))
+          .ledger()
+          .orElseThrow()
+          .recordGroup("beans", group, null, Duration.ZERO);
+    }
+
+    removeGroup("old");
+
+    assertEquals(
+        List.of(new JdbcRepair.GroupOfTopic("beans", "new")), JdbcRepair.findGroups(database));
   }
 
   @Test

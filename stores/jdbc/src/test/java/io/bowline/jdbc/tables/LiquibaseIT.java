@@ -3,6 +3,7 @@ package io.bowline.jdbc.tables;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.AllStores;
@@ -11,6 +12,7 @@ import io.bowline.jdbc.SchemaCreationIT;
 import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
+import io.bowline.jdbc.released.ReleasedTables;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
@@ -46,6 +48,21 @@ final class LiquibaseIT {
       pool.setMaximumPoolSize(2);
       new AllStores(pool).useAll();
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void itAddsTheNewColumnsToAFilledInbox(TestDatabases kind) throws Exception {
+    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.NEWEST);
+    JdbcTemplate sql = new JdbcTemplate(database);
+    int rows = sql.queryForList("select message_id from bowline_inbox").size();
+
+    migrate(kind, database);
+
+    assertTrue(rows > 0);
+    assertEquals(
+        rows,
+        sql.queryForList("select message_id from bowline_inbox where written_by is null").size());
   }
 
   @ParameterizedTest

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
+import io.bowline.jdbc.engine.gap.FilteredNumberRows;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
@@ -138,6 +139,24 @@ public final class InboxGroupRows {
                   query, Long.MAX_VALUE, groupKey, MAX_SEARCHED_ROWS, RowKey.truncateName(topic)));
     }
     return oldest;
+  }
+
+  /** Deletes what a retired group has recorded for its reconciliation. */
+  public static void deleteGroup(Transaction transaction, String topic, String inboxName)
+      throws SQLException {
+    for (RequiredTable table :
+        List.of(TABLE, JdbcSelfCheckStore.POSITIONS, UnsettledMessageRows.TABLE)) {
+      if (table.isReadable(transaction)) {
+        transaction.update(
+            "delete from " + table.name() + " where reader_key = ?", keyOf(topic, inboxName));
+      }
+    }
+    if (FilteredNumberRows.TABLE.isReadable(transaction)) {
+      transaction.update(
+          "delete from bowline_inbox_filtered where group_key = ? and topic = ?",
+          RowKey.of(inboxName),
+          RowKey.truncateName(topic));
+    }
   }
 
   /**

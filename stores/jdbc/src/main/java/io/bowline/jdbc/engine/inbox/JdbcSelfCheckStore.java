@@ -20,7 +20,7 @@ public final class JdbcSelfCheckStore implements SelfCheckStore {
   private static final RequiredTable STATUS =
       new RequiredTable(
           InboxGroupRows.TABLE.name(), "reader_key, check_due_at, checked_at, missing");
-  private static final RequiredTable POSITIONS =
+  static final RequiredTable POSITIONS =
       new RequiredTable("bowline_inbox_checked", "reader_key, sender_key, sender, checked_until");
 
   private final JdbcTransactionRunner transactions;

@@ -3,6 +3,8 @@ package io.bowline.jdbc.engine.tables;
 
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.dedupe.DedupeRows;
+import io.bowline.jdbc.engine.inbox.InboxGroupRows;
+import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.letters.RecordedLetterRows;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
@@ -214,6 +216,14 @@ public final class StoreTableAdmin {
 
   /** Deletes the rows of a group, topic and table that were last written up to this time. */
   public void deleteUpTo(RowSummary rows, Instant upTo) {
+    if (rows.table.equals(InboxRows.TABLE_NAME)) {
+      // First, since the record says that the inbox has every row.
+      runInTransaction(
+          t -> {
+            InboxGroupRows.deleteGroup(t, rows.topic, rows.owner);
+            return true;
+          });
+    }
     var unused =
         summarizeAndOptionallyDelete(rows.table, rows.topic, rows.owner, Optional.of(upTo));
   }
