@@ -466,6 +466,33 @@ final class HeldAppendsIT {
   }
 
   @Test
+  void aTransactionWhoseDriverGivesUpOnALockedKeyIsNotCommittedLater() {
+    run(
+        service -> {
+          Runnable impatient =
+              () -> {
+                order(service);
+                Connection connection = DataSourceUtils.getConnection(poolOf(service));
+                assertDoesNotThrow(() -> connection.setNetworkTimeout(Runnable::run, 500));
+              };
+          commit(
+              service.ofLibrary,
+              () -> {
+                order(service);
+                assertThatThrownBy(
+                        CompletableFuture.runAsync(
+                                () -> commit(service.jdbcBean, impatient),
+                                task -> new Thread(task).start())
+                            ::join)
+                    .hasCauseInstanceOf(TransactionSystemException.class);
+              });
+          nextId--; // the same parcel, whose insert waits for the end of the abandoned transaction
+          commit(service.jdbcBean, () -> order(service));
+          assertOrders(service, 2);
+        });
+  }
+
+  @Test
   void aCallbackAfterTheCommitFindsTheConnectionAsItsManagerLeftIt() {
     run(
         service -> {

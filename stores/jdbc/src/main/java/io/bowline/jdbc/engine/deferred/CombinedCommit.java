@@ -79,7 +79,7 @@ public final class CombinedCommit implements HeldWrite {
       Function<SQLException, @Nullable RuntimeException> refusalTranslator)
       throws SQLException {
     CombinedCommit commit = create(watch, dialect).orElse(null);
-    if (commit == null) {
+    if (commit == null || appends.mayOutlastNetworkTimeout()) {
       return false;
     }
     commit.appends = appends;

@@ -150,6 +150,15 @@ final class HeldAppends implements HeldWrite {
     }
   }
 
+  /**
+   * Whether the driver may give up while the database waits for a key. A script would then commit
+   * long after its caller has got an error.
+   */
+  boolean mayOutlastNetworkTimeout() throws SQLException {
+    int millis = watch.target().getNetworkTimeout();
+    return millis > 0 && millis <= timeoutSeconds * 1_000L;
+  }
+
   /** Runs the last statements of the transaction, with the outbox's time limit and errors. */
   void runBeforeCommit(JdbcTransactionRunner.TransactionWork<?> work) throws SQLException {
     outbox.runBeforeCommit(watch.target(), this::describe, work);
