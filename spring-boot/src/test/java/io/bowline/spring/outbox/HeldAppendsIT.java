@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.zaxxer.hikari.pool.ProxyConnection;
 import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
@@ -528,6 +529,21 @@ final class HeldAppendsIT {
                         .startsWith("com.zaxxer.hikari"));
           }
         });
+  }
+
+  @Test
+  void aWatchedConnectionUnwrapsToThatOfThePool() {
+    assumeTrue(isOn("postgresql"), "the database makes no difference");
+    run(
+        service ->
+            commit(
+                service.jdbcBean,
+                () -> {
+                  Connection watched = DataSourceUtils.getConnection(poolOf(service));
+                  Class<ProxyConnection> ofPool = ProxyConnection.class;
+                  assertThat(assertDoesNotThrow(() -> watched.unwrap(ofPool))).isInstanceOf(ofPool);
+                  assertEquals(true, assertDoesNotThrow(() -> watched.isWrapperFor(ofPool)));
+                }));
   }
 
   @Test

@@ -194,7 +194,7 @@ final class WatchedConnection implements Connection {
 
   @Override
   public boolean isWrapperFor(java.lang.Class<?> iface) throws SQLException {
-    return target.isWrapperFor(iface);
+    return isOnlyTypeOfTarget(iface) || target.isWrapperFor(iface);
   }
 
   @Override
@@ -380,6 +380,11 @@ final class WatchedConnection implements Connection {
   @Override
   public <T> T unwrap(java.lang.Class<T> iface) throws SQLException {
     watch.recordEscape();
-    return target.unwrap(iface);
+    return isOnlyTypeOfTarget(iface) ? iface.cast(target) : target.unwrap(iface);
+  }
+
+  /** HikariCP's connection does not unwrap to its own class, and a cast cannot reach it here. */
+  private boolean isOnlyTypeOfTarget(Class<?> type) {
+    return type.isInstance(target) && !type.isInstance(this);
   }
 }

@@ -110,6 +110,9 @@ final class ConnectionWatchTest {
     if (type == String.class) {
       return "text " + position;
     }
+    if (type == Class.class) {
+      return Runnable.class;
+    }
     return type.isPrimitive() && type != void.class
         ? java.lang.reflect.Array.get(java.lang.reflect.Array.newInstance(type, 1), 0)
         : null;
