@@ -930,7 +930,7 @@ public final class ConsumerBuilder {
       throw failure;
     }
     if (!broker.isInMemory() || settings.arrival().gaps().store() != null) {
-      registration.start();
+      registration.start(broker.transport());
       var unused = ended.thenRun(SelfCheckScheduler.start(broker, settings, consumer.meters()));
     }
     boolean locksQueues = QueueLocking.isKnownOf(broker.transport());

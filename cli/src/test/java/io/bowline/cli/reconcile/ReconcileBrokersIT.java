@@ -16,6 +16,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.RabbitTools;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
+import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.rabbitmq.engine.names.TopicAndGroup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
@@ -26,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -36,6 +38,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -73,6 +76,26 @@ final class ReconcileBrokersIT {
       shop.startBilling().bill("a").lose("b").send("c", "d");
 
       shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "missing", 1, "onItsWay", 2));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"KAFKA, true", "RABBITMQ, true", "RABBITMQ, false"})
+  void aNewGroupOnABusyTopicLacksNothingThatWasSentWhileItStarted(Broker broker, boolean newest) {
+    TestDatabase database = new TestDatabase(POSTGRESQL);
+    try (Shop shop = new Shop(broker.address(), database, database)) {
+      shop.bowline.admin().ensure(TopicSpec.of(shop.topic).lanes(2).groups(shop.otherGroup));
+      shop.deploySender().send("first");
+      ConsumerBuilder billing = newest ? shop.billing().fromNewest() : shop.billing();
+
+      var start = CompletableFuture.runAsync(() -> shop.start(billing, shop.invoicing()));
+      for (int order = 0; !start.isDone(); order++) {
+        shop.send("order-" + order);
+      }
+      start.join();
+
+      Result result = shop.awaitRecordOf(shop.group).bill("last").stopBilling().reconcile();
+      assertEquals(OK, result.status(), result::toString);
     }
   }
 

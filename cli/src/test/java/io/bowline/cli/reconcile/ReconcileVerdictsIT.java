@@ -165,6 +165,18 @@ final class ReconcileVerdictsIT {
   }
 
   @Test
+  void whatWasFilteredBeforeTheGroupHadAGapStoreIsNotCheckedHoweverOldItsLastRowIs() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.start(shop.bowline.consumer(shop.topic, shop.group), shop.invoicing()).bill("a");
+      shop.receiver.run("update bowline_inbox set done_at = done_at - 600000");
+      shop.lose("filtered").startBilling().bill("b");
+      shop.expect(OK, Map.of("applied", 2, "notChecked", 1));
+
+      shop.lose("lost").expect(PROBLEMS_FOUND, Map.of("applied", 2, "notChecked", 1, "missing", 1));
+    }
+  }
+
+  @Test
   void ordersFromBeforeTheGroupBeganAreCleanAndSentOnlyByABackfill() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       List<String> mails = new CopyOnWriteArrayList<>();

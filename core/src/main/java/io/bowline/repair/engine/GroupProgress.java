@@ -18,10 +18,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /** What a group's gap store said at one moment about the numbers of each chain. */
 final class GroupProgress {
@@ -85,6 +87,23 @@ final class GroupProgress {
             });
       }
     }
+  }
+
+  /** When an outbox recorded the oldest number that the group has saved; empty if it has none. */
+  OptionalLong findFirstSavedAt(KeptNumbers numbers) {
+    LongStream.Builder times = LongStream.builder();
+    for (KnownChain chain : chains) {
+      ChainState.Extent extent = chain.state.extent();
+      numbers.forEachPageOfChain(
+          chain.id,
+          Math.min(extent.base(), extent.watermark()), // a base may follow the first arrival
+          extent.watermark(),
+          page -> {
+            page.stream().limit(1).forEach(sent -> times.add(sent.recordedAt()));
+            return false;
+          });
+    }
+    return times.build().min();
   }
 
   /** Whether a send was resent to another group. This one finishes its number without a look. */

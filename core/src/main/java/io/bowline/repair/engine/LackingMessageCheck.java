@@ -23,6 +23,9 @@ final class LackingMessageCheck {
   /** An older member may have finished a message for so long after its last inbox row. */
   private static final long OLDER_MEMBER_REACH_MILLIS = Duration.ofMinutes(1).toMillis();
 
+  /** The broker may have had a message for so long when its outbox notes that it is sent. */
+  private static final long RELAY_LAG_MILLIS = Duration.ofMinutes(1).toMillis();
+
   private final Sender sender;
   private final GroupSnapshot snapshot;
   private final SentNumberFinder numbers;
@@ -62,7 +65,9 @@ final class LackingMessageCheck {
     Bounds bounds =
         new Bounds(
             inboxSince - lead,
-            lastOfOlder == 0 ? Long.MIN_VALUE : lastOfOlder - lead + OLDER_MEMBER_REACH_MILLIS,
+            lastOfOlder == 0
+                ? Long.MIN_VALUE
+                : findEndOfOlder(lastOfOlder - lead, sender, snapshot),
             sender.numbers().findOldestRecordedAt().orElse(Long.MAX_VALUE));
     return new LackingMessageCheck(
         sender,
@@ -70,6 +75,12 @@ final class LackingMessageCheck {
         numbers,
         bounds,
         options.doubtsOlderMembers() ? MessageVerdict.PASSED : MessageVerdict.NOT_CHECKED);
+  }
+
+  /** Without a gap store, a member that filters leaves no trace between its rare inbox rows. */
+  private static long findEndOfOlder(long lastRowAt, Sender sender, GroupSnapshot snapshot) {
+    long firstSavedAt = snapshot.progress.findFirstSavedAt(sender.numbers()).orElse(lastRowAt);
+    return Math.max(lastRowAt, firstSavedAt) + OLDER_MEMBER_REACH_MILLIS;
   }
 
   JudgedMessage judge(Kept message, @Nullable Letter letter, boolean isSecondLook) {
@@ -134,7 +145,9 @@ final class LackingMessageCheck {
     MessageVerdict verdict = Collections.min(verdicts);
     // A finished message may be applied before it counts as sent, but never before its append.
     long earliestEffect =
-        verdict == MessageVerdict.PASSED ? message.appendedAt() : message.sentAt();
+        verdict == MessageVerdict.PASSED
+            ? message.appendedAt()
+            : Math.max(message.appendedAt(), message.sentAt() - RELAY_LAG_MILLIS);
     return isLacking(verdict) && earliestEffect < bounds.inboxSince && !isAwaited(verdict, sends)
         ? MessageVerdict.OLDER_THAN_GROUP
         : verdict;

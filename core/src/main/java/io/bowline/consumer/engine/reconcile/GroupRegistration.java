@@ -6,6 +6,8 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.inbox.engine.InboxLedger;
+import io.bowline.transport.GroupStarting;
+import io.bowline.transport.Transport;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +27,7 @@ public final class GroupRegistration {
 
   private final ConsumerSettings settings;
   private final SteadyClock clock;
-  private final long startedAtNanos;
+  private volatile long startedAtNanos;
   private volatile boolean closed;
   private boolean hasWarned;
 
@@ -36,13 +38,29 @@ public final class GroupRegistration {
     this.startedAtNanos = clock.nanos();
   }
 
-  /** Records the group in the background, if its inbox has a place for that. */
-  public void start() {
+  /**
+   * Records the group in the background, if its inbox has a place for that. Call it when the
+   * consumer has started.
+   */
+  public void start(Transport transport) {
+    if (settings.invocation().handlerStores().ledger().isPresent()
+        && maySkipEarlierMessages(transport)) {
+      startedAtNanos = clock.nanos();
+    }
     settings
         .invocation()
         .handlerStores()
         .ledger()
         .ifPresent(ledger -> WRITER.execute(() -> recordOrRetry(ledger)));
+  }
+
+  /** Such a group never receives what was sent before the start gave it a position or a queue. */
+  private boolean maySkipEarlierMessages(Transport transport) {
+    return settings.arrival().groupStart() != null
+        || !transport
+            .capability(GroupStarting.class)
+            .map(GroupStarting::keepsEarlierMessages)
+            .orElse(true);
   }
 
   private void recordOrRetry(InboxLedger ledger) {
