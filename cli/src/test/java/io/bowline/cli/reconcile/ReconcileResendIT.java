@@ -246,8 +246,8 @@ final class ReconcileResendIT {
   void theManualsViewerComparesAndItsOperatorResends(TestDatabase.Kind kind) throws IOException {
     try (Shop shop = Shop.inMemory(kind)) {
       TestDatabase database = shop.receiver;
-      database.run("drop table bowline_retry_message, bowline_retry_key, bowline_retry_lane");
       grantAsTheManualSays(database);
+      database.run("drop table bowline_retry_message, bowline_retry_key, bowline_retry_lane");
       shop.startBilling().bill("a").lose("b").startBilling().bill("c").awaitGap();
 
       Result found = runAs(shop, "viewer", shop.command("--json"));
