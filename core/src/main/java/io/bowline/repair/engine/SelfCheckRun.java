@@ -46,6 +46,7 @@ public final class SelfCheckRun {
     private final IdSet counted = new IdSet();
     private final List<String> firstIds = new ArrayList<>();
     private final List<String> unknownToSender = new ArrayList<>();
+    private final List<String> stillUndecided = new ArrayList<>();
     private long count;
 
     private void add(String id, MessageVerdict verdict) {
@@ -66,6 +67,13 @@ public final class SelfCheckRun {
 
     public List<String> firstIds() {
       return List.copyOf(firstIds);
+    }
+
+    /**
+     * The first ids that were unsettled before, and are undecided although no backlog hides them.
+     */
+    public List<String> stillUndecided() {
+      return List.copyOf(stillUndecided);
     }
 
     /** The first ids of effects whose messages their sender does not know. */
@@ -95,7 +103,7 @@ public final class SelfCheckRun {
   /**
    * Judges the messages, and saves the result. After a failure nothing is saved.
    *
-   * @param senders at least one, by their names
+   * @param senders by their names
    * @param settleTime younger messages are left to the next run
    * @throws RepairRefused as {@link Reconciliation#begin}
    */
@@ -139,6 +147,11 @@ public final class SelfCheckRun {
 
   private void recordJudgedAgain(JudgedMessage judged) {
     judgedAgain.add(store.toStoredId(judged.id()));
+    if (judged.verdict() == MessageVerdict.UNDECIDED
+        && !judged.isBehindBacklog()
+        && losses.stillUndecided.size() < Losses.MAX_NAMED) {
+      losses.stillUndecided.add(judged.id());
+    }
     record(judged);
   }
 

@@ -35,7 +35,7 @@ final class SelfCheckLog {
 
   void logResult(Set<String> senders, SelfCheckRun.Losses losses) {
     lateHours = -1;
-    if (isNew(senders.toString())) {
+    if (!senders.isEmpty() && isNew(senders.toString())) {
       log.info("Group {} of {} is reconciled with {}", group, topic, String.join(", ", senders));
     }
     if (losses.count() > 0) {
@@ -45,6 +45,16 @@ final class SelfCheckLog {
           topic,
           Plural.of(losses.count(), "message"),
           LogSafeText.formatList(losses.firstIds()),
+          command());
+    }
+    if (!losses.stillUndecided().isEmpty()) {
+      log.warn(
+          "Group {} of {} has not processed messages such as {} since its last check, and the"
+              + " broker does not show whether it still has them. On RabbitMQ, add management to"
+              + " the address. To look, run: {}",
+          group,
+          topic,
+          LogSafeText.formatList(losses.stillUndecided()),
           command());
     }
     if (!losses.unknownToSender().isEmpty()) {

@@ -132,7 +132,7 @@ public final class SelfCheckScheduler {
     SelfCheckStore.Status status = seen;
     publish(seen);
     if (seen.dueAt() <= seen.now() && store.tryClaimRun(seen, seen.now() + interval.toMillis())) {
-      runCheck();
+      runCheck(seen.missing().orElse(0) > 0);
       status = store.readStatus().orElse(seen);
       publish(status);
     }
@@ -144,13 +144,13 @@ public final class SelfCheckScheduler {
         : pause;
   }
 
-  private void runCheck() {
+  private void runCheck(boolean hadLosses) {
     try {
       GapStore gaps = settings.arrival().gaps().store();
       if (gaps == null) {
         throw new RepairRefused("It has no gap store, since its group reads two brokers");
       }
-      Map<String, Sender> senders = findSendersOnThisBroker();
+      Map<String, Sender> senders = findSendersOnThisBroker(hadLosses);
       RetryStoreSettings retries = settings.diversion().retryStore();
       Receiver receiver =
           source.openReceiver(
@@ -168,7 +168,8 @@ public final class SelfCheckScheduler {
     }
   }
 
-  private Map<String, Sender> findSendersOnThisBroker() {
+  /** Losses are followed up even if their outbox has purged all that it had kept. */
+  private Map<String, Sender> findSendersOnThisBroker(boolean hadLosses) {
     Map<String, Sender> senders = new LinkedHashMap<>();
     RepairRefused refusal =
         new RepairRefused(
@@ -184,7 +185,7 @@ public final class SelfCheckScheduler {
         refusal = refused;
       }
     }
-    if (senders.isEmpty()) {
+    if (senders.isEmpty() && !hadLosses) {
       throw refusal;
     }
     return senders;

@@ -167,6 +167,19 @@ final class SelfCheckIT {
   }
 
   @Test
+  void aRepairIsSeenAfterTheOutboxHasPurgedEverything() throws Exception {
+    sendAndLose(database, startReplica(same -> same), List.of("a", "b"));
+    Replica replica = startReplica(same -> same);
+    replica.awaitMissing(2);
+    new JdbcTransactionRunner(database)
+        .run("Purging", t -> t.update("delete from bowline_outbox_sent"));
+
+    sender.producer("operator").open().send(Message.to("orders").id("a")).join();
+
+    replica.awaitMissing(1);
+  }
+
+  @Test
   void aBacklogIsCheckedAgainAndIsMissingOnceItIsLost() throws Exception {
     Replica replica = startReplica(same -> same);
     send(database, List.of("first"));
