@@ -1,4 +1,4 @@
-# The recommended production configuration, which docs/guides/choosing.md explains.
+# The recommended production configuration, which docs/guides/going-to-production.md explains.
 spring:
   application:
     name: shop

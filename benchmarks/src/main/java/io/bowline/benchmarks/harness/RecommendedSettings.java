@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 
 /** Reads the recommended configuration from the manual, so that figures are those of its advice. */
 public final class RecommendedSettings {
-  private static final String MANUAL_PAGE = "docs/guides/choosing.md";
+  private static final String MANUAL_PAGE = "docs/guides/going-to-production.md";
 
   private RecommendedSettings() {}
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 
-/** Locks in a listener with an inbox, and the sample of {@code effects-once.md} for them. */
+/** Locks in a listener with an inbox, and the sample of {@code inbox.md} for them. */
 final class OwnLockTest {
   /** Notes at each release how many sales its next holder can see. */
   static final class ObservedLock extends ReentrantLock {

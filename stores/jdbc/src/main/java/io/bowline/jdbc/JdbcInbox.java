@@ -52,8 +52,8 @@ import javax.sql.DataSource;
  * the default since 11.6.2.
  *
  * <p>A message is identified by topic, group and {@linkplain Received#id id}; a CloudEvent of
- * another client also by its source, id and content. {@code docs/guides/effects-once.md} describes
- * the consequences and the limits. Thread-safe.
+ * another client also by its source, id and content. {@code docs/guides/inbox.md} describes the
+ * consequences and the limits. Thread-safe.
  */
 public final class JdbcInbox implements AutoCloseable {
   private static final String DESCRIPTION_IN_ERRORS = "The inbox in table " + InboxRows.TABLE_NAME;

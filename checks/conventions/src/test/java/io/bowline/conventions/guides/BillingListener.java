@@ -11,7 +11,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** The Spring sample of {@code effects-once.md}. */
+/** The Spring sample of {@code inbox.md}. */
 @EnableAutoConfiguration
 final class BillingListener {
   private final JdbcTemplate jdbc;

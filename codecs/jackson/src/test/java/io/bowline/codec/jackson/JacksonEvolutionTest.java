@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What the table in docs/guides/typed-messages.md says of types that change. */
+/** What the table in docs/guides/events.md says of types that change. */
 class JacksonEvolutionTest {
 
   private record Old(String bean, int count) {}

@@ -37,8 +37,8 @@ final class Manual {
   /** The recommended environment variables for the database at a JDBC address with a query. */
   static Map<String, String> databaseVariables(String address) {
     String cell = "`" + address.substring(0, address.indexOf("//")) + "//db/shop\\??([^`]*)` \\|";
-    Matcher row = Pattern.compile(cell + " " + cell).matcher(page("guides/choosing.md"));
-    assertTrue(row.find(), () -> "choosing.md recommends no address like " + address);
+    Matcher row = Pattern.compile(cell + " " + cell).matcher(page("guides/going-to-production.md"));
+    assertTrue(row.find(), () -> "going-to-production.md recommends no address like " + address);
     return Map.of(
         "DATABASE_ADDRESS", withParameters(address, row.group(1)),
         "SPRING_FLYWAY_URL", withParameters(address, row.group(2)));
