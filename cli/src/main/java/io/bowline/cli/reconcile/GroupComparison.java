@@ -110,8 +110,10 @@ final class GroupComparison {
       return;
     }
     long lead = receiver.effects().queryNowMillis() - sender.kept().queryNowMillis();
+    // A message can take effect before its outbox has recorded it as sent.
+    long since = hasKeptAny ? span.since - Duration.ofMinutes(1).toMillis() : span.since;
     List<String> applied =
-        receiver.effects().findFirst(span.since + lead).stream().map(Effect::idColumn).toList();
+        receiver.effects().findFirst(since + lead).stream().map(Effect::idColumn).toList();
     if (applied.isEmpty() || !sender.kept().find(applied).isEmpty()) {
       return;
     }

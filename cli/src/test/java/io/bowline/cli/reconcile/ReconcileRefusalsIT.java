@@ -158,6 +158,9 @@ final class ReconcileRefusalsIT {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       shop.startBilling(member -> member.idHeader("order"));
       shop.send(List.of(shop.order("a").header("order", "1"))).awaitInvoices("a").lose("b");
+      shop.receiver.run(
+          "update bowline_inbox set done_at = (select min(sent_at) - 1000 from"
+              + " bowline_outbox_sent)");
 
       assertRefused(shop.reconcile("--filtered"), "no row for any", "not from a header");
       assertRefused(shop.reconcile("--resend"), "no row for any");
