@@ -65,6 +65,8 @@ final class ObservabilityPageTest {
               .collect(Collectors.toCollection(TreeSet::new));
       Set<String> documented = page.meters();
       documented.removeIf(meter -> meter.startsWith("bowline.lock.")); // a store registers it
+      // These need a SQL inbox: see SelfCheckIT.
+      documented.removeIf(meter -> meter.matches("bowline.consumer.(missing|reconciled.age) .*"));
       assertEquals(documented, registered);
     }
     connections.close();

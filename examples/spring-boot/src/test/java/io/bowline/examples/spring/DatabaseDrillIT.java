@@ -212,6 +212,7 @@ final class DatabaseDrillIT {
     LocalPostgresReplica replica = billAndLetReplicaLag(shop);
     shop.order("anna", "ben");
     shop.awaitBilled();
+    shop.awaitSavedProgress();
 
     shop.failOverTo(replica);
     shop.order("anna");

@@ -240,6 +240,18 @@ final class WatchedShop {
     awaitRows(database.address(), sales, expected);
   }
 
+  /**
+   * Waits until the gap store on PostgreSQL has the last effect, which is acknowledged only then.
+   * RabbitMQ's backlog leaves out the messages that a member holds.
+   */
+  void awaitSavedProgress() {
+    awaitRows(
+        database.address(),
+        "select message_id from bowline_inbox where done_at > (select extract(epoch from"
+            + " max(saved_at)) * 1000 from bowline_gap_chain)",
+        List.of());
+  }
+
   void awaitEmptyBacklog() {
     try (Bowline bowline = Patience.connect(broker.address())) {
       Patience.until(
