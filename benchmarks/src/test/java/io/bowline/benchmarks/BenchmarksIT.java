@@ -130,7 +130,6 @@ final class BenchmarksIT {
             "hand-written",
             "Bowline's starter",
             "Bowline's starter, recommended",
-            "Bowline's starter, immediate appends",
             "gruelbox",
             "Spring Modulith",
             "Bowline in plain Java",

@@ -35,10 +35,6 @@ public final class ShopScenario {
           HAND_WRITTEN,
           STARTER,
           Variant.RECOMMENDED,
-          new Variant(
-              "Bowline's starter, immediate appends",
-              "starter",
-              "bowline.outbox.immediate-appends=true"),
           new Variant("gruelbox", "gruelbox"),
           new Variant("Spring Modulith", "modulith"),
           new Variant("Bowline in plain Java", "plain-java"),
@@ -66,11 +62,7 @@ public final class ShopScenario {
           HAND_WRITTEN,
           STARTER,
           new Variant(
-              "Bowline's starter, tuned",
-              "starter",
-              READ_COMMITTED_POOL,
-              POOL_WITHOUT_AUTO_COMMIT,
-              "bowline.outbox.immediate-appends=true"),
+              "Bowline's starter, tuned", "starter", READ_COMMITTED_POOL, POOL_WITHOUT_AUTO_COMMIT),
           new Variant(
               "hand-written, tuned", "hand-written", READ_COMMITTED_POOL, POOL_WITHOUT_AUTO_COMMIT),
           new Variant("hand-written, again", "hand-written"));
