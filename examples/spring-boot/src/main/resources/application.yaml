@@ -1,7 +1,6 @@
 # The recommended production configuration, which docs/guides/going-to-production.md explains.
 spring:
-  application:
-    name: shop
+  application.name: shop
   datasource:
     url: ${DATABASE_ADDRESS} # with a socketTimeout
     hikari:
@@ -14,26 +13,17 @@ spring:
 bowline:
   address: ${BROKER_ADDRESS}
   topics:
-    - name: orders
-      lanes: 16
-      groups: [billing]
-      dead-letters: orders.dead
-  outbox:
-    name: shop
-  listeners:
-    billing:
-      concurrency: 10
+    - { name: orders, lanes: 16, groups: [billing], dead-letters: orders.dead }
+  outbox.name: shop
+  listeners.billing.concurrency: 10
 management:
   server.port: 9081 # no Service or Ingress may expose this port
   endpoints.web.exposure.include: health,prometheus
-  endpoint:
-    health:
-      show-details: when-authorized
-      roles: OPERATOR
-      probes.enabled: true
-      group:
-        liveness: { include: "livenessState,bowline", show-details: never }
-        readiness: { include: readinessState, show-details: never }
+  endpoint.health:
+    show-details: when-authorized
+    roles: OPERATOR
+    probes.enabled: true
+    group.liveness: { include: "livenessState,bowline", show-details: never }
 --- # Turn this on only together with a login, as in Logins.java.
 management.endpoints.web.exposure.include: health,prometheus,bowline,bowlinelisteners,threaddump
 management.endpoint.bowlinelisteners.access: unrestricted

@@ -21,7 +21,7 @@ final class PausesTest {
     String yaml =
         ServiceSettings.RECOMMENDED.readYaml(
             Path.of(System.getProperty("bowline.root", "..")), broker);
-    assertTrue(yaml.contains("outbox:") && yaml.contains(setting + ":"), yaml);
+    assertTrue(yaml.contains("outbox.name:") && yaml.contains(setting + ":"), yaml);
     assertEquals(1, yaml.lines().filter(line -> line.startsWith("---")).count(), yaml);
   }
 

@@ -38,6 +38,15 @@ final class DocumentationTest {
   }
 
   @Test
+  void goingToProductionStaysShort() {
+    SourceFile page = page("docs/guides/going-to-production.md");
+    String yaml = CodeBlock.of(page).get(0).code();
+
+    assertTrue(yaml.startsWith("spring:\n") && yaml.lines().count() <= 25, yaml);
+    assertTrue(page.linesWith(Pattern.compile("^- \\[ ]")).count() <= 8, "items of the checklist");
+  }
+
+  @Test
   void typesThatTheArchitectureNamesAreThere() {
     Findings.none(new TypeNameRules(FILES).missingTypes(architecture()));
   }
@@ -66,10 +75,11 @@ final class DocumentationTest {
   }
 
   private static SourceFile architecture() {
-    return FILES.stream()
-        .filter(file -> file.path().equals("docs/internals/architecture.md"))
-        .findFirst()
-        .orElseThrow();
+    return page("docs/internals/architecture.md");
+  }
+
+  private static SourceFile page(String path) {
+    return FILES.stream().filter(file -> file.path().equals(path)).findFirst().orElseThrow();
   }
 
   @Test
