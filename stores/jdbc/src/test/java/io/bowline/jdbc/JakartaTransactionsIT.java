@@ -28,6 +28,10 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -279,6 +283,58 @@ final class JakartaTransactionsIT {
                 @Override
                 public void afterCompletion(int status) {}
               });
+    }
+
+    /** As a container calls an observer: it only logs what that throws. */
+    static Future<?> afterCompletion(Callable<?> observer) throws Exception {
+      FutureTask<?> call = new FutureTask<>(observer);
+      MANAGER
+          .getTransaction()
+          .registerSynchronization(
+              new Synchronization() {
+                @Override
+                public void beforeCompletion() {}
+
+                @Override
+                public void afterCompletion(int status) {
+                  call.run();
+                }
+              });
+      return call;
+    }
+
+    @Test
+    void anAppendAfterTheCommitIsCommittedOnItsOwn() throws Exception {
+      beginOrder();
+      Future<?> appended = afterCompletion(() -> outbox.append(message.id("late")));
+      MANAGER.commit();
+
+      assertEquals("late", appended.get());
+      assertOrdersAndMessages(1);
+    }
+
+    @Test
+    void inTransactionAfterTheCommitBeginsANewOne() throws Exception {
+      beginOrder();
+      Future<?> appended =
+          afterCompletion(
+              () -> outbox.inTransaction(connection -> outbox.append(connection, message)));
+      MANAGER.commit();
+
+      appended.get();
+      assertOrdersAndMessages(1);
+    }
+
+    /** The status is that of a transaction that has timed out. */
+    @Test
+    void anAppendAfterARollbackIsRefused() throws Exception {
+      beginOrder();
+      Future<?> appended = afterCompletion(() -> outbox.append(message));
+      MANAGER.rollback();
+
+      Exception refused = assertThrows(ExecutionException.class, appended::get);
+      assertTrue(refused.toString().contains("REQUIRES_NEW"), refused::toString);
+      assertOrdersAndMessages(0);
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.jta;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.AppendedKeyCounter;
@@ -15,6 +16,7 @@ import jakarta.transaction.Transaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,11 +46,15 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
     return true;
   }
 
-  /** Joins the thread's transaction, or begins one if it has none. */
+  /** Joins the thread's transaction, or begins one if it has none, or one that has committed. */
   @Override
   public void run(Duration networkTimeout, Work work) throws Exception {
     if (database.manager.getStatus() == Status.STATUS_NO_TRANSACTION) {
       new JtaTransactions(database).runInNewTransaction(work);
+      return;
+    }
+    if (hasCommitted()) {
+      new JtaTransactions(database).run(networkTimeout, work);
       return;
     }
     try (Connection connection = openEnlistedConnection()) {
@@ -64,8 +70,37 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
     database.markRollbackOnly(reason);
   }
 
-  /** Appends in the thread's transaction, and returns the ids. */
+  /**
+   * Whether the thread is in a callback after a commit. A callback after a rollback has the same
+   * status as work whose transaction has timed out, and that must append nothing.
+   */
+  private boolean hasCommitted() throws SystemException {
+    return database.manager.getStatus() == Status.STATUS_COMMITTED;
+  }
+
+  /**
+   * Appends in the thread's transaction, and returns the ids. After its commit, the messages get a
+   * transaction of their own, since a container only logs the exception of such a callback.
+   */
   public List<String> append(JdbcOutbox outbox, List<Message> messages) {
+    try {
+      if (!hasCommitted()) {
+        return appendInOpenTransaction(outbox, messages);
+      }
+      List<String> ids = new ArrayList<>();
+      run(
+          Duration.ofSeconds(TransactionTimeouts.NETWORK_TIMEOUT_SECONDS),
+          connection -> ids.addAll(appendInOpenTransaction(outbox, messages)));
+      return List.copyOf(ids);
+    } catch (RuntimeException unchecked) {
+      throw unchecked;
+    } catch (Exception failure) {
+      markRollbackOnly(failure);
+      throw outboxFailure("Appending to", outbox, failure);
+    }
+  }
+
+  private List<String> appendInOpenTransaction(JdbcOutbox outbox, List<Message> messages) {
     try (Connection connection = openEnlistedConnection()) {
       Transaction transaction = database.manager.getTransaction();
       AppendedKeyCounter keys =
@@ -104,7 +139,9 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
         "Nothing was written to the outbox, since "
             + (status == Status.STATUS_NO_TRANSACTION
                 ? "there is no Jakarta transaction. Call it in a method with @Transactional"
-                : "the Jakarta transaction has ended, has timed out or is marked for rollback"));
+                : "the Jakarta transaction is rolled back, has timed out or is marked for rollback."
+                    + " To append after a rollback, use a method with"
+                    + " @Transactional(REQUIRES_NEW)"));
   }
 
   private void registerCommitCheckOnce(AppendCommitCheck firstAppend, AppendedKeyCounter keys) {
