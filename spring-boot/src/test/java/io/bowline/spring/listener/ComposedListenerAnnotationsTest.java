@@ -5,19 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.spring.Billing;
 import io.bowline.spring.BowlineListener;
-import io.bowline.spring.ConnectionLog;
 import io.bowline.spring.ListenerRegistry;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
-import java.util.List;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A method is one listener, however many annotations say so. */
+/** A method is one listener, so it can have only one annotation. */
 final class ComposedListenerAnnotationsTest {
-  @AutoClose private final ConnectionLog log = new ConnectionLog();
-
   @Retention(RetentionPolicy.RUNTIME)
   @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP)
   @interface OnOrders {}
@@ -64,27 +59,19 @@ final class ComposedListenerAnnotationsTest {
     void book(String body) {}
   }
 
-  private List<String> startAndListWarnings(Class<?> bean) {
+  @ParameterizedTest
+  @ValueSource(classes = {TwoComposed.class, ComposedAndDirect.class})
+  void aSecondAnnotationEndsTheStart(Class<?> bean) {
+    new Billing(bean).isRefused("the messages of @OnRefunds would not be received");
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {Direct.class, Overriding.class, SameTwice.class})
+  void anOverriddenOrEqualAnnotationIsAccepted(Class<?> bean) {
     new Billing(bean)
         .run(
             context ->
                 assertThat(context.getBean(ListenerRegistry.class).ids())
                     .containsExactly(Billing.GROUP));
-    return log.warnings().stream().filter(line -> line.contains("listener annotation")).toList();
-  }
-
-  @ParameterizedTest
-  @ValueSource(classes = {TwoComposed.class, ComposedAndDirect.class})
-  void anIgnoredAnnotationIsNamed(Class<?> bean) {
-    assertThat(startAndListWarnings(bean))
-        .singleElement()
-        .asString()
-        .contains(bean.getSimpleName() + ".book", "@OnRefunds is ignored");
-  }
-
-  @ParameterizedTest
-  @ValueSource(classes = {Direct.class, Overriding.class, SameTwice.class})
-  void anOverriddenOrEqualAnnotationIsNotReported(Class<?> bean) {
-    assertThat(startAndListWarnings(bean)).isEmpty();
   }
 }

@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -35,9 +33,6 @@ import reactor.core.publisher.Mono;
  * A method with {@link BowlineListener} on its bean, and how its result is awaited. Thread-safe.
  */
 public final class ListenerMethod {
-  private static final Logger log =
-      LoggerFactory.getLogger("io.bowline.warnings.ignored-annotation");
-
   private static final String MONO_CLASS = "reactor.core.publisher.Mono";
 
   /** Packages whose annotations do nothing on a listener of Bowline. */
@@ -69,7 +64,7 @@ public final class ListenerMethod {
     }
     requireSupportedReturnType();
     rejectIneffectiveAnnotations();
-    warnOfFurtherListenerAnnotations();
+    rejectFurtherListenerAnnotations();
     ReflectionUtils.makeAccessible(invocableMethod);
   }
 
@@ -133,18 +128,18 @@ public final class ListenerMethod {
   }
 
   /** Composed annotations can give a method several. Those of an overridden method do not count. */
-  private void warnOfFurtherListenerAnnotations() {
+  private void rejectFurtherListenerAnnotations() {
     MergedAnnotations.from(declaredMethod, SearchStrategy.TYPE_HIERARCHY).stream(
             BowlineListener.class)
         .filter(MergedAnnotationPredicates.firstRunOf(MergedAnnotation::getAggregateIndex))
         .filter(one -> !one.synthesize().equals(listenerAnnotation))
-        .forEach(
-            ignored ->
-                log.warn(
-                    "{} has more than one listener annotation, so @{} is ignored and its messages"
-                        + " are not received. Give each annotation a method of its own",
-                    this,
-                    ignored.getRoot().getType().getSimpleName()));
+        .findFirst()
+        .ifPresent(
+            further -> {
+              throw declarationError(
+                  "it has more than one listener annotation, and the messages of @%s would not be received: give each annotation a method of its own"
+                      .formatted(further.getRoot().getType().getSimpleName()));
+            });
   }
 
   private static boolean isFromSpringKafkaOrAmqp(Class<?> type) {
