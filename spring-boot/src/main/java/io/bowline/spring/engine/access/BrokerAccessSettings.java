@@ -132,8 +132,8 @@ public record BrokerAccessSettings(
       case "amqps" -> true;
       case "kafka" -> KafkaAccessResolver.hasTls(this);
       default ->
-          Boolean.parseBoolean(
-              SettingTextCleaner.cleanValue(allProperties().getOrDefault("ssl", "")));
+          SettingTextCleaner.cleanValue(allProperties().getOrDefault("ssl", ""))
+              .matches("(?i)true|proxy");
     };
   }
 

@@ -148,6 +148,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     ports = ReservedPorts.reserve();
     List<String> options = new ArrayList<>(jvmOptions(folder));
     options.add(setup.tlsModeJvmOption());
+    options.addAll(setup.certificateJvmOptions());
     if (setup.hasController()) {
       // Opening java.lang to reflection keeps RocketMQ from writing long log entries.
       options.add("--add-opens=java.base/java.lang=ALL-UNNAMED");

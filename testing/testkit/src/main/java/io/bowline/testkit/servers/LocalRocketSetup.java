@@ -32,21 +32,24 @@ public final class LocalRocketSetup {
   private final Map<String, String> proxySettings;
   private final Set<DeploymentOption> deploymentOptions;
   private final List<String> superUserNameAndPassword;
+  private final List<String> certificateJvmOptions;
 
   private LocalRocketSetup(
       Map<String, String> brokerSettings,
       Map<String, String> proxySettings,
       Set<DeploymentOption> deploymentOptions,
-      List<String> superUserNameAndPassword) {
+      List<String> superUserNameAndPassword,
+      List<String> certificateJvmOptions) {
     this.brokerSettings = brokerSettings;
     this.proxySettings = proxySettings;
     this.deploymentOptions = deploymentOptions;
     this.superUserNameAndPassword = superUserNameAndPassword;
+    this.certificateJvmOptions = certificateJvmOptions;
   }
 
   /** The default: no access control and no TLS. */
   public static LocalRocketSetup plain() {
-    return new LocalRocketSetup(Map.of(), Map.of(), Set.of(), List.of());
+    return new LocalRocketSetup(Map.of(), Map.of(), Set.of(), List.of(), List.of());
   }
 
   /** Sets a value in broker.conf. */
@@ -56,7 +59,8 @@ public final class LocalRocketSetup {
         withEntry(brokerSettings, name, value),
         proxySettings,
         deploymentOptions,
-        superUserNameAndPassword);
+        superUserNameAndPassword,
+        certificateJvmOptions);
   }
 
   /** Sets a text in rmq-proxy.json. */
@@ -76,7 +80,8 @@ public final class LocalRocketSetup {
         brokerSettings,
         withEntry(proxySettings, name, json),
         deploymentOptions,
-        superUserNameAndPassword);
+        superUserNameAndPassword,
+        certificateJvmOptions);
   }
 
   /**
@@ -108,7 +113,11 @@ public final class LocalRocketSetup {
     Set<DeploymentOption> all = EnumSet.of(option);
     all.addAll(deploymentOptions);
     return new LocalRocketSetup(
-        brokerSettings, proxySettings, Set.copyOf(all), superUserNameAndPassword);
+        brokerSettings,
+        proxySettings,
+        Set.copyOf(all),
+        superUserNameAndPassword,
+        certificateJvmOptions);
   }
 
   /**
@@ -140,15 +149,36 @@ public final class LocalRocketSetup {
             .broker("innerClientAuthenticationCredentials", inner)
             .proxy("innerClientAuthenticationCredentials", inner);
     return new LocalRocketSetup(
-        asked.brokerSettings, asked.proxySettings, deploymentOptions, List.of(name, password));
+        asked.brokerSettings,
+        asked.proxySettings,
+        deploymentOptions,
+        List.of(name, password),
+        certificateJvmOptions);
   }
 
-  /** Sets the certificate of the proxy's port, which still accepts clients without TLS. */
+  /**
+   * Sets the certificate of the proxy, the name server and the broker. They still accept clients
+   * without TLS.
+   */
   @CheckReturnValue
   public LocalRocketSetup certificate(TestCertificates.Identity identity) {
-    return withProxyJson("tlsTestModeEnable", "false")
-        .proxy("tlsCertPath", identity.certificate().toString())
-        .proxy("tlsKeyPath", identity.key().toString());
+    LocalRocketSetup ofProxy =
+        withProxyJson("tlsTestModeEnable", "false")
+            .proxy("tlsCertPath", identity.certificate().toString())
+            .proxy("tlsKeyPath", identity.key().toString());
+    return new LocalRocketSetup(
+        brokerSettings,
+        ofProxy.proxySettings,
+        deploymentOptions,
+        superUserNameAndPassword,
+        List.of(
+            "-Dtls.test.mode.enable=false",
+            "-Dtls.server.certPath=" + identity.certificate(),
+            "-Dtls.server.keyPath=" + identity.key()));
+  }
+
+  List<String> certificateJvmOptions() {
+    return certificateJvmOptions;
   }
 
   private static Map<String, String> withEntry(

@@ -97,6 +97,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   private final RocketSettings settings;
   private final RocketClient client;
   private final DefaultMQAdminExt admin;
+  private final Optional<AdminTls> tls;
   private final ThrottledLog throttledLog = new ThrottledLog(log);
 
   /** A thread takes the lock of its topic first, and then at most one of the others. */
@@ -122,6 +123,10 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
     // Unique, because two admins in one process would share connections, and closing one would
     // close both.
     admin.setInstanceName("bowline-" + UUID.randomUUID());
+    tls =
+        settings.usesTlsBeyondProxies()
+            ? Optional.of(new AdminTls(client.authorities(), settings.verifiesCertificates()))
+            : Optional.empty();
     NettyJarCheck.findConflict()
         .ifPresent(conflict -> log.error("RocketMQ's name server cannot be used. {}", conflict));
   }
@@ -155,12 +160,14 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
           Verdict.REFUSED, operation + " failed: the transport is closed. Open another");
     }
     if (!started) {
+      tls.ifPresent(one -> one.installIn(admin, new AdminRequestSigner(client.login())));
       admin.start();
       started = true;
     }
   }
 
   private <T> T runRequest(String operation, AdminCall<T> call) {
+    long startNanos = System.nanoTime();
     try {
       ensureStarted(operation);
       return callWithLoginRetry(call);
@@ -172,6 +179,10 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
     } catch (MQBrokerException e) {
       throw requestFailure(Verdict.REFUSED, operation, e);
     } catch (Exception e) {
+      Optional<String> handshake = tls.flatMap(one -> one.describeFailureSince(startNanos));
+      if (handshake.isPresent()) {
+        throw new TransportException(Verdict.UNKNOWN, operation + " failed: " + handshake.get(), e);
+      }
       throw requestFailure(Verdict.UNKNOWN, operation, e);
     }
   }
@@ -213,6 +224,7 @@ final class RocketAdmin implements RocketTopicAdmin, BatchingAdmin {
   private boolean switchToReachableAddresses() {
     String configured = settings.nameServers().orElse("");
     String reachable = NameServerAddresses.chooseReachable(configured, InetAddress::getAllByName);
+    tls.ifPresent(one -> one.recordChosenAddresses(configured, reachable));
     RocketBrokerLookup.internalApi(admin).updateNameServerAddressList(reachable);
     return !reachable.equals(configured);
   }

@@ -7,35 +7,30 @@ import io.bowline.transport.Verdict;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Checks the certificate of a proxy before the client connects, to report a wrong one at once and
+ * Checks the certificate of a server before the client connects, to report a wrong one at once and
  * clearly. The client itself only sees a broken connection, and retries.
  */
-final class CertificateCheck {
+public final class CertificateCheck {
   private static final String SKIP_VERIFICATION_HINT =
       "; ssl.verify=false accepts any certificate, for tests only";
 
   private final SSLContext context;
   private final int timeoutMillis;
 
-  CertificateCheck(TrustManagerFactory trusted, Duration timeout) {
-    try {
-      context = SSLContext.getInstance("TLS");
-      context.init(null, trusted.getTrustManagers(), null);
-    } catch (GeneralSecurityException e) {
-      throw new TransportException(Verdict.REFUSED, "This JVM has no TLS: " + e.getMessage(), e);
-    }
+  CertificateCheck(SSLContext context, Duration timeout) {
+    this.context = context;
     timeoutMillis = Math.toIntExact(Math.min(timeout.toMillis(), Integer.MAX_VALUE));
   }
 
@@ -43,10 +38,11 @@ final class CertificateCheck {
    * Performs a TLS handshake and closes.
    *
    * @param address {@code host:port}, an IPv6 host in brackets
+   * @param describeFailure says why a handshake failed, as a clause whose subject is the server
    * @throws TransportException REFUSED if the certificate is not valid for this host
    * @throws IOException if it cannot be reached
    */
-  void verify(String address) throws IOException {
+  void verify(String address, Function<Throwable, String> describeFailure) throws IOException {
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon).replace("[", "").replace("]", "");
     int port = Integer.parseInt(address.substring(colon + 1));
@@ -62,11 +58,19 @@ final class CertificateCheck {
         tls.startHandshake();
       } catch (SSLException e) {
         throw new TransportException(
-            Verdict.REFUSED,
-            "RocketMQ at %s %s".formatted(address, describeHandshakeFailure(e)),
-            e);
+            Verdict.REFUSED, "RocketMQ at %s %s".formatted(address, describeFailure.apply(e)), e);
       }
     }
+  }
+
+  /** Why a handshake failed, as a clause whose subject is a name server or a broker. */
+  public static String describeFailureBeyondProxies(Throwable failure) {
+    Throwable reason =
+        CauseChain.find(failure, CertificateException.class)
+            .map(Throwable.class::cast)
+            .orElse(failure);
+    return "shows no certificate that is trusted for its address (%s). TLS covers name servers and brokers too, so give them such a certificate, by tls.test.mode.enable=false, tls.server.certPath and tls.server.keyPath. If their ports are in a private network, ssl=proxy leaves them unencrypted"
+        .formatted(Objects.requireNonNullElse(reason.getMessage(), "it closed the connection"));
   }
 
   /** Why a handshake failed, as a clause whose subject is the proxy. */

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.connect;
 
-import io.bowline.engine.ThrottledLog;
-import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.net.InetSocketAddress;
@@ -19,8 +17,6 @@ import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.channel.ChannelO
 import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
-import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Creates gRPC channels, each with the authorities that the trust store has when the channel is
@@ -31,14 +27,13 @@ final class GrpcChannelFactory {
 
   private final RocketSettings settings;
   private final RocketExecutors workers;
-  private final ThrottledLog throttledLog = new ThrottledLog(GrpcChannelFactory.class);
-  private volatile @Nullable SslContext lastTlsContext;
+  private final TrustedAuthorities authorities;
 
-  /** Throws REFUSED if the trust store cannot be read. */
-  GrpcChannelFactory(RocketSettings settings, RocketExecutors workers) {
+  GrpcChannelFactory(
+      RocketSettings settings, RocketExecutors workers, TrustedAuthorities authorities) {
     this.settings = settings;
     this.workers = workers;
-    lastTlsContext = settings.sslEnabled() ? loadTlsContext(settings) : null;
+    this.authorities = authorities;
   }
 
   /**
@@ -55,7 +50,7 @@ final class GrpcChannelFactory {
             .executor(workers.callbackExecutor)
             .disableRetry();
     if (settings.sslEnabled()) {
-      builder.sslContext(reloadTlsContext());
+      builder.sslContext(loadTlsContext());
     } else {
       builder.usePlaintext();
     }
@@ -77,27 +72,11 @@ final class GrpcChannelFactory {
         : Optional.empty();
   }
 
-  /**
-   * Keeps the last TLS context if the trust store is unreadable: a file that is just being replaced
-   * must not prevent a connection.
-   */
-  private @Nullable SslContext reloadTlsContext() {
-    try {
-      lastTlsContext = loadTlsContext(settings);
-    } catch (TransportException e) {
-      throttledLog.warn("{}. The authorities that were read before stay trusted", e.getMessage());
-    }
-    return lastTlsContext;
-  }
-
-  private static SslContext loadTlsContext(RocketSettings settings) {
+  private SslContext loadTlsContext() {
     try {
       // The JDK's engine, so that the JVM and its settings verify the certificate.
       return GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-          .trustManager(
-              settings.verifiesCertificates()
-                  ? KeyStoreFile.trusting(settings.trustStore())
-                  : InsecureTrustManagerFactory.INSTANCE)
+          .trustManager(authorities.reload())
           .build();
     } catch (SSLException e) {
       throw new TransportException(Verdict.REFUSED, "TLS cannot be set up: " + e.getMessage(), e);

@@ -9,7 +9,6 @@ import apache.rocketmq.v2.Settings;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
 import io.bowline.engine.machine.Machine;
-import io.bowline.transport.KeyStoreFile;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
@@ -19,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.java.impl.UserAgent;
@@ -44,6 +44,7 @@ public final class RocketClient {
   private final RocketExecutors workers = new RocketExecutors();
   private final ProxyAddress configuredProxyAddress;
   private final RocketCredentialsCache login;
+  private final TrustedAuthorities authorities;
   private final ProxyConnections sendingConnections;
   private final ProxyConnectionPool consumingConnections;
   private final ProxyRpcClient rpcClient;
@@ -52,7 +53,8 @@ public final class RocketClient {
     this.settings = settings;
     configuredProxyAddress = new ProxyAddress(new Endpoints(settings.endpoints()));
     login = new RocketCredentialsCache(settings, workers);
-    GrpcChannelFactory channels = new GrpcChannelFactory(settings, workers);
+    authorities = new TrustedAuthorities(settings);
+    GrpcChannelFactory channels = new GrpcChannelFactory(settings, workers, authorities);
     sendingConnections = new ProxyConnections(channels);
     consumingConnections = new ProxyConnectionPool(channels);
     rpcClient = new ProxyRpcClient(settings, login, sendingConnections);
@@ -89,6 +91,10 @@ public final class RocketClient {
     return login;
   }
 
+  public TrustedAuthorities authorities() {
+    return authorities;
+  }
+
   /** Returns the client through which sends and look-ups make their signed requests to proxies. */
   public ProxyRpcClient rpcClient() {
     return rpcClient;
@@ -120,11 +126,18 @@ public final class RocketClient {
    * Checks that a proxy answers.
    *
    * @throws TransportException UNKNOWN if none does, REFUSED if it rejects the credentials, or its
-   *     certificate is not valid
+   *     certificate or that of a name server is not valid
    */
   public void requireReachable() {
     if (settings.verifiesCertificates()) {
-      settings.address().hosts(RocketSettings.DEFAULT_PORT).forEach(this::verifyCertificate);
+      for (String proxy : settings.address().hosts(RocketSettings.DEFAULT_PORT)) {
+        verifyCertificate(proxy, CertificateCheck::describeHandshakeFailure);
+      }
+      if (settings.usesTlsBeyondProxies()) {
+        for (String server : settings.nameServers().orElseThrow().split(";", -1)) {
+          verifyCertificate(server.strip(), CertificateCheck::describeFailureBeyondProxies);
+        }
+      }
     }
     try {
       probeProxy();
@@ -187,15 +200,14 @@ public final class RocketClient {
     }
   }
 
-  /** Verifies a proxy's certificate. Ignores hosts that do not answer, since another one may. */
-  private void verifyCertificate(String host) {
+  /** Verifies a server's certificate. Ignores hosts that do not answer, since another one may. */
+  private void verifyCertificate(String host, Function<Throwable, String> describeFailure) {
     CertificateCheck proof =
-        new CertificateCheck(
-            KeyStoreFile.trusting(settings.trustStore()), settings.connectTimeout());
+        new CertificateCheck(authorities.newTlsContext(), settings.connectTimeout());
     Runnable handshake =
         () -> {
           try {
-            proof.verify(host);
+            proof.verify(host, describeFailure);
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }

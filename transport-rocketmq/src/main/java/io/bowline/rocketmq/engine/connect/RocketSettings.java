@@ -195,12 +195,19 @@ public final class RocketSettings {
     return sslEnabled;
   }
 
-  /** Whether the certificate of a proxy is verified. */
+  /** Whether TLS also covers the name servers and the brokers' own ports. */
+  public boolean usesTlsBeyondProxies() {
+    return sslEnabled
+        && nameServers().isPresent()
+        && !textOption("ssl").equals(Optional.of("proxy"));
+  }
+
+  /** Whether the certificates of servers are verified. */
   public boolean verifiesCertificates() {
     return verifiesCertificates;
   }
 
-  /** The authorities for the proxies' certificates; null for those of the JVM. */
+  /** The authorities for the servers' certificates; null for those of the JVM. */
   @Nullable KeyStoreFile trustStore() {
     String name = "ssl.trust.store";
     String password = textOption(name + ".password").orElse("");
@@ -239,7 +246,8 @@ public final class RocketSettings {
     if (!sslEnabled) {
       return "off";
     }
-    return verifiesCertificates ? "on" : "on, certificates not verified";
+    String scope = nameServers().isEmpty() || usesTlsBeyondProxies() ? "on" : "on for proxies only";
+    return verifiesCertificates ? scope : scope + ", certificates not verified";
   }
 
   public BrokerEvents events() {
@@ -295,8 +303,8 @@ public final class RocketSettings {
    * hosts are loopback addresses.
    */
   private boolean shouldUseTls() {
-    return switch (choiceOption("ssl", "true", "false", "auto")) {
-      case "true" -> true;
+    return switch (choiceOption("ssl", "true", "false", "auto", "proxy")) {
+      case "true", "proxy" -> true;
       case "false" -> false;
       default ->
           !config.address().hosts(DEFAULT_PORT).stream().allMatch(RocketSettings::isLoopback);

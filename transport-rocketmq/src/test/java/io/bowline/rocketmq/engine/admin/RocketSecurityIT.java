@@ -27,7 +27,9 @@ import io.bowline.rocketmq.FakeProxy;
 import io.bowline.rocketmq.Reading;
 import io.bowline.rocketmq.RocketTransportProvider;
 import io.bowline.rocketmq.SecuredRocket;
+import io.bowline.rocketmq.engine.connect.RocketClient;
 import io.bowline.rocketmq.engine.connect.RocketErrorClassifier;
+import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.Disclosure;
@@ -66,6 +68,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
+import org.apache.rocketmq.remoting.exception.RemotingException;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -165,6 +168,87 @@ final class RocketSecurityIT {
     }
   }
 
+  /** The address of a scripted proxy, with the real name server. */
+  private static String addressOf(FakeProxy proxy) {
+    return "rocketmq://127.0.0.1:" + proxy.port() + "?namesrv=" + nameServer();
+  }
+
+  private static String nameServer() {
+    return String.valueOf(BrokerAddress.parse(server.address()).query().get("namesrv"));
+  }
+
+  @Test
+  @Order(1)
+  void anUntrustedNameServerIsRefusedAtOnceUnlessTlsIsOnlyForProxies() throws IOException {
+    try (FakeProxy proxy = new FakeProxy("127.0.0.1", CERTIFICATES.untrusted())) {
+      String credentials = BOSS + ":" + PASSWORD + "@";
+      Map<String, String> options = new HashMap<>(trusting(CERTIFICATES.otherTrustStore()));
+      assertSays(
+          refusal(addressOf(proxy), credentials, options),
+          nameServer(),
+          "tls.server.certPath",
+          "ssl=proxy");
+
+      options.put("ssl", "proxy");
+      try (Transport transport = openAt(addressOf(proxy), credentials, options)) {
+        assertSays(transport.admin().versions().toString(), "RocketMQ V5");
+      }
+    }
+  }
+
+  @Test
+  @Order(1)
+  void aBrokerNeedsATrustedCertificateForItsAddress() throws Exception {
+    assertSays(askForStatistics(server.broker(), CERTIFICATES.trustStore(), false), "answered");
+    assertSays(
+        askForStatistics(server.broker(), CERTIFICATES.otherTrustStore(), false),
+        "certification path",
+        "ssl=proxy");
+    try (FakeProxy other = new FakeProxy("127.0.0.2", CERTIFICATES.server())) {
+      assertSays(
+          askForStatistics("127.0.0.2:" + other.port(), CERTIFICATES.trustStore(), false),
+          "No subject alternative names matching");
+    }
+  }
+
+  @Test
+  @Order(1)
+  void anAddressThatWasChosenForAHostIsVerifiedAsThatHost() throws Exception {
+    assertSays(
+        askForStatistics(server.broker(), CERTIFICATES.trustStore(), true),
+        "No subject alternative DNS name matching mq.example");
+  }
+
+  /** Returns "answered", or why the handshake with a broker's own port failed. */
+  private static String askForStatistics(String broker, Path trustStore, boolean isChosenForHost)
+      throws Exception {
+    TransportConfig config = Patience.config(server.address()).properties(trusting(trustStore));
+    RocketClient client = new RocketClient(RocketSettings.of(config));
+    try {
+      AdminTls tls = new AdminTls(client.authorities(), true);
+      if (isChosenForHost) {
+        tls.recordChosenAddresses("mq.example:9876", broker);
+      }
+      AclClientRPCHook signer = new AclClientRPCHook(new SessionCredentials(BOSS, PASSWORD));
+      DefaultMQAdminExt tools = new DefaultMQAdminExt(signer, Patience.limit().toMillis());
+      tools.setNamesrvAddr(nameServer());
+      tools.setInstanceName("tls-" + UUID.randomUUID());
+      tls.installIn(tools, signer);
+      tools.start();
+      long start = System.nanoTime();
+      try {
+        tools.fetchBrokerRuntimeStats(broker);
+        return "answered";
+      } catch (RemotingException failure) {
+        return tls.describeFailureSince(start).orElse(failure.toString());
+      } finally {
+        close(tools);
+      }
+    } finally {
+      client.close();
+    }
+  }
+
   @Test
   @Order(1)
   void aPortWithoutTlsIsRefusedAtOnce() throws Exception {
@@ -191,7 +275,9 @@ final class RocketSecurityIT {
   @Order(1)
   void anyCertificateIsAcceptedOnlyIfAskedFor() {
     Map<String, String> any = Map.of("ssl", "true", "ssl.verify", "false");
-    secured.open(BOSS + ":" + PASSWORD + "@", any).close();
+    try (Transport transport = secured.open(BOSS + ":" + PASSWORD + "@", any)) {
+      assertSays(transport.admin().versions().toString(), "RocketMQ V5");
+    }
   }
 
   @Test
@@ -464,7 +550,7 @@ final class RocketSecurityIT {
   private static DefaultMQAdminExt bossTools() throws Exception {
     DefaultMQAdminExt tools =
         new DefaultMQAdminExt(new AclClientRPCHook(new SessionCredentials(BOSS, PASSWORD)));
-    tools.setNamesrvAddr(BrokerAddress.parse(server.address()).query().get("namesrv"));
+    tools.setNamesrvAddr(nameServer());
     tools.setInstanceName("boss-" + UUID.randomUUID()); // or it shares what the last one closes
     tools.start();
     return tools;
@@ -521,7 +607,7 @@ final class RocketSecurityIT {
 
   @Test
   @Order(2)
-  void aProxyThatComesBackWithABadCertificateGetsNothing() throws Exception {
+  void serversThatComeBackWithABadCertificateGetNothing() throws Exception {
     try (Transport transport = secured.open()) {
       transport.admin().ensure(TopicSpec.of(topic));
       transport.send(message(topic, "before")).join();
@@ -531,6 +617,10 @@ final class RocketSecurityIT {
         secured.show(bad);
         server.start();
         awaitDistrust(transport);
+        assertSays(
+            assertThrows(TransportException.class, transport.admin()::topics).toString(),
+            nameServer(),
+            "shows no certificate that is trusted");
         String said =
             secured.refusal(BOSS + ":" + PASSWORD + "@", trusting(CERTIFICATES.trustStore()));
         assertSays(said, bad.equals(CERTIFICATES.expired()) ? "expired" : "not trusted");

@@ -57,6 +57,15 @@ final class RocketSettingsTest {
   }
 
   @Test
+  void tlsCoversNameServersAndBrokersUnlessItIsLimitedToProxies() {
+    assertTrue(settings("rocketmq://mq.example?namesrv=ns:9876").usesTlsBeyondProxies());
+    assertFalse(settings("rocketmq://localhost?namesrv=localhost:9876").usesTlsBeyondProxies());
+    RocketSettings limited = settings("rocketmq://localhost?namesrv=ns:9876&ssl=proxy");
+    assertTrue(limited.verifiesCertificates());
+    assertFalse(limited.usesTlsBeyondProxies());
+  }
+
+  @Test
   void anUnknownOptionIsRefusedWithTheKnownOnes() {
     TransportException refused =
         assertThrows(TransportException.class, () -> settings("rocketmq://h?maxAttempts=3"));
