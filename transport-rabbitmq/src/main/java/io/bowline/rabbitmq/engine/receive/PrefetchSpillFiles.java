@@ -9,6 +9,8 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -40,6 +42,7 @@ public final class PrefetchSpillFiles {
   private @Nullable SegmentFile currentSegment;
   private long usedBytes;
   private volatile boolean nearlyFull;
+  private volatile boolean wasWritable;
   private volatile long pausedUntilNanos = System.nanoTime();
 
   /** Where a message is stored in a temporary file. Each must be released exactly once. */
@@ -62,6 +65,27 @@ public final class PrefetchSpillFiles {
    */
   public PrefetchSpillFiles(long maxBytes) {
     this.maxBytes = maxBytes;
+  }
+
+  /**
+   * Checks that a file can be created, unless that has succeeded before or the files are off.
+   *
+   * @throws TransportException REFUSED if it cannot
+   */
+  public void requireWritable(String topic, String group) {
+    if (maxBytes == 0 || wasWritable) {
+      return;
+    }
+    try {
+      new SegmentFile().file.close();
+      wasWritable = true;
+    } catch (IOException e) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Group %s of topic %s is not started, since no file can be created in java.io.tmpdir (%s). Prefetched messages that exceed the memory wait there. Make that folder writable, or set prefetch.disk.mib=0 if such messages may be repeated and lose their order"
+              .formatted(group, topic, e),
+          e);
+    }
   }
 
   long maxBytes() {
