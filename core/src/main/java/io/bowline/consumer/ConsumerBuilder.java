@@ -114,6 +114,7 @@ public final class ConsumerBuilder {
   private Ordering ordering = Ordering.PER_KEY;
   private TagFilter tags = TagFilter.ALL;
   private MessageFilter messageFilter = new MessageFilter(null);
+  private boolean hasUserFilter;
   private @Nullable GroupStartPosition groupStart;
   private boolean isStartChosen;
   private int concurrency = DEFAULT_CONCURRENCY;
@@ -200,6 +201,19 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder filter(Predicate<Received> predicate) {
     this.messageFilter = messageFilter.and(Objects.requireNonNull(predicate, "predicate"));
+    this.hasUserFilter = true;
+    return this;
+  }
+
+  /**
+   * Filters out copies of messages that the group gets from another topic. A version guard is
+   * allowed, since it misses no version.
+   *
+   * @hidden for Spring listeners
+   */
+  @Internal
+  public ConsumerBuilder leaveOutCopies(Predicate<Received> isCopy) {
+    this.messageFilter = messageFilter.and(isCopy.negate());
     return this;
   }
 
@@ -1016,7 +1030,7 @@ public final class ConsumerBuilder {
             concurrency, sharedConcurrency, maxCallsPerSecond, breaker, breakerGiveUpAfter),
         new InvocationSettings(
             handlerStores,
-            messageFilter.predicate() != null,
+            hasUserFilter,
             List.copyOf(interceptors),
             attemptStore,
             dedupeStore,

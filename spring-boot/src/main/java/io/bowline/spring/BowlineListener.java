@@ -60,8 +60,9 @@ public @interface BowlineListener {
 
   /**
    * A regular expression for the whole names of the {@link #topics}, except the listener's
-   * dead-letter topic. The broker's topics are listed every 30 s, and one that appears while the
-   * listener runs is read from its oldest message.
+   * dead-letter topic. Other groups' dead letters are left out if the pattern also matches the
+   * topic of their original. The broker's topics are listed every 30 s, and one that appears while
+   * the listener runs is read from its oldest message.
    */
   String topicPattern() default "";
 

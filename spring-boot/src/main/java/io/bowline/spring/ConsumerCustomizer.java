@@ -10,8 +10,9 @@ public interface ConsumerCustomizer {
   /**
    * Sets what neither annotation nor properties can say; it comes after both.
    *
-   * @param listener the annotation, with its placeholders as they are written; of several methods
-   *     with one consumer, that of the first
+   * @param listener the annotation, with its placeholders and expressions resolved, and with the
+   *     group, the id and the event's topic filled in where it leaves them out. Of several methods
+   *     with one consumer, it is that of the first
    */
   void customize(ConsumerBuilder consumer, BowlineListener listener);
 }

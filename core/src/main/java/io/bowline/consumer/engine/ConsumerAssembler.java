@@ -62,6 +62,7 @@ import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.inbox.engine.HandlerStores;
+import io.bowline.message.engine.LetterSources;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.move.engine.ConsumerBrokerChangeHold;
 import io.bowline.move.engine.NewGroupHold;
@@ -558,7 +559,10 @@ public final class ConsumerAssembler {
             describeConsumer(),
             message -> compatibility.mayShed(message) && shedding.shedPredicate().test(message),
             openDeadLetterOrParkingSender(
-                "parking", shedding.parkingTopic(), settings.group() + ".shed", threads),
+                "parking",
+                shedding.parkingTopic(),
+                LetterSources.ofShedMessages(settings.group()),
+                threads),
             new BacklogLevel(shedding.policy()));
   }
 
@@ -666,7 +670,7 @@ public final class ConsumerAssembler {
       return null;
     }
     return openDeadLetterOrParkingSender(
-        "dead-letter", topic, settings.group() + ".dead-letters", threads);
+        "dead-letter", topic, LetterSources.ofDeadLetters(settings.group()), threads);
   }
 
   private DeadLetterSender openDeadLetterOrParkingSender(

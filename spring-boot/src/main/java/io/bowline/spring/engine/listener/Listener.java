@@ -348,6 +348,14 @@ public final class Listener {
     return listenerMethods.stream().map(ResolvedMethod::method).toList();
   }
 
+  /** The annotation of its first method, without placeholders. */
+  BowlineListener resolvedAnnotation() {
+    ResolvedMethod first = listenerMethods.get(0);
+    return settings
+        .annotationValues()
+        .toAnnotation(first.method.annotation(), first.annotatedTypeNames);
+  }
+
   /** By method, the topic that the class of its value declares. */
   Map<ListenerMethod, String> eventTopics() {
     Map<ListenerMethod, String> topics = new LinkedHashMap<>();

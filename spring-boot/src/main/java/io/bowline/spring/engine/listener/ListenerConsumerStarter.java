@@ -18,6 +18,7 @@ import io.bowline.spring.BowlineListener;
 import io.bowline.spring.ConsumerCustomizer;
 import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import io.bowline.transport.BrokerAdmin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -375,6 +376,11 @@ public record ListenerConsumerStarter(
             }
             concurrency.ifPresent(builder::concurrency);
             shared.ifPresent(builder::concurrencySharedBy);
+            if (declared.topics().isPattern()) {
+              BrokerAdmin admin = broker.admin();
+              builder.leaveOutCopies(
+                  message -> declared.topics().isLetterOfOwnTopic(message, admin));
+            }
             applyStoresAndCustomizers(builder, listener);
             limits.applyTo(builder);
             ReliableConsumer consumer =
@@ -431,7 +437,7 @@ public record ListenerConsumerStarter(
     if (listener.settings().retryStore().isUsed()) {
       listener.settings().retryStore().applyTo(builder, retryStores.getObject());
     }
-    BowlineListener annotation = listener.methods().get(0).annotation();
+    BowlineListener annotation = listener.resolvedAnnotation();
     interceptors.orderedStream().forEach(builder::intercept);
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
     builder.withinService(

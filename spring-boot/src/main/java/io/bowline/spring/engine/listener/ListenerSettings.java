@@ -12,13 +12,17 @@ import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.annotation.AnnotationUtils;
 
 /**
  * The settings of one listener. Each is the first that is set of: the properties for its id, its
@@ -80,11 +84,31 @@ public final class ListenerSettings {
           texts.resolveAnnotationValue(method, listener.filter()),
           Arrays.stream(listener.tags())
               .map(tag -> texts.resolveAnnotationValue(method, tag))
-              .collect(Collectors.toSet()),
+              .collect(Collectors.toCollection(LinkedHashSet::new)),
           texts.resolveAnnotationValue(method, listener.deadLetters()),
           listener.concurrency(),
           listener.inbox(),
           listener.orderPerLane());
+    }
+
+    /** Returns a copy of an annotation with these values, and with its resolved types. */
+    BowlineListener toAnnotation(BowlineListener written, List<String> types) {
+      Map<String, Object> values = new HashMap<>(AnnotationUtils.getAnnotationAttributes(written));
+      boolean listsTopics = written.topics().length > 0 && topics.queues().isEmpty();
+      boolean namesOnlyQueues = written.topic().isEmpty() && !topics.queues().isEmpty();
+      boolean hasTopic = !listsTopics && !namesOnlyQueues && topics.names().size() == 1;
+      values.put("topic", hasTopic ? topics.names().get(0) : "");
+      values.put("topics", listsTopics ? topics.names().toArray(String[]::new) : new String[0]);
+      values.put("topicPattern", topics.pattern());
+      values.put("queues", topics.queues().toArray(String[]::new));
+      values.put("group", group);
+      values.put("filter", filterBeanName);
+      values.put("id", id);
+      values.put("types", types.toArray(String[]::new));
+      values.put("tags", tags.toArray(String[]::new));
+      values.put("deadLetters", deadLetters);
+      values.put("broker", brokerBeanName);
+      return AnnotationUtils.synthesizeAnnotation(values, BowlineListener.class, null);
     }
 
     /** A key that is equal for methods that share the messages of a topic. */

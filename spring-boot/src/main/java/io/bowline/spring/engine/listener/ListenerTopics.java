@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import io.bowline.message.Received;
+import io.bowline.message.engine.LetterSources;
 import io.bowline.spring.BowlineListener;
 import io.bowline.transport.BrokerAdmin;
 import java.util.List;
@@ -57,6 +59,16 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
 
   boolean includes(String topic) {
     return isPattern() ? topic.matches(pattern) : names.contains(topic);
+  }
+
+  /**
+   * Whether a message is a dead letter or a shed copy of one that this listener reads itself, so
+   * that it would take effect twice. The letters of other topics do not count, since a pattern may
+   * be meant for dead-letter topics.
+   */
+  boolean isLetterOfOwnTopic(Received message, BrokerAdmin admin) {
+    return LetterSources.isLetter(message)
+        && admin.spellings(message.originalTopic()).stream().anyMatch(this::includes);
   }
 
   boolean isPattern() {

@@ -456,6 +456,17 @@ final class JdbcVersionGuardTest {
   }
 
   @Test
+  void aGuardMayFollowTheFilterOfATopicPattern() throws SQLException {
+    try (Bowline bowline = Bowline.connect("memory://" + broker)) {
+      consumer(bowline).leaveOutCopies(any -> false).start(guard().open().handler(fixture::apply));
+      bowline.producer("trade").open().send(Message.to(fixture.topic).key("a").text("1")).join();
+      InMemoryBroker memory = InMemoryBroker.named(broker);
+      Patience.until("it is acknowledged", () -> memory.unaccepted(fixture.topic, "billing") == 0);
+    }
+    assertEquals("1 ", fixture.reported("a"));
+  }
+
+  @Test
   void aFilterBeforeAGuardInsideTheHandlerDegradesHealth() {
     Handler hidden = guard().open().handler(fixture::apply);
     try (Bowline bowline = Bowline.connect("memory://" + broker)) {
