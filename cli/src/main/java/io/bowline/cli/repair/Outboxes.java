@@ -42,9 +42,11 @@ public interface Outboxes {
   boolean canContinueKeyNumbers(String outboxName, String keyToken, @Nullable String source);
 
   /**
-   * Unparks at once those keys that need no new key numbers, if it can, and returns their tokens.
+   * Unparks at once those keys that need no new key numbers, if it can, and returns their tokens. A
+   * dry run only finds them.
    */
-  default Set<String> unparkWithoutRenumbering(String outboxName, List<String> tokens) {
+  default Set<String> unparkWithoutRenumbering(
+      String outboxName, List<String> tokens, boolean dryRun) {
     return Set.of();
   }
 

@@ -96,26 +96,27 @@ public final class OutboxKeys {
   /**
    * Unparks those of these keys whose messages need no new key numbers, many in one transaction.
    *
+   * @param dryRun whether to change nothing
    * @return the tokens of the unparked keys
    * @hidden for the command line, which unparks the others one by one
    */
   @Internal
-  public Set<String> unparkWithoutRenumbering(List<String> tokens) {
+  public Set<String> unparkWithoutRenumbering(List<String> tokens, boolean dryRun) {
     Set<String> unparked = new HashSet<>();
     SqlInClause.partition(tokens, ParkedKeyBatch.MAX_KEYS)
-        .forEach(some -> unparkOrSplit(some, unparked));
+        .forEach(some -> unparkOrSplit(some, dryRun, unparked));
     return unparked;
   }
 
-  private void unparkOrSplit(List<String> tokens, Set<String> unparked) {
+  private void unparkOrSplit(List<String> tokens, boolean dryRun, Set<String> unparked) {
     Optional<Set<String>> done =
         transactions.run(
             "Unparking in outbox " + outboxName,
-            t -> new ParkedKeyBatch(t, outboxName).unparkKeys(tokens));
+            t -> new ParkedKeyBatch(t, outboxName).unparkKeys(tokens, dryRun));
     done.ifPresent(unparked::addAll);
     if (done.isEmpty() && tokens.size() > 1) {
       SqlInClause.partition(tokens, (tokens.size() + 1) / 2)
-          .forEach(half -> unparkOrSplit(half, unparked));
+          .forEach(half -> unparkOrSplit(half, dryRun, unparked));
     }
   }
 

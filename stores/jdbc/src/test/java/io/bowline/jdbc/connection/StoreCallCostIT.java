@@ -160,9 +160,11 @@ final class StoreCallCostIT {
     OutboxKeys parked = OutboxKeys.in(database, "shop");
     assertTrue(parked.known());
 
-    Set<String> unparked = inFewStatements(() -> parked.unparkWithoutRenumbering(tokens));
+    Set<String> planned = inFewStatements(() -> parked.unparkWithoutRenumbering(tokens, true));
+    Set<String> unparked = inFewStatements(() -> parked.unparkWithoutRenumbering(tokens, false));
 
     assertEquals(MANY - 2, unparked.size());
+    assertEquals(planned, unparked);
     assertEquals(
         List.of("k1", "k2"), outbox.parked(MANY).stream().map(Parked::key).sorted().toList());
     assertEquals(2, queryLong("select count(*) from bowline_outbox where lane < 0"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.jdbc.engine.outbox.ParkedKeyNumbers.NumberedRow;
 import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.sql.SQLException;
@@ -54,13 +55,17 @@ public final class ParkedKeyBatch {
   /**
    * Unparks those of at most {@link #MAX_KEYS} keys that need no new numbers.
    *
+   * @param dryRun whether to find the keys without locking or changing anything
    * @return the tokens of the unparked keys; empty if the keys have too many rows for one batch
    */
-  public Optional<Set<String>> unparkKeys(List<String> tokens) throws SQLException {
+  public Optional<Set<String>> unparkKeys(List<String> tokens, boolean dryRun) throws SQLException {
     Set<Integer> lanes = new TreeSet<>(readLanes(tokens).values());
-    // While a lane is locked, relays move no row of its keys aside.
-    var unused =
-        SqlInClause.queryInParts(transaction, LOCK_LANES, row -> 1, List.copyOf(lanes), outboxName);
+    if (!dryRun) {
+      // While a lane is locked, relays move no row of its keys aside.
+      var unused =
+          SqlInClause.queryInParts(
+              transaction, LOCK_LANES, row -> 1, List.copyOf(lanes), outboxName);
+    }
     Map<String, List<Row>> rowsByToken = new HashMap<>();
     readLanes(tokens)
         .forEach(
@@ -79,7 +84,19 @@ public final class ParkedKeyBatch {
     rows.stream()
         .sorted(Comparator.comparingLong(Row::id))
         .forEach(row -> rowsByToken.computeIfAbsent(row.token, any -> new ArrayList<>()).add(row));
-    rowsByToken.values().removeIf(ParkedKeyBatch::mayNeedNumbers);
+    for (Map.Entry<String, List<Row>> key : Map.copyOf(rowsByToken).entrySet()) {
+      ParkedKeyNumbers numbers = numbersOf(key.getValue());
+      if (numbers.needsNewNumbers(numbers.findFirstNumbered().isPresent())) {
+        rowsByToken.remove(key.getKey());
+      }
+    }
+    if (!dryRun) {
+      moveBackAndUnpark(rowsByToken);
+    }
+    return Optional.of(Set.copyOf(rowsByToken.keySet()));
+  }
+
+  private void moveBackAndUnpark(Map<String, List<Row>> rowsByToken) throws SQLException {
     List<Long> aside =
         rowsByToken.values().stream()
             .flatMap(List::stream)
@@ -90,7 +107,6 @@ public final class ParkedKeyBatch {
     SqlInClause.updateInParts(transaction, MOVE_BACK, aside);
     SqlInClause.updateInParts(
         transaction, DELETE_KEYS, digestsOf(List.copyOf(rowsByToken.keySet())), outboxName);
-    return Optional.of(Set.copyOf(rowsByToken.keySet()));
   }
 
   /** Leaves out keys that are not parked, or whose unparking has begun. */
@@ -124,12 +140,13 @@ public final class ParkedKeyBatch {
         values.toArray());
   }
 
-  /** Whether only some rows have key numbers, or those do not rise. Resent rows are left out. */
-  private static boolean mayNeedNumbers(List<Row> rowsOfKey) {
-    List<Long> numbers =
-        rowsOfKey.stream().map(Row::keyNumber).filter(number -> number >= 0).toList();
-    return numbers.stream().anyMatch(number -> number > 0)
-        && (numbers.contains(0L) || !numbers.equals(List.copyOf(new TreeSet<>(numbers))));
+  private static ParkedKeyNumbers numbersOf(List<Row> rowsOfKey) {
+    return (afterId, minNumber, maxNumber) ->
+        rowsOfKey.stream()
+            .filter(row -> row.id > afterId)
+            .filter(row -> row.keyNumber >= minNumber && row.keyNumber <= maxNumber)
+            .findFirst()
+            .map(row -> new NumberedRow(row.id, row.keyNumber));
   }
 
   private static List<byte[]> digestsOf(List<String> tokens) {

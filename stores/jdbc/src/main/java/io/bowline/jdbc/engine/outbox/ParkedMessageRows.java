@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
+import io.bowline.jdbc.engine.outbox.ParkedKeyNumbers.NumberedRow;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
@@ -188,12 +189,12 @@ public final class ParkedMessageRows {
     }
   }
 
-  /** Whether a later row has no higher number than the first, as after the loss of a counter. */
-  private boolean hasNumbersOutOfOrder() throws SQLException {
-    List<ParkedRow> first = readRows(" and key_number > 0", 1);
-    String lower = " and id > ? and key_number between 1 and ?";
-    return !first.isEmpty()
-        && !readRows(lower, 1, first.get(0).id, first.get(0).keyNumber).isEmpty();
+  private Optional<NumberedRow> findFirstWithNumber(long afterId, long minNumber, long maxNumber)
+      throws SQLException {
+    return readRows(" and id > ? and key_number between ? and ?", 1, afterId, minNumber, maxNumber)
+        .stream()
+        .findFirst()
+        .map(row -> new NumberedRow(row.id, row.keyNumber));
   }
 
   /**
@@ -205,16 +206,14 @@ public final class ParkedMessageRows {
    * @return the id of the row at which to continue; 0 if all are done
    */
   long renumberNextBatch(@Nullable String source, long fromRowId) throws SQLException {
-    if (source == null) {
-      if (hasNumbersOutOfOrder()) {
-        throw new IllegalStateException(
-            "Unparking a key of outbox %s, whose messages need new sequence numbers: set the source as for its relays (keySequences)"
-                .formatted(outboxName));
-      }
+    ParkedKeyNumbers waiting = this::findFirstWithNumber;
+    if (fromRowId == 0 && !waiting.needsNewNumbers(source != null)) {
       return 0;
     }
-    if (fromRowId == 0 && !hasNumbersOutOfOrder() && readRows(" and key_number = 0", 1).isEmpty()) {
-      return 0;
+    if (source == null) {
+      throw new IllegalStateException(
+          "Unparking a key of outbox %s, whose messages need new sequence numbers: set the source as for its relays (keySequences)"
+              .formatted(outboxName));
     }
     List<ParkedRow> any = readRows(AND_NEVER_SENT, 1);
     Message first = any.isEmpty() ? null : readMessage(any.get(0));
