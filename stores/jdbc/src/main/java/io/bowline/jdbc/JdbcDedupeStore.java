@@ -151,10 +151,10 @@ public final class JdbcDedupeStore implements DedupeStore, StoreRetention.Source
         new Claim(
             message,
             LeaseOwnerCodec.formatWithLeaseDuration(CLAIM_TOKEN_PREFIX + UUID.randomUUID(), lease));
-    return transactions.run(
+    return transactions.runOnSingleRow(
         "Claiming " + message,
-        transaction -> {
-          DedupeRows rows = new DedupeRows(transaction);
+        statements -> {
+          DedupeRows rows = new DedupeRows(statements);
           Optional<DedupeRow> earlier = findLegacyRow(rows, message);
           if (earlier.isPresent()) {
             return toDoneOrBusyAnswer(earlier);
@@ -164,6 +164,9 @@ public final class JdbcDedupeStore implements DedupeStore, StoreRetention.Source
           }
           Optional<DedupeRow> found = rows.findRow(message);
           if (found.filter(DedupeRow::isExpiredClaim).isEmpty()) {
+            if (found.filter(row -> row.claimToken().equals(claim.token())).isPresent()) {
+              return new Answer.Mine(claim); // an earlier attempt has committed without an answer
+            }
             if (found.isPresent()) {
               rows.shortenOverlongLease(message, found.get());
             }
@@ -214,7 +217,7 @@ public final class JdbcDedupeStore implements DedupeStore, StoreRetention.Source
     transactions.run(
         "Extending " + claims.size() + " claims",
         transaction -> {
-          new DedupeRows(transaction).extendLeases(ordered, lease);
+          DedupeRows.extendLeases(transaction, ordered, lease);
           return claims.size();
         });
   }
@@ -222,9 +225,9 @@ public final class JdbcDedupeStore implements DedupeStore, StoreRetention.Source
   @Override
   public boolean done(Claim claim) {
     boolean ours =
-        transactions.run(
+        transactions.runOnSingleRow(
             "Recording as processed " + claim.message(),
-            transaction -> new DedupeRows(transaction).markProcessed(claim));
+            statements -> new DedupeRows(statements).markProcessed(claim));
     addGroupToPurge(claim.message());
     purge.startPassIfDue();
     return ours;
@@ -232,10 +235,10 @@ public final class JdbcDedupeStore implements DedupeStore, StoreRetention.Source
 
   @Override
   public void release(Claim claim) {
-    transactions.run(
+    transactions.runOnSingleRow(
         "Releasing " + claim.message(),
-        transaction -> {
-          new DedupeRows(transaction).release(claim);
+        statements -> {
+          new DedupeRows(statements).release(claim);
           return true;
         });
   }

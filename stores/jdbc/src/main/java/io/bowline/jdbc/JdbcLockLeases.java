@@ -12,7 +12,7 @@ import io.bowline.jdbc.engine.sql.purge.PurgeableRows.TimeColumn;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
-import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.transaction.SingleRowStatements;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
 import io.bowline.lock.LockLeases;
@@ -23,6 +23,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Leases of locks in the table {@code bowline_lock}, for {@link LeasedLocks}: one row for each
@@ -44,8 +45,13 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
 
   private static final RequiredTable LOCK_TABLE =
       new RequiredTable("bowline_lock", "lock_key, name, owner, token, free_at");
-  private static final String SELECT_LOCK =
-      "select owner, token, free_at from bowline_lock where lock_key = ?";
+
+  /** The aggregates make it return the time even if the lock has no row. */
+  private static final String SELECT_TIME_AND_LOCK =
+      "select %s, max(owner), max(token), max(free_at) from bowline_lock where lock_key = ?";
+
+  private static final String LOCK_OWNER =
+      "select owner from bowline_lock where lock_key = ? for update";
   private static final String INSERT_LOCK =
       "insert into bowline_lock (lock_key, name, owner, token, free_at) values (?, ?, ?, ?, ?)";
   private static final String TAKE_OVER_LOCK =
@@ -56,7 +62,8 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   private static final String RENEW_LEASE =
       "update bowline_lock set free_at = ? where lock_key = ?";
   private static final String RELEASE_LOCK =
-      "update bowline_lock set owner = '', free_at = ? where lock_key = ?";
+      "update bowline_lock set owner = '', free_at = %s where lock_key = ? and "
+          + LeaseOwnerCodec.IS_OWNED_BY_SQL;
 
   private final JdbcTransactionRunner transactions;
   private final String lockNamespace;
@@ -107,20 +114,29 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   public Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
     purge.startPassIfDue();
     LockLease asked = new LockLease(name, owner, 0);
-    return transactions.run(
+    return transactions.runOnSingleRow(
         "Taking the lock of " + LogSafeText.formatName(name),
-        transaction -> {
-          transaction.requireDurableCommit();
-          return tryAcquire(transaction, asked, leaseDuration);
+        statements -> {
+          statements.requireDurableCommit();
+          return tryAcquire(statements, asked, leaseDuration);
         });
   }
 
-  private record LockRow(String owner, long fencingToken, long freeAtMillis) {}
+  /**
+   * A lock at a moment of the database's clock.
+   *
+   * @param owner null if the lock has no row
+   */
+  private record LockRow(
+      long nowMillis, @Nullable String owner, long fencingToken, long freeAtMillis) {}
 
-  private static Optional<LockRow> readRow(Transaction transaction, String query, byte[] key)
-      throws SQLException {
-    return transaction.queryFirst(
-        query, row -> new LockRow(row.getString(1), row.getLong(2), row.getLong(3)), key);
+  private static LockRow readRow(SingleRowStatements statements, byte[] key) throws SQLException {
+    return statements
+        .queryFirst(
+            SELECT_TIME_AND_LOCK.formatted(statements.dialect().nowMillisSql()),
+            row -> new LockRow(row.getLong(1), row.getString(2), row.getLong(3), row.getLong(4)),
+            (Object) key)
+        .orElseThrow();
   }
 
   /**
@@ -128,21 +144,20 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
    * own owner in the row, and returns that lease.
    */
   private Optional<LockLease> tryAcquire(
-      Transaction transaction, LockLease requestedLease, Duration leaseDuration)
+      SingleRowStatements statements, LockLease requestedLease, Duration leaseDuration)
       throws SQLException {
     byte[] key = rowKey(requestedLease.name());
     String owner = LeaseOwnerCodec.formatWithLeaseDuration(requestedLease.owner(), leaseDuration);
-    long now = transaction.queryNowMillis();
+    LockRow row = readRow(statements, key);
+    long now = row.nowMillis;
     long least = Math.multiplyExact(now, 1_000);
     long end = now + leaseDuration.toMillis();
-    Optional<LockRow> found = readRow(transaction, SELECT_LOCK, key);
-    if (found.isEmpty()) {
+    if (row.owner == null) {
       String shown = RowKey.truncateName(lockNamespace + ": " + requestedLease.name());
-      // If another transaction inserts the lock's row too, this transaction is repeated.
-      transaction.update(INSERT_LOCK, key, shown, owner, least, end);
+      // If another process inserts the lock's row too, this work is repeated.
+      statements.update(INSERT_LOCK, key, shown, owner, least, end);
       return Optional.of(new LockLease(requestedLease.name(), requestedLease.owner(), least));
     }
-    LockRow row = found.get();
     if (LeaseOwnerCodec.isOwnedBy(row.owner, requestedLease.owner())) {
       return Optional.of(
           new LockLease(requestedLease.name(), requestedLease.owner(), row.fencingToken));
@@ -150,12 +165,12 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
     if (row.freeAtMillis > now) {
       long latest = LeaseOwnerCodec.latestEndMillis(row.owner, row.freeAtMillis, now);
       if (latest < row.freeAtMillis) {
-        transaction.update(SHORTEN_LEASE, latest, key, row.freeAtMillis);
+        statements.update(SHORTEN_LEASE, latest, key, row.freeAtMillis);
       }
       return Optional.empty();
     }
     long token = Math.max(row.fencingToken + 1, least);
-    return transaction.update(
+    return statements.update(
                 TAKE_OVER_LOCK, owner, token, end, key, row.fencingToken, row.freeAtMillis)
             == 1
         ? Optional.of(new LockLease(requestedLease.name(), requestedLease.owner(), token))
@@ -169,29 +184,30 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
         transaction -> {
           transaction.requireDurableCommit();
           long end = transaction.queryNowMillis() + leaseDuration.toMillis();
-          return updateLeaseEndIfOwner(transaction, lease, RENEW_LEASE, end);
+          byte[] key = rowKey(lease.name());
+          // The update cannot tell, since some drivers do not count a row that it leaves as it is.
+          boolean ours =
+              transaction
+                  .queryFirst(LOCK_OWNER, row -> row.getString(1), (Object) key)
+                  .filter(owner -> LeaseOwnerCodec.isOwnedBy(owner, lease.owner()))
+                  .isPresent();
+          if (ours) {
+            transaction.update(RENEW_LEASE, end, key);
+          }
+          return ours;
         });
   }
 
   @Override
   public void giveBack(LockLease lease) {
-    transactions.run(
+    String prefix = LeaseOwnerCodec.prefixOf(lease.owner());
+    transactions.runOnSingleRow(
         "Releasing the lock of " + LogSafeText.formatName(lease.name()),
-        transaction ->
-            updateLeaseEndIfOwner(transaction, lease, RELEASE_LOCK, transaction.queryNowMillis()));
-  }
-
-  /** Changes the end of the lease, if this owner still has it. */
-  private boolean updateLeaseEndIfOwner(
-      Transaction transaction, LockLease lease, String sql, long freeAtMillis) throws SQLException {
-    byte[] key = rowKey(lease.name());
-    boolean ours =
-        readRow(transaction, SELECT_LOCK + " for update", key)
-            .filter(row -> LeaseOwnerCodec.isOwnedBy(row.owner, lease.owner()))
-            .isPresent();
-    if (ours) {
-      transaction.update(sql, freeAtMillis, key);
-    }
-    return ours;
+        statements ->
+            statements.update(
+                RELEASE_LOCK.formatted(statements.dialect().nowMillisSql()),
+                rowKey(lease.name()),
+                prefix.codePointCount(0, prefix.length()),
+                prefix));
   }
 }

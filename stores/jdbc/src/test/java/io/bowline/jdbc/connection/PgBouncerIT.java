@@ -19,6 +19,8 @@ import io.bowline.testkit.servers.LocalPgBouncer;
 import io.bowline.testkit.servers.LocalPostgres;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
@@ -56,6 +58,22 @@ final class PgBouncerIT {
       new AllStores(between.wrap(DataSource.class, KitDatabases.checked(pool))).useAll();
     }
     assertEquals(Set.of("serializable"), seen);
+  }
+
+  /** Without a wrapper around the pool, short calls send their commits themselves. */
+  @Test
+  void statementsThatCommitThemselvesLeaveNoSetting() throws Exception {
+    String settings =
+        "select concat_ws(' ', current_setting('transaction_isolation'),"
+            + " current_setting('statement_timeout'),"
+            + " current_setting('idle_in_transaction_session_timeout'))";
+    try (HikariDataSource pool = TestDatabases.pool(bouncer)) {
+      for (String store : List.of("JdbcLockLeases", "JdbcDedupeStore", "JdbcAttemptStore")) {
+        Objects.requireNonNull(new AllStores(pool).uses().get(store)).run();
+      }
+      assertEquals(
+          "serializable 0 0", new JdbcTemplate(pool).queryForObject(settings, String.class));
+    }
   }
 
   @Test

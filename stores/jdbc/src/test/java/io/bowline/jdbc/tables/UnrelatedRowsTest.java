@@ -151,7 +151,7 @@ final class UnrelatedRowsTest {
         run(
             t -> {
               DedupeRows rows = new DedupeRows(t);
-              rows.extendLeases(List.of(late), Duration.ZERO);
+              DedupeRows.extendLeases(t, List.of(late), Duration.ZERO);
               return rows.tryTakeOverExpiredClaim(late, HOUR);
             });
     assertFalse(taken);

@@ -8,6 +8,7 @@ import io.bowline.jdbc.engine.sql.purge.PurgeableRows;
 import io.bowline.jdbc.engine.sql.purge.PurgeableRows.TimeColumn;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.transaction.SingleRowStatements;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
@@ -17,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The rows of claimed and processed messages, in one transaction.
+ * The rows of claimed and processed messages.
  *
  * <p>The last 13 digits of {@code until_at} are a time. In the row of a processed message, the
  * digits before them come from its topic and group. So each group has a range of the index for
@@ -47,12 +48,12 @@ public final class DedupeRows {
    */
   private static final int TIME_COLUMN_RANGE_COUNT = 900_000;
 
-  private final Transaction transaction;
+  private final SingleRowStatements statements;
   private final String nowMillisSql;
 
-  public DedupeRows(Transaction transaction) {
-    this.transaction = transaction;
-    this.nowMillisSql = transaction.dialect().nowMillisSql();
+  public DedupeRows(SingleRowStatements statements) {
+    this.statements = statements;
+    this.nowMillisSql = statements.dialect().nowMillisSql();
   }
 
   /**
@@ -88,7 +89,7 @@ public final class DedupeRows {
         "insert into %s (%s) values (?, ?, ?, ?, ?, ?, %s + ?)"
             .formatted(TABLE_NAME, COLUMNS, nowMillisSql);
     DedupeKey message = claim.message();
-    return transaction.insertIfAbsent(
+    return statements.insertIfAbsent(
         insert,
         rowKey(message),
         RowKey.truncateName(message.topic()),
@@ -108,15 +109,14 @@ public final class DedupeRows {
     String update =
         "update %s set token = ?, until_at = %s + ? where message_key = ? and done = 0 and until_at <= %s"
             .formatted(TABLE_NAME, nowMillisSql, nowMillisSql);
-    return transaction.update(update, claim.token(), lease.toMillis(), rowKey(claim.message()))
-        == 1;
+    return statements.update(update, claim.token(), lease.toMillis(), rowKey(claim.message())) == 1;
   }
 
   public Optional<DedupeRow> findRow(DedupeKey message) throws SQLException {
     String select =
         "select done, until_at - %s, token, until_at from %s where message_key = ?"
             .formatted(nowMillisSql, TABLE_NAME);
-    return transaction.queryFirst(
+    return statements.queryFirst(
         select,
         row -> {
           boolean done = row.getInt(1) == STATE_DONE;
@@ -141,7 +141,7 @@ public final class DedupeRows {
     long maxLeaseLeftMillis =
         LeaseOwnerCodec.latestEndMillis(found.claimToken, found.leaseLeftMillis, 0);
     if (!found.done && maxLeaseLeftMillis < found.leaseLeftMillis) {
-      transaction.update(setLeaseSql(), maxLeaseLeftMillis, rowKey(message), found.claimToken);
+      statements.update(setLeaseSql(), maxLeaseLeftMillis, rowKey(message), found.claimToken);
     }
   }
 
@@ -151,9 +151,10 @@ public final class DedupeRows {
         .formatted(TABLE_NAME, nowMillisSql);
   }
 
-  public void extendLeases(List<Claim> claims, Duration lease) throws SQLException {
+  public static void extendLeases(Transaction transaction, List<Claim> claims, Duration lease)
+      throws SQLException {
     transaction.executeBatch(
-        setLeaseSql(),
+        new DedupeRows(transaction).setLeaseSql(),
         claims,
         claim -> List.of(lease.toMillis(), rowKey(claim.message()), claim.token()));
   }
@@ -164,7 +165,7 @@ public final class DedupeRows {
             .formatted(TABLE_NAME, nowMillisSql);
     long groupOffset = timeColumnOffsetOfGroup(claim.message().topic(), claim.message().group());
     boolean ownsClaim =
-        transaction.update(update, groupOffset, rowKey(claim.message()), claim.token()) == 1;
+        statements.update(update, groupOffset, rowKey(claim.message()), claim.token()) == 1;
     if (!ownsClaim) {
       insertIfAbsent(claim, STATE_DONE, groupOffset);
     }
@@ -174,7 +175,7 @@ public final class DedupeRows {
   public void release(Claim claim) throws SQLException {
     String delete =
         "delete from %s where message_key = ? and token = ? and done = 0".formatted(TABLE_NAME);
-    transaction.update(delete, rowKey(claim.message()), claim.token());
+    statements.update(delete, rowKey(claim.message()), claim.token());
   }
 
   private static long timeColumnOffsetOfGroup(String topic, String group) {

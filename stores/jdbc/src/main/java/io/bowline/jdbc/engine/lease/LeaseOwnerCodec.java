@@ -11,6 +11,12 @@ import java.time.Duration;
  * owner alone. Pure.
  */
 public final class LeaseOwnerCodec {
+  /**
+   * {@link #isOwnedBy} for the column {@code owner}. Its parameters are the length of the {@link
+   * #prefixOf prefix}, and the prefix.
+   */
+  public static final String IS_OWNED_BY_SQL = "substr(concat(owner, '/'), 1, ?) = ?";
+
   /** The width of the column that stores the owner. */
   private static final int MAX_STORED_CHARS = 64;
 
@@ -24,7 +30,12 @@ public final class LeaseOwnerCodec {
   }
 
   public static boolean isOwnedBy(String storedOwner, String owner) {
-    return storedOwner.equals(owner) || storedOwner.startsWith(owner + "/");
+    return storedOwner.equals(owner) || storedOwner.startsWith(prefixOf(owner));
+  }
+
+  /** What precedes the length of a lease of this owner. */
+  public static String prefixOf(String owner) {
+    return owner + "/";
   }
 
   /**

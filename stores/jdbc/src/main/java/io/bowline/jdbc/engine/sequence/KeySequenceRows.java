@@ -210,36 +210,25 @@ public final class KeySequenceRows {
     String increment =
         transaction.withoutSnapshotCheck(
             dialect.incrementKeyCountersSql(assignmentsInLockOrder.size()) + returning);
+    Map<ByteBuffer, Long> last = new HashMap<>();
+    Transaction.RowConsumer note =
+        row -> last.put(ByteBuffer.wrap(row.getBytes(1)), row.getLong(2));
     if (returning.isEmpty()) {
       transaction.update(increment, values);
       // The rows are locked, so no other transaction has changed them.
-      queryNextNumbers(transaction, assignmentsInLockOrder);
-      return;
+      String marks = String.join(", ", Collections.nCopies(assignmentsInLockOrder.size(), "?"));
+      Object[] keys = assignmentsInLockOrder.stream().map(one -> one.rowKey).toArray();
+      try (PreparedStatement select =
+              transaction.prepare(SELECT_LAST_NUMBERS.formatted(marks), keys);
+          ResultSet rows = select.executeQuery()) {
+        while (rows.next()) {
+          note.accept(rows);
+        }
+      }
+    } else {
+      transaction.forEachRow(increment, note, values);
     }
-    try (PreparedStatement add = transaction.prepare(increment, values);
-        ResultSet rows = add.executeQuery()) {
-      readNextNumbers(rows, assignmentsInLockOrder);
-    }
-  }
-
-  private static void queryNextNumbers(Transaction transaction, List<KeyNumberRequest> assignments)
-      throws SQLException {
-    String marks = String.join(", ", Collections.nCopies(assignments.size(), "?"));
-    Object[] keys = assignments.stream().map(assignment -> assignment.rowKey).toArray();
-    try (PreparedStatement select =
-            transaction.prepare(SELECT_LAST_NUMBERS.formatted(marks), keys);
-        ResultSet rows = select.executeQuery()) {
-      readNextNumbers(rows, assignments);
-    }
-  }
-
-  private static void readNextNumbers(ResultSet rows, List<KeyNumberRequest> assignments)
-      throws SQLException {
-    Map<ByteBuffer, Long> last = new HashMap<>();
-    while (rows.next()) {
-      last.put(ByteBuffer.wrap(rows.getBytes(1)), rows.getLong(2));
-    }
-    for (KeyNumberRequest assignment : assignments) {
+    for (KeyNumberRequest assignment : assignmentsInLockOrder) {
       Long counted = last.get(ByteBuffer.wrap(assignment.rowKey));
       if (counted == null) {
         throw new IllegalStateException(

@@ -174,6 +174,15 @@ public abstract class TransactionControl {
   }
 
   /**
+   * How a statement commits in its own round trip on this connection; empty if it cannot, or if its
+   * driver might repeat it. Takes no round trip.
+   */
+  public Optional<SelfCommit> findSelfCommit(Connection connection, TransactionTimeouts limits)
+      throws SQLException {
+    return Optional.empty();
+  }
+
+  /**
    * The statements of {@link #setTimeouts}, or else of {@link #joinAtReadCommitted}; empty if the
    * database needs none to restore its session.
    */

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.sql.runner;
 
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.dialect.SelfCommit;
 import io.bowline.jdbc.engine.sql.dialect.TransactionControl;
 import io.bowline.jdbc.engine.sql.dialect.TransactionSettings;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
@@ -77,6 +78,24 @@ public final class BorrowedConnection {
       connection.setAutoCommit(false);
     }
     return borrowed;
+  }
+
+  /** Prepares a connection for statements that commit themselves. */
+  static BorrowedConnection prepareFor(
+      SelfCommit syntax, Connection connection, Dialect dialect, TransactionTimeouts limits)
+      throws SQLException {
+    BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
+    try {
+      borrowed.setNetworkTimeout(Math.toIntExact(limits.networkTimeout().toMillis()));
+      borrowed.requireNoOpenTransaction();
+      if (borrowed.originalAutoCommit && !syntax.usesAutoCommit()) {
+        connection.setAutoCommit(false);
+      }
+      return borrowed;
+    } catch (Throwable failure) {
+      borrowed.restoreSettings();
+      throw failure;
+    }
   }
 
   private void requireNoOpenTransaction() throws SQLException {

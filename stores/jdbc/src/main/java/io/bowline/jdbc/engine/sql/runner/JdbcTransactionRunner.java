@@ -3,14 +3,19 @@ package io.bowline.jdbc.engine.sql.runner;
 
 import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.StartAnswers;
+import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
+import io.bowline.jdbc.engine.sql.dialect.SelfCommit;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
+import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
 import io.bowline.jdbc.engine.sql.driver.JdbcUrlRedactor;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.schema.UnsafeDatabase;
+import io.bowline.jdbc.engine.sql.transaction.SelfCommittingStatements;
+import io.bowline.jdbc.engine.sql.transaction.SingleRowStatements;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
@@ -19,6 +24,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -90,6 +96,11 @@ public final class JdbcTransactionRunner {
     T runIn(Transaction transaction) throws SQLException;
   }
 
+  /** Work that may be repeated, also after some or all of its statements were committed. */
+  public interface SingleRowWork<T> {
+    T runWith(SingleRowStatements statements) throws SQLException;
+  }
+
   /**
    * Creates a runner for transactions that use these tables. The tables' existence is checked
    * before the first transaction.
@@ -122,6 +133,23 @@ public final class JdbcTransactionRunner {
    * TransactionTimeouts#STATEMENT_TIMEOUT_SECONDS} s.
    */
   public <T> T run(String operation, Duration timeLimit, TransactionWork<T> work) {
+    return runAttempts(operation, timeLimit, work, null);
+  }
+
+  /**
+   * As {@link #run(String, TransactionWork)}, but each statement commits in its own round trip if
+   * the connection allows that. After any failure of that form, which a proxy may have refused, the
+   * further attempts are ordinary transactions.
+   */
+  public <T> T runOnSingleRow(String operation, SingleRowWork<T> work) {
+    return runAttempts(operation, RETRY_WINDOW, work::runWith, work);
+  }
+
+  private <T> T runAttempts(
+      String operation,
+      Duration timeLimit,
+      TransactionWork<T> work,
+      @Nullable SingleRowWork<T> firstAttempt) {
     long begun = System.nanoTime();
     Duration within = timeLimit.compareTo(RETRY_WINDOW) < 0 ? timeLimit : RETRY_WINDOW;
     int seconds =
@@ -131,29 +159,40 @@ public final class JdbcTransactionRunner {
                 Math.min(
                     TransactionTimeouts.STATEMENT_TIMEOUT_SECONDS,
                     within.plusMillis(999).toSeconds()));
+    TransactionTimeouts limits = TransactionTimeouts.ofStore(seconds);
+    boolean mayHaveCommitted = false;
     for (int attempt = 1; ; attempt++) {
-      Connection connection = openConnectionFor(operation);
+      Connection connection = openConnectionFor(operation, mayHaveCommitted);
       long connected = System.nanoTime();
+      SelfCommit syntax = null;
       try {
-        return runAttempt(connection, operation, seconds, work);
+        if (attempt == 1 && firstAttempt != null) {
+          syntax = findSelfCommit(connection, limits).orElse(null);
+          if (syntax != null) {
+            return runSelfCommitting(connection, syntax, limits, firstAttempt);
+          }
+        }
+        return runAttempt(connection, operation, limits, work);
       } catch (SQLException failure) {
         boolean last = attempt == MAX_ATTEMPTS || System.nanoTime() - begun > within.toNanos();
         DatabaseInfo known = databaseInfo;
-        if (last || !isRetryable(failure, known)) {
+        mayHaveCommitted |= syntax != null && !isRefusal(failure);
+        if (last || (syntax == null && !isRetryable(failure, known))) {
           boolean late =
               known != null
                   && LockWaitTimeout.isTimeout(known.dialect, failure, connected, seconds);
           throw new JdbcStoreException(
-              "%s at %s failed, attempt %d of at most %d: %s%s"
+              "%s at %s failed%s, attempt %d of at most %d: %s%s"
                   .formatted(
                       operation,
                       describeDatabase(known),
+                      mayHaveCommitted ? " with an unknown result" : "",
                       attempt,
                       MAX_ATTEMPTS,
                       late ? timeoutHint(seconds) : "",
                       describeFailure(failure)),
               failure,
-              false);
+              mayHaveCommitted);
         }
         log.debug("{} is retried after attempt {}", operation, attempt, failure);
         if (known != null && known.dialect.errors().isConflict(failure)) {
@@ -175,7 +214,7 @@ public final class JdbcTransactionRunner {
     return new ConnectionWatch(connection, scriptProbe);
   }
 
-  private Connection openConnectionFor(String operation) {
+  private Connection openConnectionFor(String operation, boolean mayHaveCommitted) {
     try {
       return openConnection();
     } catch (SQLException failure) {
@@ -186,7 +225,7 @@ public final class JdbcTransactionRunner {
               .formatted(
                   operation, describeDatabase(databaseInfo), describeFailure(failure), advice),
           failure,
-          false);
+          mayHaveCommitted);
     }
   }
 
@@ -219,11 +258,56 @@ public final class JdbcTransactionRunner {
         + SqlFailureClassifier.adviceFor(failure);
   }
 
-  private <T> T runAttempt(
-      Connection connection, String operation, int statementTimeoutSeconds, TransactionWork<T> work)
+  /** Empty until a transaction has checked the database. Closes the connection if it fails. */
+  private Optional<SelfCommit> findSelfCommit(Connection connection, TransactionTimeouts limits)
       throws SQLException {
-    BorrowedConnection borrowed =
-        beginOn(connection, TransactionTimeouts.ofStore(statementTimeoutSeconds));
+    try {
+      DatabaseInfo known = databaseInfo;
+      return known != null && JdbcMiddlewareDetector.isTransparent(connection)
+          ? known.dialect.transactionControl().findSelfCommit(connection, limits)
+          : Optional.empty();
+    } catch (Throwable failure) {
+      JdbcCalls.closeAfterFailure(connection, failure);
+      throw failure;
+    }
+  }
+
+  private Dialect knownDialect() {
+    return Objects.requireNonNull(databaseInfo).dialect;
+  }
+
+  /** Whether a statement that would have committed itself is known to have had no effect. */
+  private boolean isRefusal(SQLException failure) {
+    return knownDialect().errors().classifyCommitFailure(failure)
+        != DatabaseFailureKind.CONNECTION_BROKEN;
+  }
+
+  private <T> T runSelfCommitting(
+      Connection connection, SelfCommit syntax, TransactionTimeouts limits, SingleRowWork<T> work)
+      throws SQLException {
+    BorrowedConnection borrowed;
+    try {
+      borrowed = BorrowedConnection.prepareFor(syntax, connection, knownDialect(), limits);
+    } catch (Throwable failure) {
+      JdbcCalls.closeAfterFailure(connection, failure);
+      throw failure;
+    }
+    try {
+      return work.runWith(new SelfCommittingStatements(connection, borrowed.dialect(), syntax));
+    } catch (Throwable failure) {
+      if (!syntax.usesAutoCommit()) {
+        rollBack(connection, failure);
+      }
+      throw failure;
+    } finally {
+      borrowed.restoreAndClose();
+    }
+  }
+
+  private <T> T runAttempt(
+      Connection connection, String operation, TransactionTimeouts limits, TransactionWork<T> work)
+      throws SQLException {
+    BorrowedConnection borrowed = beginOn(connection, limits);
     try {
       T result = work.runIn(borrowed.transaction());
       commit(borrowed, operation);

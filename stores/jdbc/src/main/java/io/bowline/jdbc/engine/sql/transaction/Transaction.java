@@ -35,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** An open transaction whose statements have a time limit. */
-public final class Transaction implements StatementRunner {
+public final class Transaction implements StatementRunner, SingleRowStatements {
   private static final Logger log = LoggerFactory.getLogger(Transaction.class);
 
   private final long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
@@ -153,6 +153,7 @@ public final class Transaction implements StatementRunner {
     return all;
   }
 
+  @Override
   public Dialect dialect() {
     return dialect;
   }
@@ -251,7 +252,7 @@ public final class Transaction implements StatementRunner {
     }
   }
 
-  private interface ResultReader<T> {
+  interface ResultReader<T> {
     T readFrom(Statement executed) throws SQLException;
   }
 
@@ -501,6 +502,7 @@ public final class Transaction implements StatementRunner {
    * Has the commit wait for the disk, where the database could be set not to: numbers that ids are
    * generated from must survive a crash.
    */
+  @Override
   public void requireDurableCommit() throws SQLException {
     Optional<SetupStatement> set = dialect.transactionControl().durableCommitStatement();
     if (set.isPresent()) {
