@@ -28,7 +28,7 @@ public final class LetterStoreOptions implements CloseableStoreOptions {
     }
     connector = login.createConnector(address, terminal, timeout);
     return letters.recordedIn(
-        JdbcDeadLetterRecords.in(connector.database("records of dead letters")));
+        JdbcDeadLetterRecords.in(connector.pooledDatabase("records of dead letters")));
   }
 
   @Override

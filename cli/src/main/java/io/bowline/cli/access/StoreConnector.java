@@ -8,6 +8,7 @@ import com.mongodb.ConnectionString;
 import com.mongodb.MongoClientSettings;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
+import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.cli.console.Store;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.SqlOutboxes;
@@ -45,6 +46,7 @@ public final class StoreConnector implements Store {
   private final Optional<String> user;
   private final Optional<Password> password;
   private final Duration timeout;
+  private @Nullable HikariDataSource pool;
   private @Nullable MongoClient mongoClient;
   private @Nullable RedisAccess redisConnection;
 
@@ -106,6 +108,21 @@ public final class StoreConnector implements Store {
               .formatted(featureNameForError, kind() == Kind.REDIS ? "Redis" : "MongoDB"));
     }
     return database();
+  }
+
+  /**
+   * As {@link #database(String)}, for a command with a transaction for each message. Its
+   * connections stay open until this connector is closed.
+   */
+  public synchronized DataSource pooledDatabase(String featureNameForError) {
+    if (pool == null) {
+      DataSource database = database(featureNameForError);
+      pool = new HikariDataSource(); // its first connection fails at once, with the driver's error
+      pool.setDataSource(database);
+      pool.setMinimumIdle(1);
+      pool.setConnectionTimeout(Math.max(1_000, timeout.toMillis()));
+    }
+    return pool;
   }
 
   @Override
@@ -205,6 +222,9 @@ public final class StoreConnector implements Store {
   }
 
   synchronized void close() {
+    if (pool != null) {
+      pool.close();
+    }
     if (mongoClient != null) {
       mongoClient.close();
     }

@@ -85,7 +85,7 @@ public final class OutboxResendCommand extends OutboxCommand {
               + " With the second, each group without an inbox repeats its effects");
     }
     broker.requireOneWay();
-    DataSource database = store.database("kept sent messages");
+    DataSource database = store.connector().pooledDatabase("kept sent messages");
     var unused = openRepair().store(); // fails for a misspelt outbox
     OutboxLedger kept = JdbcOutbox.in(database, storedName()).sent();
     int status = group == null ? resendToAll(kept, end) : backfill(database, group, end);

@@ -82,6 +82,14 @@ final class RecordedLetterCommandsTest {
     assertEquals("discarded", read("state"));
   }
 
+  /** H2 numbers its sessions. */
+  @Test
+  void aDiscardLogsInOnce() throws SQLException {
+    long before = Long.parseLong(read("session_id()"));
+    assertEquals(0, run("discard", "--all", "--store", store).status());
+    assertEquals(1, Long.parseLong(read("session_id()")) - before - 1);
+  }
+
   @Test
   void aCorrectionNeedsTheStore() throws SQLException {
     String hasNewBody = "position('676f6f64' in rawtohex(message)) > 0";

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.Stores;
@@ -15,7 +16,11 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Parked;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
+import io.bowline.transport.TopicSpec;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
@@ -112,7 +117,7 @@ final class OutboxCommandsTest {
 
     Result retry = Shell.run("outbox", "retry", address, "trades", "--all");
 
-    long sessions = sql.run("Counting", t -> t.queryLong("select session_id()")) - sessionsBefore;
+    long sessions = nextSessionId() - sessionsBefore;
     assertTrue(retry.out().contains("100 of 100"), retry::toString);
     assertTrue(sessions < 10, sessions + " logins");
     assertEquals(0, outbox.pending().parked());
@@ -160,6 +165,58 @@ final class OutboxCommandsTest {
     assertEquals(1, outbox.pending().parked());
     retry[6] = "shop";
     assertEquals(ExitStatus.OK, Shell.run(retry).status());
+  }
+
+  @Test
+  void aDryRunNeedsNoSourceWhereTheRealRunNeedsNone() throws Exception {
+    JdbcSchema.of(database).create();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "trades").keySequences("shop");
+    Stores.parkOne(outbox);
+    Stores.parkOne(JdbcOutbox.in(database, "other").keySequences("web"));
+
+    Result dry = Shell.run("outbox", "retry", address, "trades", "--all", "--dry-run");
+
+    assertTrue(dry.out().contains("1 of 1"), dry::toString);
+    assertEquals(1, outbox.pending().parked());
+    assertTrue(Shell.run("outbox", "retry", address, "trades", "--all").out().contains("1 of 1"));
+    assertEquals(0, outbox.pending().parked());
+  }
+
+  @Test
+  void aResendToOneGroupDoesNotLogInForEachMessage() throws Exception {
+    JdbcSchema.of(database).create();
+    JdbcOutbox outbox = JdbcOutbox.in(database, "trades");
+    List<Message> messages =
+        IntStream.range(0, 50).mapToObj(at -> Message.to("beans").key("user-" + at)).toList();
+    outbox.inTransaction(connection -> outbox.append(connection, messages));
+    String broker = InMemoryBroker.named("resend-" + UUID.randomUUID()).address();
+    try (Bowline bowline = Bowline.connect(broker)) {
+      bowline.admin().ensure(TopicSpec.of("beans").groups("audit"));
+      bowline.consumer("beans", "audit").start(message -> {});
+      OutboxRelay.of(outbox, bowline.producer("shop")).start();
+      Patience.until("all are sent", () -> outbox.pending().rows() == 0);
+    }
+    long sessionsBefore = nextSessionId();
+
+    Result resend =
+        Shell.run(
+            "outbox",
+            "resend",
+            address,
+            "trades",
+            "beans",
+            "--since=1h",
+            "--group=audit",
+            "--broker=" + broker);
+
+    long sessions = nextSessionId() - sessionsBefore;
+    assertTrue(resend.out().contains("50 messages are resent"), resend::toString);
+    assertTrue(sessions < 20, sessions + " logins");
+  }
+
+  private long nextSessionId() {
+    return new JdbcTransactionRunner(database)
+        .run("Counting", t -> t.queryLong("select session_id()"));
   }
 
   @Test
