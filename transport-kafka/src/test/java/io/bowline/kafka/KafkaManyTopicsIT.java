@@ -131,6 +131,31 @@ final class KafkaManyTopicsIT {
   }
 
   @Test
+  void eachGroupOfABatchHasTheAgeOfItsOwnBacklog() {
+    Audited shared = createTopic(Duration.ofDays(1));
+    Audited other = createTopic(Duration.ofDays(1));
+    write(shared, Duration.ofHours(5));
+    write(shared, Duration.ofHours(3));
+    write(other, Duration.ofHours(1));
+    String ahead = PlainKafka.name();
+    String done = PlainKafka.name();
+    kafka.commit(ahead, shared.topic(), 1);
+    kafka.commit(done, shared.topic(), 2);
+    List<Audited> uses = List.of(shared.groups(ahead, shared.topic(), done), other);
+    BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(bowline.admin(), uses);
+
+    for (BrokerAdmin admin : List.of(batch, bowline.admin())) {
+      List<Long> hours =
+          uses.stream()
+              .flatMap(
+                  use -> use.groups().stream().map(one -> admin.backlogWithAge(use.topic(), one)))
+              .map(backlog -> backlog.age().map(Duration::toHours).orElse(-1L))
+              .toList();
+      assertEquals(List.of(3L, 5L, -1L, 1L), hours);
+    }
+  }
+
+  @Test
   void aMessageThatArrivesDuringAnAuditIsNoOldBacklog() {
     Audited use = createTopic(Duration.ofHours(2));
     BrokerAdmin batch = BatchingAdmin.openBatchIfOffered(bowline.admin(), List.of(use));

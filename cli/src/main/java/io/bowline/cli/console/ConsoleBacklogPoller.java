@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
+import io.bowline.audit.Audited;
 import io.bowline.engine.Threads;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -53,9 +58,11 @@ final class ConsoleBacklogPoller implements AutoCloseable {
       if (listing) {
         topology = ConsoleTopology.readFromBroker(admin, configuredNames);
       }
-      topology
-          .groups()
-          .forEach(group -> next.put(group, readBacklogIntoHistory(admin, group, listing)));
+      List<ConsoleTopicGroup> groups = topology.groups();
+      BatchingAdmin.runTasksWith(
+          admin,
+          groups.stream().map(one -> Audited.topic(one.topic()).groups(one.groupName())).toList(),
+          groups.stream().map(one -> countingTask(admin, one, listing, next)).toList());
       pollsSinceTopologyRefresh = (pollsSinceTopologyRefresh + 1) % POLLS_PER_TOPOLOGY_REFRESH;
       lastBrokerFailure = null;
     } catch (RuntimeException away) {
@@ -67,14 +74,27 @@ final class ConsoleBacklogPoller implements AutoCloseable {
     firstBacklogPollDone.complete(true);
   }
 
+  private TopicTask countingTask(
+      BrokerAdmin admin,
+      ConsoleTopicGroup group,
+      boolean withAge,
+      Map<ConsoleTopicGroup, BacklogHistory> results) {
+    return new TopicTask(
+        Set.of(),
+        (batch, inOrder) -> {
+          BacklogHistory history = readBacklogIntoHistory(admin, batch, group, withAge);
+          inOrder.execute(() -> results.put(group, history));
+        });
+  }
+
   private BacklogHistory readBacklogIntoHistory(
-      BrokerAdmin admin, ConsoleTopicGroup group, boolean withAge) {
+      BrokerAdmin admin, BrokerAdmin batch, ConsoleTopicGroup group, boolean withAge) {
     BacklogHistory history = backlogHistories.getOrDefault(group, BacklogHistory.EMPTY);
     try {
       Backlog now =
           withAge
-              ? admin.backlogWithAge(group.topic(), group.groupName())
-              : admin.backlog(group.topic(), group.groupName());
+              ? batch.backlogWithAge(group.topic(), group.groupName())
+              : batch.backlog(group.topic(), group.groupName());
       Backlog before = history.lastKnownBacklog();
       if (!withAge && now.messages() > 0 && now.age().isEmpty() && before != null) {
         now = before.age().map(now::age).orElse(now);

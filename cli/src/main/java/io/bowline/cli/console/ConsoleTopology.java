@@ -2,13 +2,12 @@
 package io.bowline.cli.console;
 
 import io.bowline.cli.find.NameSpellings;
+import io.bowline.cli.topics.GroupsOfTopics;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.transport.BrokerAdmin;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -70,14 +69,11 @@ record ConsoleTopology(
     Set<ConsoleTopicGroup> groups = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
     Set<ConsoleTopicGroup> dead = new TreeSet<>(ConsoleTopicGroup.BY_NAMES);
     dead.addAll(allTopicGroupPairs(named.deadLetters(), named.groups()));
-    Map<String, List<String>> known = tryReadAllGroups(admin, topics);
+    GroupsOfTopics known = GroupsOfTopics.read(admin, topics);
     for (String topic : topics) {
       List<String> unlisted = named.groups().isEmpty() ? omissions : new ArrayList<>();
       for (String name :
-          listOrNoteOmission(
-              () -> Objects.requireNonNullElseGet(known.get(topic), () -> admin.groups(topic)),
-              "Name groups with --group.",
-              unlisted)) {
+          listOrNoteOmission(() -> known.of(topic), "Name groups with --group.", unlisted)) {
         String owner = ReplayGroups.ownerOf(name).orElse(null);
         if (owner != null) {
           dead.add(new ConsoleTopicGroup(topic, chooseSpelling(owner, named.groups(), spellings)));
@@ -104,19 +100,6 @@ record ConsoleTopology(
         truncateToLimit(dead, "groups with dead letters", omissions),
         omissions,
         spellings);
-  }
-
-  /** After a refusal it is empty, so that each topic is asked for, and the others are shown. */
-  private static Map<String, List<String>> tryReadAllGroups(
-      BrokerAdmin admin, List<String> topics) {
-    try {
-      return admin.groupsByTopic(topics);
-    } catch (RuntimeException failure) {
-      if (!LazyBrokerConnection.isRefusal(failure)) {
-        throw failure;
-      }
-      return Map.of();
-    }
   }
 
   /** Spells a listed name as the operator has, or else in the usual way. */

@@ -2,6 +2,7 @@
 package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
+import io.bowline.audit.Audited;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.CommandExceptionHandler;
 import io.bowline.cli.terminal.CommandOutput;
@@ -15,9 +16,14 @@ import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.TopicTask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -62,14 +68,8 @@ public final class TopicsCommand extends Subcommand.BrokerCommand {
   public Integer call() {
     List<TopicRow> topics;
     try (Bowline bowline = brokerOptions.connect()) {
-      List<String> all = names.isEmpty() ? bowline.admin().topics() : names;
-      Map<String, List<String>> groups = tryReadAllGroups(bowline.admin(), all);
-      topics =
-          all.stream()
-              .distinct()
-              .sorted()
-              .map(name -> describeTopic(bowline.admin(), name, groups.get(name)))
-              .toList();
+      BrokerAdmin admin = bowline.admin();
+      topics = describeTopics(admin, names.isEmpty() ? admin.topics() : names);
     }
     output.printResult(
         CommandOutput.fields(
@@ -80,31 +80,35 @@ public final class TopicsCommand extends Subcommand.BrokerCommand {
     return ExitStatus.of(refusedQueries.isEmpty());
   }
 
-  /**
-   * After a refusal it is empty, so that each topic is asked for, and the refused ones are named.
-   */
-  private static Map<String, List<String>> tryReadAllGroups(
-      BrokerAdmin admin, List<String> topics) {
-    try {
-      return admin.groupsByTopic(topics);
-    } catch (TransportException failure) {
-      if (failure.verdict() != Verdict.REFUSED) {
-        throw failure;
-      }
-      return Map.of();
-    }
+  private List<TopicRow> describeTopics(BrokerAdmin admin, List<String> topics) {
+    List<String> sorted = topics.stream().distinct().sorted().toList();
+    GroupsOfTopics groups = GroupsOfTopics.read(admin, sorted);
+    List<TopicRow> rows = new ArrayList<>();
+    Function<String, TopicTask> describe =
+        name ->
+            new TopicTask(
+                Set.of(),
+                (batch, inOrder) -> {
+                  TopicRow row = describeTopic(batch, name, groups, inOrder);
+                  inOrder.execute(() -> rows.add(row));
+                });
+    BatchingAdmin.runTasksWith(
+        admin,
+        sorted.stream().map(Audited::topic).toList(),
+        sorted.stream().map(describe).toList());
+    return rows;
   }
 
-  private TopicRow describeTopic(BrokerAdmin admin, String name, @Nullable List<String> groups) {
-    Integer lanes = queryOrRecordRefusal("topic " + name, () -> readLaneCount(admin, name));
-    return lanes == null
-        ? new TopicRow(name, null, null)
-        : new TopicRow(
-            name,
-            lanes,
-            groups != null
-                ? groups
-                : queryOrRecordRefusal("the groups of " + name, () -> admin.groups(name)));
+  private TopicRow describeTopic(
+      BrokerAdmin batch, String name, GroupsOfTopics groups, Executor inOrder) {
+    Integer lanes =
+        queryOrRecordRefusal("topic " + name, () -> readLaneCount(batch, name), inOrder);
+    return new TopicRow(
+        name,
+        lanes,
+        lanes == null
+            ? null
+            : queryOrRecordRefusal("the groups of " + name, () -> groups.of(name), inOrder));
   }
 
   private static int readLaneCount(BrokerAdmin admin, String topic) {
@@ -119,7 +123,8 @@ public final class TopicsCommand extends Subcommand.BrokerCommand {
    * Runs a query, and returns null if the broker refuses it. A broker that does not answer ends the
    * command, since otherwise each topic would wait for it.
    */
-  private <T> @Nullable T queryOrRecordRefusal(String subject, Supplier<T> query) {
+  private <T> @Nullable T queryOrRecordRefusal(
+      String subject, Supplier<T> query, Executor inOrder) {
     try {
       return query.get();
     } catch (TransportException failure) {
@@ -127,7 +132,9 @@ public final class TopicsCommand extends Subcommand.BrokerCommand {
         throw failure;
       }
       CommandExceptionHandler.logStackTrace(failure);
-      refusedQueries.add(new SkippedCheck(subject, String.valueOf(failure.getMessage())));
+      inOrder.execute(
+          () ->
+              refusedQueries.add(new SkippedCheck(subject, String.valueOf(failure.getMessage()))));
       return null;
     }
   }

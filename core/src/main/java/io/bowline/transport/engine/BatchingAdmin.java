@@ -9,10 +9,10 @@ import java.util.Set;
 /** Implemented by an admin that needs fewer requests if it knows all topics of a task at once. */
 public interface BatchingAdmin {
   /**
-   * Returns an admin for one task, which either audits these topics, or plans and ensures them. It
-   * reuses the broker's answers, so the caller uses it on one thread and drops it after the task.
-   * It returns and throws what this admin would: a topic that was missing or unanswered is asked
-   * for again.
+   * Returns an admin for one task, which audits these topics, counts the backlogs of their groups,
+   * or plans and ensures them. It reuses the broker's answers, so the caller uses it on one thread
+   * and drops it after the task. It returns and throws what this admin would: a topic that was
+   * missing or unanswered is asked for again.
    */
   BrokerAdmin openBatch(List<Audited> topicUses);
 

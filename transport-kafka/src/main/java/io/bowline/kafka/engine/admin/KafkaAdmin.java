@@ -232,20 +232,27 @@ public final class KafkaAdmin
         new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout);
     TopicDescription described = describeTopic(topic);
     Backlog backlog = question.fetchBacklog(described);
-    if (backlog.messages() == 0 || !backlog.heldBack().isEmpty()) {
+    if (!hasReadableMessages(backlog)) {
       return backlog;
     }
-    try (KafkaBacklogCursor cursor = openCursor(question.fetchUnreadRanges(described))) {
-      OptionalLong first = cursor.readOldestTimestamp();
-      return first.isEmpty()
-          ? backlog
-          : backlog.age(
-              Duration.ofMillis(Math.max(0, System.currentTimeMillis() - first.getAsLong())));
+    try {
+      List<KafkaBacklogCursor.OffsetRange> unread = question.fetchUnreadRanges(described).ranges();
+      return readFirstTimestamps(unread, requestTimeout)
+          .ageOf(unread)
+          .map(backlog::age)
+          .orElse(backlog);
     } catch (TransportException unreadable) {
-      // The age is left out, since a user who may count the backlog may lack the permission to
-      // read it.
-      return backlog;
+      return backlog; // the count is worth more than its age
     }
+  }
+
+  static boolean hasReadableMessages(Backlog backlog) {
+    return backlog.messages() > 0 && backlog.heldBack().isEmpty();
+  }
+
+  FirstUnreadTimestamps readFirstTimestamps(
+      List<KafkaBacklogCursor.OffsetRange> ranges, Duration timeout) {
+    return FirstUnreadTimestamps.read(() -> consumerFactory.apply(Map.of()), ranges, timeout);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.bowline.audit.Audited;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
+import io.bowline.kafka.engine.admin.KafkaBacklogCursor.OffsetRange;
 import io.bowline.kafka.engine.audit.KafkaAudit;
 import io.bowline.kafka.engine.connect.BatchedAdminLookups;
 import io.bowline.kafka.engine.connect.PrefetchedTopics;
@@ -19,6 +20,7 @@ import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.GroupIndependentRetention;
 import io.bowline.transport.engine.InheritedRetentionCheck;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,11 +30,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@linkplain BatchingAdmin#openBatch batch} of Kafka. It asks for all its topics together, and
- * leaves what has no answer to {@link KafkaAdmin}. It offers only what an audit and a provisioning
- * call, so that nothing else can use an old answer. Confined to one thread.
+ * leaves what has no answer to {@link KafkaAdmin}. It offers only what an audit, a provisioning and
+ * a count of backlogs call, so that nothing else can use an old answer. Confined to one thread.
  */
 final class KafkaAdminBatch
     implements BrokerAdmin, GroupIndependentRetention, InheritedRetentionCheck {
@@ -44,6 +47,8 @@ final class KafkaAdminBatch
   private final PrefetchedOffsets offsets;
   private final KafkaAudit audit;
   private final KafkaTopicProvisioner provisioner;
+  private final List<Audited> topicUses;
+  private @Nullable FirstUnreadTimestamps firstTimestamps;
 
   KafkaAdminBatch(
       KafkaAdmin single,
@@ -53,6 +58,7 @@ final class KafkaAdminBatch
       IntSupplier maxRequestBytes,
       List<Audited> topicUses) {
     this.single = single;
+    this.topicUses = topicUses;
     this.admin = admin;
     this.lookups = lookups;
     this.requestTimeout = requestTimeout;
@@ -112,6 +118,41 @@ final class KafkaAdminBatch
     return prepareQuery(topic, group)
         .map(query -> query.fetchBacklog(descriptionOf(topic)))
         .orElseGet(() -> single.backlog(topic, group));
+  }
+
+  @Override
+  public Backlog backlogWithAge(String topic, String group) {
+    KafkaBacklogQuery query = prepareQuery(topic, group).orElse(null);
+    if (query == null) {
+      return single.backlogWithAge(topic, group);
+    }
+    Backlog backlog = query.fetchBacklog(descriptionOf(topic));
+    List<OffsetRange> unread = findReadableRanges(topic, group);
+    if (unread.isEmpty()) {
+      return backlog;
+    }
+    if (firstTimestamps == null) {
+      firstTimestamps = readFirstTimestampsOfAll();
+    }
+    return firstTimestamps.covers(unread)
+        ? firstTimestamps.ageOf(unread).map(backlog::age).orElse(backlog)
+        : single.backlogWithAge(topic, group);
+  }
+
+  private FirstUnreadTimestamps readFirstTimestampsOfAll() {
+    List<OffsetRange> all = new ArrayList<>();
+    for (Audited use : topicUses) {
+      use.groups().forEach(group -> all.addAll(findReadableRanges(use.topic(), group)));
+    }
+    return single.readFirstTimestamps(all, requestTimeout);
+  }
+
+  /** What a group has not read; nothing if an answer is missing. */
+  private List<OffsetRange> findReadableRanges(String topic, String group) {
+    return prepareQuery(topic, group)
+        .filter(query -> KafkaAdmin.hasReadableMessages(query.fetchBacklog(descriptionOf(topic))))
+        .map(query -> query.fetchUnreadRanges(descriptionOf(topic)).ranges())
+        .orElse(List.of());
   }
 
   @Override

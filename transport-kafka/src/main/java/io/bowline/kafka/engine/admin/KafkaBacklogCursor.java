@@ -17,11 +17,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
-import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -32,8 +30,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads ranges of offsets with a consumer that has no group. Confined to one thread. */
 final class KafkaBacklogCursor implements BacklogCursor {
-  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
-
   /** The upper end of a search by time, in milliseconds since 1970: the year 2109. */
   private static final long LATEST_TIMESTAMP = 1L << 42;
 
@@ -51,6 +47,10 @@ final class KafkaBacklogCursor implements BacklogCursor {
    * @param end the offset after the last
    */
   record OffsetRange(TopicPartition partition, long oldest, long firstUnread, long end) {
+    boolean hasUnread() {
+      return firstUnread < end;
+    }
+
     /** Returns the range of the last offsets that the group has read, up to the given number. */
     OffsetRange lastReadRange(int maxOffsets) {
       return new OffsetRange(
@@ -236,26 +236,6 @@ final class KafkaBacklogCursor implements BacklogCursor {
     return deliveries;
   }
 
-  /**
-   * Reads the first records of each partition, and no further.
-   *
-   * @return their lowest timestamp; empty if they have none, or a partition did not answer in time
-   */
-  OptionalLong readOldestTimestamp() {
-    long end = System.nanoTime() + positionTimeout.toNanos();
-    LongStream.Builder timestamps = LongStream.builder();
-    while (!isAtEnd() && end - System.nanoTime() > 0) {
-      for (Delivery delivery : next(POLL_TIMEOUT)) {
-        delivery.logTimestamp().ifPresent(timestamps::add);
-        TopicPartition partition = new TopicPartition(unreadRanges.topic, delivery.lane());
-        if (endOffsets.remove(partition) != null) {
-          consumer.pause(Set.of(partition));
-        }
-      }
-    }
-    return isAtEnd() ? timestamps.build().filter(time -> time > 0).min() : OptionalLong.empty();
-  }
-
   @Override
   public boolean isAtEnd() {
     return endOffsets.isEmpty();
@@ -268,6 +248,10 @@ final class KafkaBacklogCursor implements BacklogCursor {
 
   @Override
   public void close() {
+    closeDespiteInterrupt(consumer);
+  }
+
+  static void closeDespiteInterrupt(Consumer<?, ?> consumer) {
     boolean interrupted = Thread.interrupted();
     try {
       consumer.close();

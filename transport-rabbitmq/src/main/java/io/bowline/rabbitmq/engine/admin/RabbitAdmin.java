@@ -6,6 +6,7 @@ import io.bowline.audit.Audited;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
+import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.Plural;
 import io.bowline.message.engine.ReplayGroups;
 import io.bowline.rabbitmq.engine.audit.RabbitAudit;
@@ -45,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -331,7 +333,21 @@ public final class RabbitAdmin
    */
   @Override
   public List<String> groups(String topic) {
-    return requireListing("The groups of topic " + topic, audit.queueNames(topic)).stream()
+    return listGroups(topic, audit);
+  }
+
+  /** Reads the list of all queues once, and the bindings of several topics at a time. */
+  @Override
+  public Map<String, List<String>> groupsByTopic(List<String> topicNames) {
+    RabbitAudit shared = audit.withSharedDocuments();
+    Map<String, List<String>> found = new ConcurrentHashMap<>();
+    ParallelTasks.runConcurrently(
+        topicNames, topic -> found.put(topic, listGroups(topic, shared.forAnotherThread())));
+    return found;
+  }
+
+  private List<String> listGroups(String topic, RabbitAudit lister) {
+    return requireListing("The groups of topic " + topic, lister.queueNames(topic)).stream()
         .map(queue -> mapping.groupOf(topic, queue).orElse(RabbitNames.groupOf(topic, queue)))
         .distinct()
         .sorted()

@@ -550,13 +550,23 @@ final class RabbitAuditIT {
   }
 
   @Test
-  void anAuditOfSeveralTopicsFetchesEachDocumentOnce() throws IOException {
-    List<Audited> uses =
-        List.of(
-            ensureWithDeadLetters(),
-            Audited.topic(name()),
-            Audited.topic(topic).groups("billing", "nobodys"));
+  void theGroupsOfSeveralTopicsNeedOneListOfQueues() throws IOException {
+    List<String> topics = List.of(name(), name(), name());
+    topics.forEach(one -> bowline.admin().ensure(TopicSpec.of(one).lanes(1).groups("of-" + one)));
     List<String> fetched = new CopyOnWriteArrayList<>();
+    HttpServer proxy = startRecordingProxy(fetched);
+    try (Bowline service =
+        Patience.connect(
+            withoutManagement() + "?management=http://127.0.0.1:" + proxy.getAddress().getPort())) {
+      Map<String, List<String>> groups = service.admin().groupsByTopic(topics);
+      topics.forEach(one -> assertEquals(List.of("of-" + one), groups.get(one)));
+      assertEquals(topics.size() + 1, fetched.size(), fetched::toString);
+    } finally {
+      proxy.stop(0);
+    }
+  }
+
+  private HttpServer startRecordingProxy(List<String> fetched) throws IOException {
     HttpServer proxy =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     proxy.createContext(
@@ -566,6 +576,18 @@ final class RabbitAuditIT {
           forward(request, false);
         });
     proxy.start();
+    return proxy;
+  }
+
+  @Test
+  void anAuditOfSeveralTopicsFetchesEachDocumentOnce() throws IOException {
+    List<Audited> uses =
+        List.of(
+            ensureWithDeadLetters(),
+            Audited.topic(name()),
+            Audited.topic(topic).groups("billing", "nobodys"));
+    List<String> fetched = new CopyOnWriteArrayList<>();
+    HttpServer proxy = startRecordingProxy(fetched);
     try (Bowline service =
         Patience.connect(
             withoutManagement() + "?management=http://127.0.0.1:" + proxy.getAddress().getPort())) {
