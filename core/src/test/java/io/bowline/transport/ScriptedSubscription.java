@@ -45,6 +45,7 @@ public final class ScriptedSubscription
   private volatile int pausable;
   private volatile @Nullable String readFailure;
   private volatile boolean inTurns;
+  private volatile boolean afterSettling;
   private volatile boolean compacts;
   private volatile Runnable closing = () -> {};
 
@@ -154,6 +155,16 @@ public final class ScriptedSubscription
   public void redeliver(@Nullable String key, String text, int position) {
     Written first = new Written(0, key, Map.of(), text.getBytes(UTF_8), Integer.toString(position));
     ready.add(new Again(first, 2));
+  }
+
+  /** Says from now on that a lane delivers nothing more until its messages are settled. */
+  public void holdBackUntilSettled() {
+    afterSettling = true;
+  }
+
+  @Override
+  public boolean deliversAfterSettling() {
+    return afterSettling;
   }
 
   /** Says from now on whether its topic is compacted. */

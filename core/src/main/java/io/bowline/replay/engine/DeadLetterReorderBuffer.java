@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,6 +105,10 @@ final class DeadLetterReorderBuffer {
       }
     }
     return moved;
+  }
+
+  Set<Integer> lanes() {
+    return letters.stream().map(letter -> letter.delivery.lane()).collect(Collectors.toSet());
   }
 
   /** The next letter, which must exist. */

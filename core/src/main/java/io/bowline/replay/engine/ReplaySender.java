@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * refused. The replay sends one letter of a key at a time. Confined to the replaying thread.
  */
 final class ReplaySender implements AutoCloseable {
-  /** The most letters being sent, which is also how many may be replayed twice after a crash. */
+  /** The most letters being sent. A crash repeats them, and about as many that were confirmed. */
   static final int MAX_LETTERS_IN_FLIGHT = 100;
 
   private static final int MAX_REFUSED_KEYS = 10_000;

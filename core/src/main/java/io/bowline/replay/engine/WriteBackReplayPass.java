@@ -179,9 +179,18 @@ final class WriteBackReplayPass implements LaneListener {
       pollIntoUnread(Math.min(WINDOW_LETTERS, readAheadLetters - before), IDLE_WAIT);
       if (unreadLetters.size() > before) {
         reader.recordProgress();
+      } else if (doAllLanesAwaitAcknowledgements()) {
+        break;
       }
     }
     writeBackProgress.requireFullPass(unreadLetters.sortAndGetReorderedLanes());
+  }
+
+  /** Whether each lane has delivered its one batch, on a broker that holds back the next. */
+  private boolean doAllLanesAwaitAcknowledgements() {
+    return TransportCapabilityLookup.lanePausing(subscription).deliversAfterSettling()
+        && TransportCapabilityLookup.lossFacts(subscription).deliversInTurns()
+        && unreadLetters.lanes().containsAll(countdown.lanesThatMayHaveMore(startState.lanes));
   }
 
   private void runIteration() {
@@ -189,17 +198,27 @@ final class WriteBackReplayPass implements LaneListener {
     if (roomInWindow() == 0) {
       applySendResults(awaitSendResult(IDLE_WAIT));
     }
-    int wanted = unreadLetters.isEmpty() ? roomInWindow() : 0;
-    pollIntoUnread(
-        wanted, wanted == 0 ? Duration.ZERO : heldLetters.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
+    if (unreadLetters.isEmpty()) {
+      int wanted = roomInWindow();
+      pollIntoUnread(
+          wanted, wanted == 0 ? Duration.ZERO : heldLetters.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
+      fillWindow();
+    } else {
+      // An empty poll waits for the acknowledgements so far. The next sends travel meanwhile.
+      fillWindow();
+      pollIntoUnread(0, Duration.ZERO);
+    }
+    progressListener.accept(
+        new ReplayProgress(Step.CHANGING, countdown.processedRecordCount(), countdown.total()));
+  }
+
+  private void fillWindow() {
     stopIfInterrupted();
     while (!unreadLetters.isEmpty()
         && roomInWindow() > 0
         && (endReason == null || isWritingBackRest)) {
       processFirstUnread();
     }
-    progressListener.accept(
-        new ReplayProgress(Step.CHANGING, countdown.processedRecordCount(), countdown.total()));
   }
 
   private int roomInWindow() {

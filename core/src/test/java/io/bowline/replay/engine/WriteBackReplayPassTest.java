@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.gap.Gap;
+import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.engine.StampCodec;
 import io.bowline.replay.ReplayBuilder;
@@ -12,6 +13,7 @@ import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.transport.Await;
+import io.bowline.transport.Backlog;
 import io.bowline.transport.Loss;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedSubscription;
@@ -20,10 +22,18 @@ import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** A replay over a broker whose every answer the test gives. */
@@ -169,6 +179,72 @@ final class WriteBackReplayPassTest {
     assertEquals(List.of("a"), member.accepted());
     assertEquals(End.LIMIT, report.join().end());
     assertTrue(member.isClosed());
+  }
+
+  /** Kafka and RocketMQ answer an empty poll only after a round trip for the acknowledgements. */
+  @Test
+  void theNextSendDoesNotWaitForThePollAfterAnAcknowledgement() throws InterruptedException {
+    int letters = ReplaySender.MAX_LETTERS_IN_FLIGHT + 1;
+    broker.backlog(() -> Backlog.ofAll("dead", "billing.replay", letters, Backlog.Quality.EXACT));
+    var report = run(replay(), LONG);
+    ScriptedSubscription member = broker.nextSubscription();
+    IntStream.range(0, letters).forEach(at -> member.deliver(0, "k" + at, "a", OF_ORDERS));
+    List<Sent> window = new ArrayList<>();
+    while (window.size() < letters - 1) {
+      window.add(broker.nextSend());
+    }
+    AtomicBoolean wasSentDuringPoll = new AtomicBoolean();
+    Runnable awaitLastSend =
+        () -> {
+          Await.until("the last letter is sent", () -> broker.sendsWaiting() == 1);
+          wasSentDuringPoll.set(true);
+        };
+    member.ours(
+        letter -> {
+          member.ours(any -> true);
+          var unused = member.inPoll(awaitLastSend);
+          return true;
+        });
+
+    window.get(0).confirm();
+
+    Await.until("the poll has ended", () -> wasSentDuringPoll.get() || report.isDone());
+    assertTrue(wasSentDuringPoll.get());
+    window.stream().skip(1).forEach(Sent::confirm);
+    broker.nextSend().confirm();
+    assertEquals(letters, report.join().replayed());
+  }
+
+  @Test
+  void readingAheadEndsWhenEachLockedQueueHasDeliveredItsBatch() throws InterruptedException {
+    broker.shareLanesInTurns();
+    broker.backlog(
+        () -> Backlog.ofLanes("dead", "billing.replay", Map.of(0, 2L), Backlog.Quality.EXACT));
+    AtomicReference<IntSupplier> polls = new AtomicReference<>(() -> 0);
+    AtomicInteger pollsAtBatch = new AtomicInteger();
+    AtomicInteger pollsAtSelection = new AtomicInteger();
+    Predicate<Received> notePolls =
+        letter -> {
+          pollsAtSelection.compareAndSet(0, Objects.requireNonNull(polls.get()).getAsInt());
+          return true;
+        };
+    var report = run(replay().where(notePolls), LONG);
+    ScriptedSubscription member = broker.nextSubscription();
+    member.holdBackUntilSettled();
+    polls.set(member::polls);
+
+    var unused =
+        member.inPoll(
+            () -> {
+              pollsAtBatch.set(member.polls());
+              member.deliver(0, "k", "a", OF_ORDERS);
+            });
+    broker.nextSend().confirm();
+    member.deliver(0, "k", "b", OF_ORDERS);
+    broker.nextSend().confirm();
+
+    assertEquals(2, report.join().replayed());
+    assertEquals(1, pollsAtSelection.get() - pollsAtBatch.get());
   }
 
   @Test
