@@ -8,6 +8,7 @@ import io.bowline.engine.LateStart;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Pending;
 import io.bowline.producer.ReliableProducer;
@@ -96,6 +97,7 @@ final class TesterIdleWaiter {
     }
     try {
       requireSendsAreObserved();
+      hurryDeletions(parts);
       long ended = recording.endedSendCount();
       for (RunningListener listener : parts.startedListeners()) {
         listener
@@ -121,6 +123,13 @@ final class TesterIdleWaiter {
       waiting.add("What waits cannot be counted: " + noAnswer.getMessage());
     }
     return waiting;
+  }
+
+  /** A row counts as pending until it is deleted, which a busy relay does only at intervals. */
+  private static void hurryDeletions(MessagingComponents parts) {
+    parts.relaysByName().values().stream()
+        .flatMap(one -> one.relay().flatMap(LateStart::startedResource).stream())
+        .forEach(OutboxRelay::deleteConfirmedNow);
   }
 
   /**

@@ -9,12 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.outbox.engine.deleting.TransactionRateLimiter;
 import io.bowline.spring.event.BowlineSenderTest;
 import io.bowline.testkit.Patience;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -66,6 +69,36 @@ final class BowlineTesterTest {
               tester.clear();
               assertEquals(List.of(), tester.sent(Shop.TOPIC));
             });
+  }
+
+  @Test
+  void itDoesNotWaitForTheRelaysNextDeletion() {
+    shop.run(
+        context -> {
+          BowlineTester tester = context.getBean(BowlineTester.class);
+          tester.awaitIdle(Patience.limit());
+          postponeDeletions(context.getBean(MessagingComponents.class));
+
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          inTransaction(context, status -> outbox.append(Shop.TOPIC, "anna", new Placed(1)));
+          tester.awaitIdle(Patience.limit());
+
+          assertEquals(List.of(new Placed(1)), tester.sent(Shop.TOPIC, Placed.class));
+        });
+  }
+
+  /** No setting changes the interval of deletions, so this reaches into the relay. */
+  private static void postponeDeletions(MessagingComponents parts) {
+    var start = parts.relaysByName().values().iterator().next().relay().orElseThrow();
+    Object deleter = field(field(start.startedResource().orElseThrow(), "engine"), "rowDeleter");
+    synchronized (deleter) {
+      ((TransactionRateLimiter) field(deleter, "rateLimiter"))
+          .delayNextTransaction(Duration.ofDays(1).toNanos());
+    }
+  }
+
+  private static Object field(Object owner, String name) {
+    return Objects.requireNonNull(ReflectionTestUtils.getField(owner, name));
   }
 
   @Test

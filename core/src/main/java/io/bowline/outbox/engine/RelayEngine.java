@@ -107,6 +107,7 @@ public final class RelayEngine implements AutoCloseable {
   private final RelayBrokerReachability brokerReachability;
   private final RelayWarningLog relayLog;
   private final RelayReadLoop reader;
+  private final ConfirmedRowDeleter rowDeleter;
   private final DueMessageReleaser scheduledMessageReleaser;
   private final OutboxBacklogCounter backlogCounter;
   private final UnservedOutboxCheck unservedOutboxCheck;
@@ -173,7 +174,7 @@ public final class RelayEngine implements AutoCloseable {
     RelayMemoryLimit memory = new RelayMemoryLimit(producer);
     RowSendDispatcher attempts =
         new RowSendDispatcher(sender, destinations, brokerReachability, relayLog, clock::nanos);
-    ConfirmedRowDeleter deletes =
+    this.rowDeleter =
         new ConfirmedRowDeleter(numbers, lanePool, clock::nanos, readScheduler::recordDeletion);
     SharedThreadExecutor shared = new SharedThreadExecutor(lanePool, this::schedule, clock::nanos);
     RelayLaneExecutors separate = new RelayLaneExecutors(lanePool, senderPool);
@@ -192,7 +193,7 @@ public final class RelayEngine implements AutoCloseable {
             memory,
             destinations,
             attempts,
-            deletes,
+            rowDeleter,
             meters,
             relayLog,
             steady,
@@ -225,7 +226,7 @@ public final class RelayEngine implements AutoCloseable {
             memory::isFull,
             shared::runDeferringNewTasks,
             clock::nanos);
-    this.reader = new RelayReadLoop(machine, clock, reads, lanes, deletes);
+    this.reader = new RelayReadLoop(machine, clock, reads, lanes, rowDeleter);
   }
 
   private RelayDestinationRegistry createDestinations(
@@ -394,6 +395,10 @@ public final class RelayEngine implements AutoCloseable {
     lanes.forEach(RelayLane::retryNow);
     onRowsAppended();
     leases.renewNow();
+  }
+
+  public void deleteConfirmedNow() {
+    rowDeleter.deleteWithoutDelay();
   }
 
   public boolean isClosed() {
