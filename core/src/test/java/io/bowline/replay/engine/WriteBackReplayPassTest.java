@@ -22,12 +22,13 @@ import io.bowline.transport.ScriptedTransport.Sent;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -186,17 +187,26 @@ final class WriteBackReplayPassTest {
   void theNextSendDoesNotWaitForThePollAfterAnAcknowledgement() throws InterruptedException {
     int letters = ReplaySender.MAX_LETTERS_IN_FLIGHT + 1;
     broker.backlog(() -> Backlog.ofAll("dead", "billing.replay", letters, Backlog.Quality.EXACT));
+    Set<String> sentKeys = ConcurrentHashMap.newKeySet();
+    CompletableFuture<Boolean> firstConfirm = new CompletableFuture<>();
+    CompletableFuture<Boolean> otherConfirms = new CompletableFuture<>();
+    broker.sending(
+        sent -> {
+          String key = sent.message().key();
+          if (key != null) { // not a watermark
+            sentKeys.add(key);
+          }
+          return ("k0".equals(key) ? firstConfirm : otherConfirms)
+              .thenApply(any -> ScriptedTransport.receipt(sent.message()));
+        });
     var report = run(replay(), LONG);
     ScriptedSubscription member = broker.nextSubscription();
     IntStream.range(0, letters).forEach(at -> member.deliver(0, "k" + at, "a", OF_ORDERS));
-    List<Sent> window = new ArrayList<>();
-    while (window.size() < letters - 1) {
-      window.add(broker.nextSend());
-    }
+    Await.until("the window is full", () -> sentKeys.size() == letters - 1);
     AtomicBoolean wasSentDuringPoll = new AtomicBoolean();
     Runnable awaitLastSend =
         () -> {
-          Await.until("the last letter is sent", () -> broker.sendsWaiting() == 1);
+          Await.until("the last letter is sent", () -> sentKeys.size() == letters);
           wasSentDuringPoll.set(true);
         };
     member.ours(
@@ -206,18 +216,19 @@ final class WriteBackReplayPassTest {
           return true;
         });
 
-    window.get(0).confirm();
+    firstConfirm.complete(true);
 
     Await.until("the poll has ended", () -> wasSentDuringPoll.get() || report.isDone());
     assertTrue(wasSentDuringPoll.get());
-    window.stream().skip(1).forEach(Sent::confirm);
-    broker.nextSend().confirm();
+    otherConfirms.complete(true);
     assertEquals(letters, report.join().replayed());
   }
 
   @Test
   void readingAheadEndsWhenEachLockedQueueHasDeliveredItsBatch() throws InterruptedException {
     broker.shareLanesInTurns();
+    broker.sending(
+        sent -> CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message())));
     broker.backlog(
         () -> Backlog.ofLanes("dead", "billing.replay", Map.of(0, 2L), Backlog.Quality.EXACT));
     AtomicReference<IntSupplier> polls = new AtomicReference<>(() -> 0);
@@ -239,9 +250,8 @@ final class WriteBackReplayPassTest {
               pollsAtBatch.set(member.polls());
               member.deliver(0, "k", "a", OF_ORDERS);
             });
-    broker.nextSend().confirm();
+    Await.until("the batch is accepted", () -> member.accepted().contains("a"));
     member.deliver(0, "k", "b", OF_ORDERS);
-    broker.nextSend().confirm();
 
     assertEquals(2, report.join().replayed());
     assertEquals(1, pollsAtSelection.get() - pollsAtBatch.get());
