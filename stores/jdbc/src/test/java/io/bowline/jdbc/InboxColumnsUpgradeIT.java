@@ -39,7 +39,7 @@ final class InboxColumnsUpgradeIT {
   @ParameterizedTest
   @EnumSource
   void theRowsStayAndTheLastReleaseGoesOnWriting(TestDatabases kind) throws Exception {
-    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.NEWEST);
+    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.BEFORE_INBOX_COLUMNS);
     try (Connection connection = database.getConnection()) {
       long before = on(connection).queryLong("select count(*) from bowline_inbox");
 
@@ -61,7 +61,7 @@ final class InboxColumnsUpgradeIT {
   @ParameterizedTest
   @EnumSource(names = "H2", mode = EnumSource.Mode.EXCLUDE)
   void theScriptGivesUpOnALockedTableAndRunsAgainLater(TestDatabases kind) throws Exception {
-    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.NEWEST);
+    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.BEFORE_INBOX_COLUMNS);
     try (Connection open = database.getConnection();
         Connection migration = database.getConnection()) {
       open.setAutoCommit(false);
@@ -79,7 +79,7 @@ final class InboxColumnsUpgradeIT {
   @ParameterizedTest
   @EnumSource
   void aConsumerDoesNotStartBeforeTheScriptHasRun(TestDatabases kind) throws Exception {
-    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.NEWEST);
+    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.BEFORE_INBOX_COLUMNS);
     try (Bowline bowline = Bowline.connect("memory://" + UUID.randomUUID());
         JdbcInbox inbox = JdbcInbox.in(database, "billing").open()) {
       bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));

@@ -25,11 +25,11 @@ public final class ReleasedTables {
   /** The format of commit 8379868. */
   static final int FIRST = 1;
 
-  /** The newest released format that has changed the tables. */
-  public static final int NEWEST = 8;
+  /** The newest format that has changed the tables, and the file of a durable producer. */
+  static final int NEWEST = 11;
 
-  /** The newest released format that has changed the file of a durable producer. */
-  static final int NEWEST_FILE = 9;
+  /** The tables before the inbox got further columns, which a script must add. */
+  public static final int BEFORE_INBOX_COLUMNS = 8;
 
   /** The first format in which the file of a durable producer records its broker. */
   static final int WITH_PLACEMENT_IN_FILE = 9;
@@ -61,11 +61,13 @@ public final class ReleasedTables {
   private ReleasedTables() {}
 
   static IntStream versions() {
-    return IntStream.rangeClosed(FIRST, NEWEST);
+    return IntStream.concat(
+        IntStream.rangeClosed(FIRST, BEFORE_INBOX_COLUMNS), IntStream.of(NEWEST));
   }
 
   static IntStream fileVersions() {
-    return IntStream.rangeClosed(FIRST, NEWEST_FILE);
+    return IntStream.concat(
+        IntStream.rangeClosed(FIRST, WITH_PLACEMENT_IN_FILE), IntStream.of(NEWEST));
   }
 
   /** The file of a durable producer, without its ending. */

@@ -205,6 +205,7 @@ public final class ReleasedTablesWriter {
     storeUnnumbered(database);
     storeRetriesOfSeveralDatabases(database);
     storeBothIds(database);
+    ReleasedInboxRecordsIT.storeRecords(database);
     PLACEMENTS.forEach(
         placement -> assertTrue(placements(database).compareAndSet(null, placement)));
     Path folder = Files.createDirectories(Path.of("target", "released"));
@@ -216,8 +217,7 @@ public final class ReleasedTablesWriter {
 
   @Test
   void writeFile() throws Exception {
-    Path file =
-        Path.of("target", "released", ReleasedTables.durableFile(ReleasedTables.NEWEST_FILE));
+    Path file = Path.of("target", "released", ReleasedTables.durableFile(ReleasedTables.NEWEST));
     Files.deleteIfExists(Path.of(file + ".mv.db"));
     recordRealBroker(file);
     try (DurableProducer producer =

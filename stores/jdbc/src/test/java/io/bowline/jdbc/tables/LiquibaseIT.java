@@ -53,7 +53,7 @@ final class LiquibaseIT {
   @ParameterizedTest
   @EnumSource
   void itAddsTheNewColumnsToAFilledInbox(TestDatabases kind) throws Exception {
-    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.NEWEST);
+    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.BEFORE_INBOX_COLUMNS);
     JdbcTemplate sql = new JdbcTemplate(database);
     int rows = sql.queryForList("select message_id from bowline_inbox").size();
 
