@@ -133,8 +133,10 @@ public sealed interface Place {
    * A position in the topic.
    *
    * @param reusesId whether a message with another body has this id, and may have come first
+   * @param copyFor the group for which a repair has sent it; empty for none
    */
-  record Topic(int lane, String position, int replays, boolean reusesId) implements Place {
+  record Topic(int lane, String position, int replays, boolean reusesId, String copyFor)
+      implements Place {
     @Override
     public State state() {
       return State.STORED;
@@ -142,7 +144,8 @@ public sealed interface Place {
 
     @Override
     public String describe() {
-      return "lane %d, position %s%s".formatted(lane, position, replays > 0 ? ", a replay" : "");
+      String copy = copyFor.isEmpty() ? "" : ", a copy for group " + copyFor;
+      return "lane %d, position %s%s".formatted(lane, position, replays > 0 ? ", a replay" : copy);
     }
   }
 

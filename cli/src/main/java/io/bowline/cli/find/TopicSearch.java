@@ -11,6 +11,7 @@ import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
 import io.bowline.message.engine.DeadLetterHeaderReader;
+import io.bowline.message.engine.ReplayGroups;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TopicSpec;
@@ -305,7 +306,8 @@ final class TopicSearch {
             copy.origin.lane(),
             copy.origin.position(),
             copy.replays,
-            copy.reusesId || reusedIds.isUsedInSeveralLanes(copy.id));
+            copy.reusesId || reusedIds.isUsedInSeveralLanes(copy.id),
+            ReplayGroups.ownerOf(copy.source).orElse(""));
     Sighting stored = new Sighting(place, copy.id, copy.key, copy.storedAt, copy.content.get());
     if (unacknowledgedByGroup.isEmpty()) {
       findings.add(stored);

@@ -126,7 +126,8 @@ public final class GroupCopies {
     int keys = result.keysWithNewerMessages().size();
     return keys == 0
         ? "No key has had newer messages"
-        : "The copies of %s arrive after newer messages".formatted(Plural.of(keys, "key"));
+        : "Some copies arrive out of order, since %s had newer messages"
+            .formatted(Plural.of(keys, "key has", "keys have"));
   }
 
   /** Why not all copies were sent; empty if they were. */

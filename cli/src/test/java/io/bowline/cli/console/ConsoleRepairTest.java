@@ -59,6 +59,9 @@ final class ConsoleRepairTest {
 
     console.confirm(console.submit(ofBilling.replace(orders.billing, orders.loyalty), ""));
     console.open("/", "Gaps 0 ");
+    console
+        .search("order lost-1")
+        .says("a copy for group " + orders.billing, "a copy for group " + orders.loyalty);
     orders.assertEachGroupHasEveryOrderOnce();
   }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class GroupVerdictTest {
   private static final Instant SENT = Instant.parse("2030-01-31T14:00:00Z");
   private static final Place.StoreName STORE = new Place.StoreName(0, "the store");
-  private static final Place.Topic COPY = new Place.Topic(0, "7", 0, false);
+  private static final Place.Topic COPY = new Place.Topic(0, "7", 0, false, "");
   private static final Set<Evidence> ALL = Set.of(Evidence.values());
   private static final Sighting READ = seen(new Place.Group(COPY, "billing", true), 0);
 
@@ -79,7 +79,7 @@ final class GroupVerdictTest {
   @Test
   void aFailedMessageIsAppliedByItsReplay() {
     Sighting replay =
-        seen(new Place.Group(new Place.Topic(0, "9", 1, false), "billing", true), 900);
+        seen(new Place.Group(new Place.Topic(0, "9", 1, false, ""), "billing", true), 900);
     assertEquals(
         GroupVerdict.FAILED, judge(ALL, READ, letter("billing", 0), replay, recorded(901)));
     assertEquals(
@@ -88,7 +88,8 @@ final class GroupVerdictTest {
 
   @Test
   void aReusedIdIsPossiblySkippedWhateverTheClocksSay() {
-    Sighting reusing = seen(new Place.Group(new Place.Topic(0, "8", 0, true), "billing", true), 0);
+    Sighting reusing =
+        seen(new Place.Group(new Place.Topic(0, "8", 0, true, ""), "billing", true), 0);
     assertEquals(GroupVerdict.POSSIBLY_SKIPPED, judge(ALL, reusing, READ, recorded(60)));
     assertEquals(GroupVerdict.POSSIBLY_SKIPPED, judge(ALL, recorded(60), reusing));
     assertEquals(GroupVerdict.APPLIED, judge(ALL, READ, reusing, recorded(60)));

@@ -169,7 +169,7 @@ final class ReconcileResendIT {
               "--broker=" + shop.brokerAddress);
 
       assertEquals(OK, resent.status(), resent::toString);
-      assertHas(resent.out(), "The copies of 1 key arrive after newer messages");
+      assertHas(resent.out(), "1 key has had newer messages");
       shop.awaitInvoices("b").bill("d").expect(OK, Map.of("applied", 4));
       assertEquals(List.of(), JdbcGapStore.in(shop.receiver.pool).gaps(shop.topic, shop.group));
       Patience.until("the last mail", () -> mails.contains("d"));

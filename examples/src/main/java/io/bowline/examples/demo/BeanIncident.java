@@ -289,7 +289,8 @@ public final class BeanIncident {
     if (order.user().equals(Order.userName(7))
         && order.number() > 1
         && order.number() <= 1 + LOST_ORDERS) {
-      System.out.printf("The lost order %d of %s has arrived.%n", order.number(), order.user());
+      System.out.printf(
+          "The bean service has received the lost order %d of %s.%n", order.number(), order.user());
     }
   }
 
