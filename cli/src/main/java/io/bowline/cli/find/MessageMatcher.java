@@ -149,7 +149,7 @@ public final class MessageMatcher {
     return false;
   }
 
-  /** A typed term has no blanks at its ends, and nobody sees those of a name. */
+  /** A typed term has no blanks at its ends, and those of a name are invisible. */
   private static boolean isName(String term, String name) {
     return term.equalsIgnoreCase(name) || term.equalsIgnoreCase(name.strip());
   }

@@ -4,7 +4,7 @@ package io.bowline.cli.text;
 import java.text.Normalizer;
 import java.util.stream.Stream;
 
-/** Texts that a person cannot tell apart, and so cannot be expected to type exactly. Pure. */
+/** Texts that look alike, and that a person cannot be expected to type exactly. Pure. */
 public final class TypedSpellings {
   private TypedSpellings() {}
 

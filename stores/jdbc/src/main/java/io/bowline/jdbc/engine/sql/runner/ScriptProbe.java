@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Finds out whether the way to a database accepts a {@link CommitScript}, by one that writes
  * nothing. A pooler or a firewall may refuse it, and the script of a real transaction cannot be
  * repeated in another form. The trial runs once a transaction has asked for its result, on a
- * connection that nobody else uses. Thread-safe.
+ * connection of its own. Thread-safe.
  */
 public final class ScriptProbe implements ScriptSupport {
   private static final Logger log = LoggerFactory.getLogger(ScriptProbe.class);
