@@ -923,7 +923,7 @@ public final class ConsumerBuilder {
     HandlerCompatibilityCheck compatibility = new HandlerCompatibilityCheck(broker, settings);
     EarlierReleaseCheck earlierRelease = new EarlierReleaseCheck(settings);
     RenamedGroupCheck renaming = new RenamedGroupCheck(broker, settings, isStartChosen);
-    GroupRegistration registration = new GroupRegistration(settings, broker.machine().clock());
+    GroupRegistration registration = new GroupRegistration(broker, settings);
     CompletableFuture<Void> ended = new CompletableFuture<>();
     Runnable closeChecks =
         () -> {
@@ -944,7 +944,7 @@ public final class ConsumerBuilder {
       throw failure;
     }
     if (!broker.isInMemory() || settings.arrival().gaps().store() != null) {
-      registration.start(broker.transport());
+      registration.start();
       var unused = ended.thenRun(SelfCheckScheduler.start(broker, settings, consumer.meters()));
     }
     boolean locksQueues = QueueLocking.isKnownOf(broker.transport());

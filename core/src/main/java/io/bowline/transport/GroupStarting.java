@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
+import io.bowline.engine.Internal;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -31,6 +33,17 @@ public interface GroupStarting {
    */
   default boolean isPlacedByEnsure(SubscriptionSpec spec) {
     return false;
+  }
+
+  /**
+   * How long ago {@code ensure} on this connection created the topic with this group. Only the
+   * first call gets an answer, since the group may have had a member afterwards. Does not wait.
+   *
+   * @hidden for reconciliation
+   */
+  @Internal
+  default Optional<Duration> takeAgeOfCreatedGroup(SubscriptionSpec spec) {
+    return Optional.empty();
   }
 
   /**

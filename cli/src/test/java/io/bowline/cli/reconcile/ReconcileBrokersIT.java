@@ -99,6 +99,14 @@ final class ReconcileBrokersIT {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void theLostFirstOrdersOfAGroupThatTheServiceHasCreatedAreMissing(Broker broker) {
+    try (Shop shop = Shop.on(broker.address(), POSTGRESQL)) {
+      ReconcileVerdictsIT.lostFirstOrdersAreResent(shop);
+    }
+  }
+
   @Test
   void onRabbitMqCountsDecideABacklogAndALoss() {
     try (Shop shop = Shop.on(Broker.RABBITMQ.address(), POSTGRESQL)) {

@@ -5,6 +5,7 @@ import static io.bowline.cli.reconcile.TestDatabase.Kind.POSTGRESQL;
 import static io.bowline.cli.terminal.ExitStatus.OK;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.bowline.Bowline;
 import io.bowline.cli.Shell;
@@ -18,9 +19,13 @@ import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.JavaCommand;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,10 +46,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Neither {@code bowline reconcile} nor a service's own check raises a false alarm for three
  * replicas that send, relay and bill orders while both purges run. Some orders are filtered, become
- * dead letters, are discarded or wait in a retry store. A backlog forms, and a new group starts.
+ * dead letters, are discarded or wait in a retry store. A backlog forms, a new group starts, and a
+ * member and a relay of the last release join.
  */
 @Tag("long")
 final class ReconcileHealthyServiceIT {
+  private static final String RELEASE = System.getProperty("bowline.released", "");
   private static final int RUNS = 20;
   private static final int REPLICAS = 3;
 
@@ -67,6 +74,7 @@ final class ReconcileHealthyServiceIT {
   @ParameterizedTest
   @EnumSource
   void everyRunIsClean(Broker broker) throws Exception {
+    assumeFalse(RELEASE.isEmpty(), "Give Maven -Dbowline.released=$(scripts/released)");
     TestDatabase database = new TestDatabase(POSTGRESQL);
     try (Shop shop = new Shop(broker.address(), database, database)) {
       shop.open(4);
@@ -150,7 +158,7 @@ final class ReconcileHealthyServiceIT {
     }
   }
 
-  private void changeTheDay(Shop shop, int run) {
+  private void changeTheDay(Shop shop, int run) throws IOException {
     switch (run) {
       case 4 -> assertTrue(discardSomeLetters(shop) > 0);
       case 8 -> members.forEach(member -> member.pause("a backlog forms"));
@@ -159,7 +167,37 @@ final class ReconcileHealthyServiceIT {
           connectReplica(shop)
               .consumer(shop.topic, shop.otherGroup)
               .start(openInbox(shop, shop.otherGroup).handler((order, connection) -> {}));
+      case 14 -> startOlderReplica(shop);
       default -> {}
+    }
+  }
+
+  private void startOlderReplica(Shop shop) throws IOException {
+    shop.receiver.run("create table older_invoice (order_id varchar(400))");
+    List<String> arguments =
+        List.of(
+            shop.brokerAddress, shop.receiver.address, shop.topic, shop.group, shop.deadLetters());
+    String classPath =
+        Path.of(RELEASE, "jars")
+            + File.separator
+            + "*"
+            + File.pathSeparator
+            + System.getProperty("java.class.path");
+    JavaCommand java = JavaCommand.of(classPath, OlderReplica.class.getName(), arguments);
+    Process older =
+        new ProcessBuilder(java.maxHeap("384m").toList(Path.of("target", shop.topic + ".args")))
+            .redirectErrorStream(true)
+            .redirectOutput(Path.of("target", shop.topic + ".log").toFile())
+            .start();
+    replicas.add(0, () -> older.destroyForcibly().waitFor());
+    // Only the last release leaves a row, or a message, without the time of its append.
+    String withoutOrigin =
+        "bowline_inbox where group_name = ? and message_id like 'order%%' and appended_at is null"
+            + " and message_id %s (select order_id from older_invoice)";
+    for (String billedByIt : List.of("in", "not in")) {
+      Patience.until(
+          "the last release bills and relays orders",
+          () -> shop.receiver.count(withoutOrigin.formatted(billedByIt), shop.group) > 0);
     }
   }
 

@@ -85,6 +85,18 @@ final class ReconcileLettersIT {
   }
 
   @Test
+  void aReplayedLetterThatTheGroupNowFiltersIsNotMissing() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      shop.startBilling().send("bad").bill("a");
+      shop.startBilling(member -> member.filter(order -> !order.id().equals("bad")));
+
+      shop.bowline.replay(shop.deadLetters(), shop.group).all().run(Patience.limit());
+
+      shop.bill("b").expect(OK, Map.of("applied", 2, "discarded", 1));
+    }
+  }
+
+  @Test
   void aDiscardedLetterIsNeverResent() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
       shop.startBilling().send("bad").bill("a");

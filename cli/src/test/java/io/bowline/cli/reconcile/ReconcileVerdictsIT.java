@@ -49,7 +49,7 @@ final class ReconcileVerdictsIT {
       assertEquals("anna", found.json().at("/messages/0/key").textValue());
       Result dryRun = shop.reconcile("--resend", "--dry-run");
       assertHas(dryRun.out(), "3 messages would be resent");
-      assertHas(dryRun.out(), "The copies of 1 key arrive after newer messages");
+      assertHas(dryRun.out(), "1 key has had newer messages");
       shop.expect(PROBLEMS_FOUND, Map.of("applied", 2, "missing", 3));
 
       assertEquals(OK, shop.runSuggested(found, "--resend").status());
@@ -202,6 +202,21 @@ final class ReconcileVerdictsIT {
       Patience.until("the last mail", () -> mails.contains("d"));
       assertEquals(List.of("a", "b", "c", "d"), mails);
     }
+  }
+
+  @Test
+  void theLostFirstOrdersOfAGroupThatTheServiceHasCreatedAreMissing() {
+    try (Shop shop = Shop.inMemory(POSTGRESQL)) {
+      lostFirstOrdersAreResent(shop);
+    }
+  }
+
+  static void lostFirstOrdersAreResent(Shop shop) {
+    shop.awaitLaterMillisecond().purge("a", "b").startBilling().bill("c");
+
+    shop.expect(PROBLEMS_FOUND, Map.of("applied", 1, "missing", 2));
+    shop.expectResend(2);
+    assertEquals(List.of("a", "b", "c"), shop.awaitInvoices("a", "b").invoices());
   }
 
   @Test

@@ -16,10 +16,13 @@ import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
+import io.bowline.message.Received;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -117,16 +120,17 @@ final class Shop implements AutoCloseable {
   }
 
   static Handler invoicing(JdbcInbox inbox) {
-    return inbox.handler(
-        (order, connection) -> {
-          if (order.text().startsWith("bad")) {
-            throw new Unprocessable("no such article");
-          }
-          if (order.text().startsWith("late")) {
-            throw new IllegalStateException("the partner is down");
-          }
-          TestDatabase.run(connection, "insert into invoice values (?)", order.text());
-        });
+    return inbox.handler(Shop::writeInvoice);
+  }
+
+  static void writeInvoice(Received order, Connection connection) throws SQLException {
+    if (order.text().startsWith("bad")) {
+      throw new Unprocessable("no such article");
+    }
+    if (order.text().startsWith("late")) {
+      throw new IllegalStateException("the partner is down");
+    }
+    TestDatabase.run(connection, "insert into invoice values (?)", order.text());
   }
 
   Shop startBilling() {
@@ -211,8 +215,19 @@ final class Shop implements AutoCloseable {
   }
 
   Shop lose(List<Message> messages) {
+    return loseOn(bowline, messages);
+  }
+
+  /** Loses orders without a member on the shop's own connection, as a purge of the queue does. */
+  Shop purge(String... ids) {
+    try (Bowline other = Patience.connect(brokerAddress)) {
+      return loseOn(other, orders(ids));
+    }
+  }
+
+  private Shop loseOn(Bowline connection, List<Message> messages) {
     Set<String> taken = ConcurrentHashMap.newKeySet();
-    start(bowline.consumer(topic, group), message -> taken.add(message.id()));
+    start(connection.consumer(topic, group), message -> taken.add(message.id()));
     send(messages);
     List<String> ids = messages.stream().map(one -> one.id().orElseThrow()).toList();
     Patience.until("the orders are taken", () -> taken.containsAll(ids), () -> taken);

@@ -4,6 +4,7 @@ package io.bowline.inbox.engine;
 import io.bowline.gap.Gap;
 import io.bowline.message.engine.NumberRangeSet;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ public interface InboxLedger {
    * Records that a group reads a topic into this inbox.
    *
    * @param deadLetterTopic null if it has none
-   * @param sinceStart how long ago the consumer was started
+   * @param sinceStart for how long the group has been owed every message
    */
   void recordGroup(
       String topic, String group, @Nullable String deadLetterTopic, Duration sinceStart);
@@ -28,4 +29,9 @@ public interface InboxLedger {
 
   /** Records the numbers of messages that the group has filtered, or skipped as unknown types. */
   void recordFiltered(Map<Gap.Chain, NumberRangeSet> numbers);
+
+  /**
+   * Discards the recorded letters with these inbox ids, since the group has filtered their replays.
+   */
+  void discardLetters(String topic, List<String> inboxIds);
 }

@@ -48,6 +48,7 @@ public final class SelfCheckRun {
     private final List<String> unknownToSender = new ArrayList<>();
     private final List<String> stillUndecided = new ArrayList<>();
     private long count;
+    private long olderThanGroup;
 
     private void add(String id, MessageVerdict verdict) {
       if (verdict == MessageVerdict.UNKNOWN_TO_SENDER && unknownToSender.size() < MAX_NAMED) {
@@ -63,6 +64,11 @@ public final class SelfCheckRun {
     /** How many messages have no effect, and will have none without a repair. */
     public long count() {
       return count;
+    }
+
+    /** How many messages have no inbox row, and were sent before the group began. */
+    public long olderThanGroup() {
+      return olderThanGroup;
     }
 
     public List<String> firstIds() {
@@ -160,6 +166,9 @@ public final class SelfCheckRun {
       throw new CancellationException("The consumer is closed");
     }
     MessageVerdict verdict = judged.verdict();
+    if (verdict == MessageVerdict.OLDER_THAN_GROUP) {
+      losses.olderThanGroup++;
+    }
     if (verdict.severity() == MessageVerdict.Severity.SETTLED) {
       return;
     }

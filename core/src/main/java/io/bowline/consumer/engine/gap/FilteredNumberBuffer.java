@@ -6,11 +6,16 @@ import io.bowline.gap.Gap;
 import io.bowline.inbox.engine.InboxLedger;
 import io.bowline.message.engine.NumberRangeSet;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the numbers of filtered messages until they are recorded. A failure holds up no message:
- * a reconciliation calls a message without this record passed. Thread-safe.
+ * Collects the numbers of filtered messages, and the ids of the replayed letters among them, until
+ * they are recorded. A failure holds up no message: a reconciliation calls a message without this
+ * record passed, and such a letter missing. Thread-safe.
  */
 final class FilteredNumberBuffer {
   /** The most numbers that wait for the database. Further ones are not recorded. */
@@ -21,33 +26,54 @@ final class FilteredNumberBuffer {
 
   private final InboxLedger ledger;
   private final ThrottledLog throttledLog = new ThrottledLog(FilteredNumberBuffer.class);
-  private Map<Gap.Chain, NumberRangeSet> waiting = new HashMap<>();
+  private Waiting waiting = new Waiting();
   private int waitingCount;
   private boolean hasFailed;
   private long failedAtNanos;
+
+  private static final class Waiting {
+    final Map<Gap.Chain, NumberRangeSet> numbers = new HashMap<>();
+    final Set<String> letterIds = new HashSet<>();
+  }
 
   FilteredNumberBuffer(InboxLedger ledger) {
     this.ledger = ledger;
   }
 
-  synchronized void add(Gap.Chain chain, long from, long to) {
-    if (waitingCount < MAX_WAITING_NUMBERS) {
-      waitingCount++;
-      waiting.computeIfAbsent(chain, any -> new NumberRangeSet()).add(from, to);
+  /**
+   * Notes a filtered message.
+   *
+   * @param letterId its id in the inbox if it is the replay of a letter; otherwise null
+   */
+  synchronized void add(Gap.Chain chain, long number, @Nullable String letterId) {
+    if (addNumbers(chain, number, number) && letterId != null) {
+      waiting.letterIds.add(letterId);
     }
   }
 
-  /** Records the waiting numbers, unless the database has just failed. */
+  private boolean addNumbers(Gap.Chain chain, long from, long to) {
+    if (waitingCount >= MAX_WAITING_NUMBERS) {
+      return false;
+    }
+    waitingCount++;
+    waiting.numbers.computeIfAbsent(chain, any -> new NumberRangeSet()).add(from, to);
+    return true;
+  }
+
+  /** Records what waits, unless the database has just failed. */
   void flush(long nowNanos) {
-    Map<Gap.Chain, NumberRangeSet> numbers = take(nowNanos);
-    if (numbers.isEmpty()) {
+    Waiting taken = take(nowNanos);
+    if (taken == null) {
       return;
     }
+    Gap.Chain any = taken.numbers.keySet().iterator().next();
     try {
-      ledger.recordFiltered(numbers);
+      if (!taken.letterIds.isEmpty()) {
+        ledger.discardLetters(any.topic(), List.copyOf(taken.letterIds));
+      }
+      ledger.recordFiltered(taken.numbers);
     } catch (RuntimeException failure) {
-      putBack(numbers, nowNanos);
-      Gap.Chain any = numbers.keySet().iterator().next();
+      putBack(taken, nowNanos);
       throttledLog.warn(
           "Group {} of {} cannot record which messages it has filtered, so bowline reconcile may"
               + " call them passed. Logged at most once a minute. {}",
@@ -57,20 +83,24 @@ final class FilteredNumberBuffer {
     }
   }
 
-  private synchronized Map<Gap.Chain, NumberRangeSet> take(long nowNanos) {
+  private synchronized @Nullable Waiting take(long nowNanos) {
     if (waitingCount == 0 || (hasFailed && nowNanos - failedAtNanos < RETRY_DELAY_NANOS)) {
-      return Map.of();
+      return null;
     }
-    Map<Gap.Chain, NumberRangeSet> taken = waiting;
-    waiting = new HashMap<>();
+    Waiting taken = waiting;
+    waiting = new Waiting();
     waitingCount = 0;
     hasFailed = false;
     return taken;
   }
 
-  private synchronized void putBack(Map<Gap.Chain, NumberRangeSet> numbers, long nowNanos) {
+  private synchronized void putBack(Waiting taken, long nowNanos) {
     hasFailed = true;
     failedAtNanos = nowNanos;
-    numbers.forEach((chain, set) -> set.ranges().forEach(one -> add(chain, one.from(), one.to())));
+    taken.numbers.forEach(
+        (chain, set) -> set.ranges().forEach(one -> addNumbers(chain, one.from(), one.to())));
+    taken.letterIds.stream()
+        .limit(Math.max(0, MAX_WAITING_NUMBERS - waiting.letterIds.size()))
+        .forEach(waiting.letterIds::add);
   }
 }

@@ -4,9 +4,11 @@ package io.bowline.consumer.engine.gap;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.GapStore;
+import io.bowline.inbox.engine.FurtherIds;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
+import io.bowline.message.engine.ReplayGroups;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +32,14 @@ public record GapSettings(
       buffer.add(
           new Gap.Chain(topic, group, stamp.source(), stamp.epoch(), number.lane()),
           number.sequence(),
-          number.sequence());
+          stamp.source().equals(ReplayGroups.of(group)) ? inboxIdOf(message) : null);
     }
+  }
+
+  private static String inboxIdOf(Received message) {
+    return FurtherIds.ofLetter(message, message.id())
+        .map(FurtherIds.Letter::ofGroup)
+        .orElse(message.id());
   }
 
   /** Writes the numbers of filtered messages to the inbox's database, if there are any. */

@@ -7,8 +7,9 @@ import io.bowline.engine.machine.SteadyClock;
 import io.bowline.engine.store.UnreadableTable;
 import io.bowline.inbox.engine.InboxLedger;
 import io.bowline.transport.GroupStarting;
-import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -27,40 +28,43 @@ public final class GroupRegistration {
 
   private final ConsumerSettings settings;
   private final SteadyClock clock;
-  private volatile long startedAtNanos;
+
+  /** Whether the group never receives what was sent before its start had succeeded. */
+  private final boolean skipsEarlierMessages;
+
+  /** From this time on, the group answers for every message. */
+  private volatile long beganAtNanos;
+
   private volatile boolean closed;
   private boolean hasWarned;
 
   /** Must be created before the consumer joins its group, and be followed by {@link #close}. */
-  public GroupRegistration(ConsumerSettings settings, SteadyClock clock) {
+  public GroupRegistration(Connected broker, ConsumerSettings settings) {
     this.settings = settings;
-    this.clock = clock;
-    this.startedAtNanos = clock.nanos();
+    this.clock = broker.machine().clock();
+    Optional<GroupStarting> starting = broker.transport().capability(GroupStarting.class);
+    // An older group may have had members without an inbox, whose effects a resend would repeat.
+    Optional<Duration> age =
+        starting.flatMap(groups -> groups.takeAgeOfCreatedGroup(settings.subscription()));
+    this.skipsEarlierMessages =
+        settings.arrival().groupStart() != null
+            || (age.isEmpty() && !starting.map(GroupStarting::keepsEarlierMessages).orElse(true));
+    this.beganAtNanos = clock.nanos() - age.orElse(Duration.ZERO).toNanos();
   }
 
   /**
    * Records the group in the background, if its inbox has a place for that. Call it when the
    * consumer has started.
    */
-  public void start(Transport transport) {
-    if (settings.invocation().handlerStores().ledger().isPresent()
-        && maySkipEarlierMessages(transport)) {
-      startedAtNanos = clock.nanos();
+  public void start() {
+    if (skipsEarlierMessages) {
+      beganAtNanos = clock.nanos();
     }
     settings
         .invocation()
         .handlerStores()
         .ledger()
         .ifPresent(ledger -> WRITER.execute(() -> recordOrRetry(ledger)));
-  }
-
-  /** Such a group never receives what was sent before the start gave it a position or a queue. */
-  private boolean maySkipEarlierMessages(Transport transport) {
-    return settings.arrival().groupStart() != null
-        || !transport
-            .capability(GroupStarting.class)
-            .map(GroupStarting::keepsEarlierMessages)
-            .orElse(true);
   }
 
   private void recordOrRetry(InboxLedger ledger) {
@@ -76,7 +80,7 @@ public final class GroupRegistration {
           settings.topic(),
           settings.group(),
           settings.disposition().deadLetterTopic(),
-          Duration.ofNanos(clock.nanos() - startedAtNanos));
+          Duration.ofNanos(clock.nanos() - beganAtNanos));
       return true;
     } catch (UnreadableTable refused) {
       if (!hasWarned) {

@@ -47,6 +47,14 @@ final class SelfCheckLog {
           LogSafeText.formatList(losses.firstIds()),
           command());
     }
+    if (losses.olderThanGroup() > 0 && isNew("older than the group")) {
+      log.info(
+          "The inbox of group {} of {} lacks {} from before its first start. If the group is new"
+              + " and needs them, backfill it by bowline outbox resend --group",
+          group,
+          topic,
+          Plural.of(losses.olderThanGroup(), "message"));
+    }
     if (!losses.stillUndecided().isEmpty()) {
       log.warn(
           "Group {} of {} has not processed messages such as {} since its last check, and the"

@@ -26,6 +26,7 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.BatchingAdmin;
+import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.GroupIndependentRetention;
 import io.bowline.transport.engine.InheritedRetentionCheck;
 import io.bowline.transport.engine.LogInspection;
@@ -69,6 +70,7 @@ public final class KafkaAdmin
   private final Optional<Growable> growth;
   private final Function<Map<String, Object>, Consumer<byte[], byte[]>> consumerFactory;
   private final ConsumerStartAnswers startAnswers = new ConsumerStartAnswers();
+  private final EnsuredGroups ensuredGroups = new EnsuredGroups();
 
   /**
    * Creates the administration on top of a shared admin client.
@@ -116,6 +118,10 @@ public final class KafkaAdmin
         starts, topics, PrefetchedTopics.fetch(admin, foregroundLookups, topics, requestTimeout));
   }
 
+  public EnsuredGroups ensuredGroups() {
+    return ensuredGroups;
+  }
+
   public ConsumerStartAnswers startAnswers() {
     return startAnswers;
   }
@@ -141,7 +147,9 @@ public final class KafkaAdmin
 
       @Override
       public Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
-        return withDeadLetters.provide(spec, storage, mode);
+        Provisioning result = withDeadLetters.provide(spec, storage, mode);
+        ensuredGroups.add(spec, result);
+        return result;
       }
 
       @Override

@@ -171,8 +171,9 @@ public final class RabbitAdmin
         parts.addAll(provideGroup(spec.topic(), group, topic, storage, mode));
       }
     }
+    Provisioning result = new Provisioning(spec.topic(), topic.layout().lanes(), parts);
     if (mode == Mode.MAKE) {
-      ensuredGroups.add(spec);
+      ensuredGroups.add(spec, result);
     }
     if (topic.isNew() && spec.groups().isEmpty()) {
       log.warn(
@@ -181,7 +182,7 @@ public final class RabbitAdmin
               + " bowline.topics",
           spec.topic());
     }
-    return new Provisioning(spec.topic(), topic.layout().lanes(), parts);
+    return result;
   }
 
   /**

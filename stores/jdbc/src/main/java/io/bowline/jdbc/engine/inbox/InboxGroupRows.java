@@ -62,6 +62,15 @@ public final class InboxGroupRows {
         : List.of();
   }
 
+  /** The name of the inbox into which a group reads a topic; empty as for {@link #readAll}. */
+  public static Optional<String> findInboxName(Transaction transaction, String topic, String group)
+      throws SQLException {
+    return readAll(transaction).stream()
+        .filter(one -> one.topic.equals(topic) && one.group.equals(group))
+        .map(RecordedGroup::inboxName)
+        .findFirst();
+  }
+
   /** The record of an inbox's topic; empty as for {@link #readAll}. */
   public static Optional<RecordedGroup> find(
       Transaction transaction, String topic, String inboxName) throws SQLException {

@@ -89,8 +89,9 @@ public final class JdbcEffects implements Effects {
 
   @Override
   public boolean hasInbox(String otherTopic, String otherGroup) {
-    return transactionsWithoutInbox.run("Listing the groups", InboxGroupRows::readAll).stream()
-        .anyMatch(one -> one.topic().equals(otherTopic) && one.group().equals(otherGroup));
+    return transactionsWithoutInbox
+        .run("Listing the groups", t -> InboxGroupRows.findInboxName(t, otherTopic, otherGroup))
+        .isPresent();
   }
 
   @Override

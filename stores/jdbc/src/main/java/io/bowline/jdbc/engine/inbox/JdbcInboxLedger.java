@@ -4,10 +4,12 @@ package io.bowline.jdbc.engine.inbox;
 import io.bowline.gap.Gap;
 import io.bowline.inbox.engine.InboxLedger;
 import io.bowline.jdbc.engine.gap.FilteredNumberRows;
+import io.bowline.jdbc.engine.letters.RecordedLetterRows;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.engine.NumberRangeSet;
 import io.bowline.repair.engine.SelfCheckSource;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,6 +55,14 @@ public final class JdbcInboxLedger implements InboxLedger {
   @Override
   public <T> Optional<T> capability(Class<T> type) {
     return Optional.of(selfCheck).filter(type::isInstance).map(type::cast);
+  }
+
+  @Override
+  public void discardLetters(String topic, List<String> inboxIds) {
+    RecordedLetterRows letters = new RecordedLetterRows(topic, inboxName);
+    groups.run(
+        "Discarding filtered letters",
+        t -> RecordedLetterRows.TABLE.isReadable(t) ? letters.discardAll(t, inboxIds) : 0);
   }
 
   @Override

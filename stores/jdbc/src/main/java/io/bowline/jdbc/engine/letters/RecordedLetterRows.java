@@ -59,7 +59,7 @@ public final class RecordedLetterRows {
           + " message = null, recorded_at = %1$s, changed_at = %1$s where letter_key = ?";
   private static final String DISCARD =
       "update bowline_inbox_letter set state = 'discarded', message = null, changed_at = %s"
-          + " where letter_key = ?";
+          + " where letter_key in (%%s)";
   private static final String REPLACE_COPY =
       "update bowline_inbox_letter set message = ? where letter_key = ?";
   private static final String MARK_HANDLED =
@@ -225,18 +225,30 @@ public final class RecordedLetterRows {
 
   /** Records a discard, which ends the copy. Returns false if there is no such record. */
   public static boolean discard(Transaction transaction, String key) throws SQLException {
-    return transaction.update(
-            DISCARD.formatted(transaction.dialect().nowMillisSql()), (Object) HEX.parseHex(key))
+    return SqlInClause.updateInParts(
+            transaction, discardSql(transaction), List.of(HEX.parseHex(key)))
         > 0;
+  }
+
+  /** As {@link #discard}, for those of these messages that have a record. Returns their number. */
+  public int discardAll(Transaction transaction, List<String> inboxIds) throws SQLException {
+    return SqlInClause.updateInParts(
+        transaction,
+        discardSql(transaction),
+        inboxIds.stream().map(this::keyOf).sorted().map(HEX::parseHex).toList());
   }
 
   /** As {@link #discard}, unless the record has changed since it was read. */
   public static void discardIfUnchanged(Transaction transaction, RecordedLetter letter)
       throws SQLException {
     transaction.update(
-        DISCARD.formatted(transaction.dialect().nowMillisSql()) + " and changed_at = ?",
+        discardSql(transaction).formatted("?") + " and changed_at = ?",
         HEX.parseHex(letter.key()),
         letter.changedAt());
+  }
+
+  private static String discardSql(Transaction transaction) throws SQLException {
+    return DISCARD.formatted(transaction.dialect().nowMillisSql().replace("%", "%%"));
   }
 
   /** Deletes a record, unless it has changed since it was read. Returns the number of rows. */

@@ -115,10 +115,8 @@ public final class JdbcRepair {
       String topic,
       String group) {
     String inboxName =
-        readRecordedGroups(database).stream()
-            .filter(one -> one.topic().equals(topic) && one.group().equals(group))
-            .map(RecordedGroup::inboxName)
-            .findFirst()
+        new JdbcTransactionRunner(database)
+            .run("Listing the groups", t -> InboxGroupRows.findInboxName(t, topic, group))
             .orElse(group);
     return new Receiver(
         topic,

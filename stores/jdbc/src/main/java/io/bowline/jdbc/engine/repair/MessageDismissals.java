@@ -28,15 +28,13 @@ public final class MessageDismissals {
     this.transactions = new JdbcTransactionRunner(database, UnsettledMessageRows.TABLE);
     this.topic = topic;
     this.inboxName =
-        transactions.run("Listing the groups", InboxGroupRows::readAll).stream()
-            .filter(one -> one.topic().equals(topic) && one.group().equals(group))
-            .findFirst()
+        transactions
+            .run("Listing the groups", t -> InboxGroupRows.findInboxName(t, topic, group))
             .orElseThrow(
                 () ->
                     new RepairRefused(
                         "No group %s of topic %s has an inbox in this database: check the names and the store"
-                            .formatted(group, topic)))
-            .inboxName();
+                            .formatted(group, topic)));
   }
 
   /** The ids of the kept messages that the group's own reconciliation has found lost. */
