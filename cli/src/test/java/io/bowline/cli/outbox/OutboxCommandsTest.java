@@ -183,7 +183,7 @@ final class OutboxCommandsTest {
   }
 
   @Test
-  void aResendToOneGroupDoesNotLogInForEachMessage() throws Exception {
+  void aResendToOneGroupNeitherLogsInNorQueriesForEachMessage() throws Exception {
     JdbcSchema.of(database).create();
     JdbcOutbox outbox = JdbcOutbox.in(database, "trades");
     List<Message> messages =
@@ -196,6 +196,8 @@ final class OutboxCommandsTest {
       OutboxRelay.of(outbox, bowline.producer("shop")).start();
       Patience.until("all are sent", () -> outbox.pending().rows() == 0);
     }
+    JdbcTransactionRunner sql = new JdbcTransactionRunner(database);
+    sql.run("Counting", t -> t.update("set query_statistics true"));
     long sessionsBefore = nextSessionId();
 
     Result resend =
@@ -212,6 +214,14 @@ final class OutboxCommandsTest {
     long sessions = nextSessionId() - sessionsBefore;
     assertTrue(resend.out().contains("50 messages are resent"), resend::toString);
     assertTrue(sessions < 20, sessions + " logins");
+    long queries =
+        sql.run(
+            "Counting",
+            t ->
+                t.queryLong(
+                    "select sum(execution_count) from information_schema.query_statistics where"
+                        + " sql_statement like '%from bowline_outbox_sent%'"));
+    assertTrue(queries > 0 && queries < 20, queries + " queries");
   }
 
   private long nextSessionId() {

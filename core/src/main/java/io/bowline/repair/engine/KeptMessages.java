@@ -4,6 +4,7 @@ package io.bowline.repair.engine;
 import io.bowline.message.Message;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -48,11 +49,15 @@ public interface KeptMessages {
   /** The kept messages with these ids, whole or truncated, in the order of their sending. */
   List<Kept> find(Collection<String> ids);
 
-  /** Reads a whole message; empty if its row was deleted meanwhile. */
-  Optional<Stored> read(long rowId);
+  /**
+   * Reads the first of these rows, as many as have so many bytes, and at least one.
+   *
+   * @return in the order of the ids; empty for a row that was deleted meanwhile
+   */
+  List<Optional<Stored>> readFirst(List<Long> rowIds, long maxBytes);
 
-  /** How many kept messages have the key of this one, from it on. */
-  long countOfKeyFrom(long rowId);
+  /** For each of these rows that exists, how many kept messages have its key, from it on. */
+  Map<Long, Long> countOfKeysFrom(List<Long> rowIds);
 
   /** The kept and waiting messages of the topic with these ids, in any outbox of the database. */
   Set<Append> findAppends(Collection<String> idColumns);

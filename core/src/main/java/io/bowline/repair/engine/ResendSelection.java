@@ -125,13 +125,18 @@ public final class ResendSelection {
   List<String> findKeysWithNewerMessages() {
     Set<String> found = new LinkedHashSet<>();
     kept.forEach(
-        (sender, some) ->
-            some.keys.forEach(
-                (key, selected) -> {
-                  if (sender.kept().countOfKeyFrom(selected.firstRow) > selected.messages) {
-                    found.add(key);
-                  }
-                }));
+        (sender, some) -> {
+          Map<Long, Long> counts =
+              sender
+                  .kept()
+                  .countOfKeysFrom(some.keys.values().stream().map(OfKey::firstRow).toList());
+          some.keys.forEach(
+              (key, selected) -> {
+                if (counts.getOrDefault(selected.firstRow, 0L) > selected.messages) {
+                  found.add(key);
+                }
+              });
+        });
     return List.copyOf(found);
   }
 }

@@ -7,7 +7,9 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.repair.engine.GroupResender.ConfirmedCopy;
 import io.bowline.repair.engine.KeptMessages.Stored;
 import io.bowline.report.SentMark.SentChain;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,8 +110,14 @@ public final class Resender {
 
   private void sendKept(Sender sender, ResendSelection.OfSender some) {
     some.rows.sort();
+    Deque<Optional<Stored>> readAhead = new ArrayDeque<>();
     for (int i = 0; i < some.rows.size() && firstFailure == null; i++) {
-      Optional<Stored> stored = sender.kept().read(some.rows.get(i));
+      if (readAhead.isEmpty()) {
+        int end = Math.min(some.rows.size(), i + MAX_MESSAGES_IN_FLIGHT);
+        List<Long> rows = IntStream.range(i, end).mapToObj(some.rows::get).toList();
+        readAhead.addAll(sender.kept().readFirst(rows, MAX_BYTES_IN_FLIGHT));
+      }
+      Optional<Stored> stored = readAhead.remove();
       String letter = some.lettersByRow.get(some.rows.get(i));
       // A letter that was discarded meanwhile has no copy, and is not sent.
       Optional<Message> message = letter == null ? stored.map(Stored::message) : readCopy(letter);

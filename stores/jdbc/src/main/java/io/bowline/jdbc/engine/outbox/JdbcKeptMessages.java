@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,14 +43,22 @@ public final class JdbcKeptMessages implements KeptMessages {
   private static final String SELECT_OLDEST =
       "select sent_at from bowline_outbox_sent where outbox = ? order by sent_at";
 
-  private static final String SELECT_MESSAGE =
-      "select message, appended_at from bowline_outbox_sent where id = ?";
   private static final String SELECT_BY_IDS =
       "select id, message_id, key_name, appended_at, sent_at, topic from bowline_outbox_sent"
           + " where outbox = ? and message_id in (%s)";
-  private static final String SELECT_KEY = "select line_key from bowline_outbox_sent where id = ?";
-  private static final String COUNT_OF_KEY =
-      "select count(*) from %s where outbox = ? and line_key = ? and id >= ?";
+  private static final String SELECT_SIZES =
+      "select id, octet_length(message) from bowline_outbox_sent where id in (%s)";
+
+  private static final String SELECT_MESSAGES =
+      "select message, appended_at, id from bowline_outbox_sent where id in (%s)";
+
+  private static final String COUNT_OF_KEYS =
+      "select one.id, (select count(*) from %s where later.outbox = one.outbox and later.line_key ="
+          + " one.line_key and later.id >= one.id) from bowline_outbox_sent one where one.id in"
+          + " (%%s)";
+
+  /** Few enough for a statement's time limit, although each key may have many messages. */
+  private static final int KEYS_PER_COUNT = 200;
 
   /** The most outboxes of a database that are searched. */
   private static final int MAX_OUTBOXES = 100;
@@ -177,33 +186,67 @@ public final class JdbcKeptMessages implements KeptMessages {
         .toList();
   }
 
-  @Override
-  public Optional<Stored> read(long rowId) {
-    return transactions.run(
-        "Reading a kept message of outbox " + outbox, t -> readMessage(t, rowId));
-  }
-
   private static Optional<Stored> readMessage(Transaction transaction, long rowId)
       throws SQLException {
     return transaction.queryFirst(
-        SELECT_MESSAGE,
-        row -> new Stored(OutboxCodec.decode(row.getBytes(1)), row.getLong(2)),
-        rowId);
+        SELECT_MESSAGES.formatted("?"), JdbcKeptMessages::toStored, rowId);
+  }
+
+  private static Stored toStored(ResultSet row) throws SQLException {
+    return new Stored(OutboxCodec.decode(row.getBytes(1)), row.getLong(2));
   }
 
   @Override
-  public long countOfKeyFrom(long rowId) {
+  public List<Optional<Stored>> readFirst(List<Long> rowIds, long maxBytes) {
     return transactions.run(
-        "Looking for newer messages of a key in outbox " + outbox,
+        "Reading kept messages of outbox " + outbox,
         transaction -> {
           transaction.forceIndexes();
-          Optional<byte[]> key = transaction.queryFirst(SELECT_KEY, row -> row.getBytes(1), rowId);
-          String table =
-              transaction.dialect().withIndexHint("bowline_outbox_sent", "bowline_outbox_sent_key");
-          return key.isEmpty()
-              ? 0
-              : transaction.queryLong(COUNT_OF_KEY.formatted(table), outbox, key.get(), rowId);
+          Map<Long, Long> sizes = queryNumbersById(transaction, SELECT_SIZES, rowIds);
+          int count = 0;
+          for (long bytes = 0; count < rowIds.size(); count++) {
+            bytes += sizes.getOrDefault(rowIds.get(count), 0L);
+            if (bytes > maxBytes && count > 0) {
+              break;
+            }
+          }
+          List<Long> first = rowIds.subList(0, count);
+          Map<Long, Stored> found = new HashMap<>();
+          SqlInClause.queryInParts(
+                  transaction,
+                  SELECT_MESSAGES,
+                  row -> Map.entry(row.getLong(3), toStored(row)),
+                  first)
+              .forEach(one -> found.put(one.getKey(), one.getValue()));
+          return first.stream().map(id -> Optional.ofNullable(found.get(id))).toList();
         });
+  }
+
+  private static Map<Long, Long> queryNumbersById(
+      Transaction transaction, String query, List<Long> rowIds) throws SQLException {
+    return SqlInClause.queryInParts(
+            transaction, query, row -> Map.entry(row.getLong(1), row.getLong(2)), rowIds)
+        .stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  @Override
+  public Map<Long, Long> countOfKeysFrom(List<Long> rowIds) {
+    Map<Long, Long> counts = new HashMap<>();
+    for (int at = 0; at < rowIds.size(); at += KEYS_PER_COUNT) {
+      List<Long> some = rowIds.subList(at, Math.min(rowIds.size(), at + KEYS_PER_COUNT));
+      counts.putAll(
+          transactions.run(
+              "Looking for newer messages of keys in outbox " + outbox,
+              t -> {
+                t.forceIndexes();
+                String later =
+                    t.dialect()
+                        .withIndexHint("bowline_outbox_sent later", "bowline_outbox_sent_key");
+                return queryNumbersById(t, COUNT_OF_KEYS.formatted(later), some);
+              }));
+    }
+    return counts;
   }
 
   @Override
