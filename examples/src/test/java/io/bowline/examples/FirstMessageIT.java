@@ -2,6 +2,7 @@
 package io.bowline.examples;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The program in the README, as it stands. */
+/** The program in the README, as it stands. It must log no warning. */
 @Tag("contract")
 @Tag("alone")
 class FirstMessageIT {
@@ -77,6 +78,7 @@ class FirstMessageIT {
           () -> read(output).contains("Stored: Receipt[") || !running.isAlive(),
           () -> read(output));
       assertTrue(running.isAlive(), () -> read(output));
+      assertFalse(read(output).matches("(?s).* (WARN|ERROR) .*"), () -> read(output));
       running.destroy();
       assertTrue(running.waitFor(Patience.limit().toSeconds(), TimeUnit.SECONDS));
       assertEquals(SIGTERM_STATUS, running.exitValue());

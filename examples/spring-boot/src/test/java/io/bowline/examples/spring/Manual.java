@@ -28,9 +28,15 @@ final class Manual {
 
   /** The first block of SQL in this text that begins with these words. */
   static String sql(String text, String beginning) {
+    return block(text, "sql", beginning);
+  }
+
+  /** The first block of code in this language that begins with these words. */
+  static String block(String text, String language, String beginning) {
     Matcher block =
-        Pattern.compile("(?s)```sql\\s+(" + Pattern.quote(beginning) + ".*?)\\s*```").matcher(text);
-    assertTrue(block.find(), () -> "No block of SQL begins with: " + beginning);
+        Pattern.compile("(?s)```" + language + "\\s+(" + Pattern.quote(beginning) + ".*?)\\s*```")
+            .matcher(text);
+    assertTrue(block.find(), () -> "No block of " + language + " begins with: " + beginning);
     return block.group(1);
   }
 

@@ -7,9 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.JavaCommand;
-import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalPostgres;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -21,46 +19,38 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the Spring service of the README as it stands, on an empty Kafka and PostgreSQL. */
+/**
+ * Runs the Spring service of the README as it stands, on an empty broker and PostgreSQL. Bowline
+ * must log no warning.
+ */
 @Tag("contract")
 final class ReadmeServiceIT {
   @TempDir private Path folder;
 
   @Test
   void theSampleBillsItsOrderWithOnlyADataSourceAdded() throws IOException, SQLException {
-    String readme = Files.readString(Path.of("../../README.md"));
-    String section = readme.substring(readme.indexOf("## With Spring Boot"));
-    Path source = Files.writeString(folder.resolve("Shop.java"), firstBlock(section, "java"));
-    assertEquals(
-        0,
-        ToolProvider.getSystemJavaCompiler()
-            .run(
-                null,
-                null,
-                null,
-                "-proc:none",
-                "-parameters",
-                "-cp",
-                classPath(),
-                "-d",
-                folder.toString(),
-                source.toString()));
+    assertBillsWithoutWarning("kafka");
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(strings = {"rabbitmq", "rocketmq"})
+  void onAnotherBrokerOnlyTheAddressChanges(String broker) throws IOException, SQLException {
+    assertBillsWithoutWarning(broker);
+  }
+
+  private void assertBillsWithoutWarning(String brokerName) throws IOException, SQLException {
     try (BrokerServer database = LocalPostgres.startNew();
-        BrokerServer kafka = LocalKafka.startNew()) {
-      Files.writeString(
-          folder.resolve("application.properties"),
-          firstBlock(section, "properties").replace("kafka://localhost:9092", kafka.address())
-              + "spring.datasource.url="
-              + database.address());
-      Process service = startService();
+        BrokerServer broker = WatchedShop.startBroker(brokerName)) {
+      Project project = new Project(folder);
+      project.addSampleOf(Manual.ROOT.resolve("README.md"), broker.address(), database.address());
+      Process service = startService(project.build(libraries()));
       try (Connection connection = DriverManager.getConnection(database.address())) {
         for (String line : List.of("Started Shop", "Billed ")) {
           Patience.until(
@@ -68,34 +58,25 @@ final class ReadmeServiceIT {
           assertTrue(service.isAlive(), this::log);
         }
         Patience.until("the invoice is committed", () -> hasInvoice(connection), this::log);
+        assertEquals(
+            List.of(),
+            log().lines().filter(line -> line.matches("(WARN|ERROR) io\\.bowline.*")).toList());
       } finally {
         service.destroyForcibly().onExit().join();
       }
     }
   }
 
-  private static String firstBlock(String page, String language) {
-    return Pattern.compile("(?s)```" + language + "\n(.*?)```")
-        .matcher(page)
-        .results()
-        .findFirst()
-        .orElseThrow()
-        .group(1);
+  /** Without Flyway, the web server and the logins. */
+  private static List<String> libraries() {
+    return Libraries.today().stream()
+        .filter(entry -> !entry.matches(".*(flyway|tomcat|webmvc|servlet|security)[^/]*"))
+        .toList();
   }
 
-  /** Without the reference service, its migrations, its web server and its logins. */
-  private String classPath() {
-    Path own = Path.of("target").toAbsolutePath();
-    return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-        .filter(
-            entry ->
-                !Path.of(entry).toAbsolutePath().startsWith(own)
-                    && !entry.matches(".*(flyway|tomcat|webmvc|servlet|security)[^/]*"))
-        .collect(Collectors.joining(File.pathSeparator, folder + File.pathSeparator, ""));
-  }
-
-  private Process startService() throws IOException {
-    JavaCommand command = JavaCommand.of(classPath(), "shop.Shop", List.of()).maxHeap("256m");
+  private Process startService(String classPath) throws IOException {
+    List<String> arguments = List.of("--logging.pattern.console=%level %logger: %message%n");
+    JavaCommand command = JavaCommand.of(classPath, "shop.Shop", arguments).maxHeap("256m");
     return new ProcessBuilder(command.toList(folder.resolve("arguments")))
         .redirectErrorStream(true)
         .redirectOutput(folder.resolve("log").toFile())
