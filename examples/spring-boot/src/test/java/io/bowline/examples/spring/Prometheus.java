@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.util.stream.Collectors.toCollection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
@@ -103,7 +104,17 @@ final class Prometheus implements AutoCloseable {
 
   /** Waits until an expression has a result. */
   void await(String expression) {
-    Patience.until(expression, () -> query(expression).contains("\"metric\""));
+    Patience.until(expression, () -> hasResult(query(expression)));
+  }
+
+  /** Fails if an expression has a result. */
+  void assertNone(String expression) {
+    String answer = query(expression);
+    assertFalse(hasResult(answer), () -> expression + ": " + answer);
+  }
+
+  private static boolean hasResult(String answer) {
+    return answer.contains("\"metric\"");
   }
 
   /** The names of the alerts in the result of an expression. */

@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.FreePorts;
 import io.bowline.testkit.servers.JavaCommand;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import org.springframework.context.annotation.Bean;
@@ -25,24 +27,32 @@ final class Replica implements AutoCloseable {
   static final String OPERATOR_PASSWORD = "on-call";
 
   private static final String USER_PASSWORD = "customer";
+  private static final Path TEST_CLASSES = Path.of("target", "test-classes").toAbsolutePath();
 
   private final List<Integer> ports = FreePorts.take(2);
   private final Path log;
   private final Process process;
   private int linesTaken;
 
-  /** The service, which ends if the JVM of its test does. */
+  /** A build of a service that has the reference service's routes and logins. */
+  record Program(String classPath, String mainClass) {
+    static final Program REFERENCE =
+        new Program(System.getProperty("java.class.path"), BeanShop.class.getName());
+  }
+
+  /** Runs the class that the first argument names, and ends if the JVM of its test does. */
   static final class Main {
     private Main() {}
 
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws ReflectiveOperationException {
       var unused =
           ProcessHandle.current()
               .parent()
               .orElseThrow()
               .onExit()
               .thenRun(() -> Runtime.getRuntime().halt(1));
-      BeanShop.main(arguments);
+      Object others = Arrays.copyOfRange(arguments, 1, arguments.length);
+      Class.forName(arguments[0]).getMethod("main", String[].class).invoke(null, others);
     }
   }
 
@@ -57,10 +67,16 @@ final class Replica implements AutoCloseable {
   }
 
   Replica(Path log, String database, String broker, String... moreArguments) throws IOException {
+    this(Program.REFERENCE, log, database, broker, moreArguments);
+  }
+
+  Replica(Program program, Path log, String database, String broker, String... moreArguments)
+      throws IOException {
     this.log = log;
     List<String> arguments =
         new ArrayList<>(
             List.of(
+                program.mainClass(),
                 "--server.address=127.0.0.1",
                 "--server.port=" + port(),
                 "--management.server.address=127.0.0.1",
@@ -70,8 +86,9 @@ final class Replica implements AutoCloseable {
                     + CheapHashes.passwordEncoder().encode(USER_PASSWORD),
                 "--spring.datasource.hikari.connection-timeout=10000")); // for a busy machine
     Collections.addAll(arguments, moreArguments);
+    String classPath = program.classPath() + File.pathSeparator + TEST_CLASSES;
     JavaCommand command =
-        JavaCommand.of(Main.class, arguments.toArray(String[]::new)).maxHeap("256m");
+        JavaCommand.of(classPath, Main.class.getName(), arguments).maxHeap("256m");
     ProcessBuilder builder =
         new ProcessBuilder(command.toList(log.resolveSibling(log.getFileName() + ".arguments")));
     builder.environment().putAll(Manual.databaseVariables(database));

@@ -253,6 +253,10 @@ final class WatchedShop {
   }
 
   void awaitEmptyBacklog() {
+    awaitEmptyBacklog(broker);
+  }
+
+  static void awaitEmptyBacklog(BrokerServer broker) {
     try (Bowline bowline = Patience.connect(broker.address())) {
       Patience.until(
           "all is acknowledged",
