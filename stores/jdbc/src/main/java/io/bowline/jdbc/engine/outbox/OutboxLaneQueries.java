@@ -65,9 +65,6 @@ final class OutboxLaneQueries {
   private static final String SELECT_LANES_WITH_ROWS =
       "select l.lane from bowline_outbox_lane l where l.outbox = ? and (%s) is not null"
           + " and l.lane in (%s)";
-  private static final String SELECT_FIRST_ID_AFTER =
-      "select o.id from bowline_outbox o where o.outbox %s and o.lane = l.lane and o.id > ?"
-          + " order by o.outbox, o.lane, o.id";
 
   /**
    * The request for the rows of one lane.
@@ -297,9 +294,7 @@ final class OutboxLaneQueries {
 
   /** The query for the lanes with rows after an id. Parameters: the outbox, the id, the lanes. */
   static String lanesWithRowsQuery(Dialect dialect) {
-    String first =
-        dialect.withLimit(
-            SELECT_FIRST_ID_AFTER.formatted(dialect.leadingIndexColumnEqualsSql("l.outbox")), "1");
+    String first = OutboxRows.firstRowOfLaneSubquery(dialect, "o.id", " and o.id > ?");
     return SELECT_LANES_WITH_ROWS.formatted(first, "%s");
   }
 }

@@ -31,9 +31,8 @@ public final class OutboxRows {
       "select topic, count(*) from bowline_outbox where outbox = ? and lane >= 0 group by topic";
   private static final String SELECT_PARKED_TO_COUNT =
       "select 1 as one from bowline_outbox_parked where outbox = ?";
-  private static final String SELECT_APPEND_TIMES_OF_LANE =
-      "select o.appended_at from bowline_outbox o where o.outbox %s and o.lane = l.lane"
-          + " order by o.outbox, o.lane, o.id";
+  private static final String SELECT_FROM_JOINED_LANE =
+      "select %s from %s where o.outbox %s and o.lane = l.lane%s order by o.outbox, o.lane, o.id";
   static final String SELECT_OLDEST_APPEND_TIME =
       "select min(x.first_at) from (select (%s) as first_at from bowline_outbox_lane l"
           + " where l.outbox = ?) x";
@@ -59,10 +58,22 @@ public final class OutboxRows {
 
   /** Completes a query with a subquery for the first row of each lane {@code l}. */
   static String withFirstRowOfLaneSubquery(Dialect dialect, String query) {
-    return query.formatted(
-        dialect.withLimit(
-            SELECT_APPEND_TIMES_OF_LANE.formatted(dialect.leadingIndexColumnEqualsSql("l.outbox")),
-            "1"));
+    return query.formatted(firstRowOfLaneSubquery(dialect, "o.appended_at", ""));
+  }
+
+  /**
+   * A subquery for a column of the first row {@code o} in lane {@code l} that meets a further
+   * condition. Beside the optional index for parked keys, MySQL needs the hint, or it scans the
+   * whole outbox for each lane.
+   */
+  static String firstRowOfLaneSubquery(Dialect dialect, String column, String condition) {
+    return dialect.withLimit(
+        SELECT_FROM_JOINED_LANE.formatted(
+            column,
+            dialect.withIndexHint("bowline_outbox o", "bowline_outbox_next"),
+            dialect.leadingIndexColumnEqualsSql("l.outbox"),
+            condition),
+        "1");
   }
 
   /** Moves rows to another lane. */
