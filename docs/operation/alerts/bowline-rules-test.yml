@@ -1089,6 +1089,30 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 35m
         exp_samples: []
+  - name: the last counts of a replaced instance keep no ticket open after a replay
+    interval: 1m
+    input_series:
+      - series: 'bowline_consumer_deadlettered_total{instance="a",group="billing",topic="orders"}'
+        values: '0 1x9 stale'
+      - series: 'bowline_consumer_deadlettered_waiting_messages{instance="a",group="billing",topic="orders"}'
+        values: '0 1x9 stale'
+      - series: 'bowline_consumer_deadlettered_waiting_messages{instance="b",group="billing",topic="orders"}'
+        values: '_x10 1x9 0x20'
+      - series: 'bowline_consumer_shed_total{instance="a",group="billing",topic="orders"}'
+        values: '0 9x9 stale'
+      - series: 'bowline_consumer_shed_waiting_messages{instance="a",group="billing",topic="orders"}'
+        values: '0 9x9 stale'
+      - series: 'bowline_consumer_shed_waiting_messages{instance="b",group="billing",topic="orders"}'
+        values: '_x10 9x9 0x20'
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - labels: '{}'
+            value: 2
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 22m
+        exp_samples: []
   - name: the letters of another group in a shared topic open no ticket
     interval: 1m
     input_series:

@@ -192,10 +192,10 @@ groups:
               or (max_over_time(bowline_consumer_deadlettered_total[7d]) > 0
                 unless last_over_time(bowline_consumer_deadlettered_total[1h] offset 7d))
             )
-            and max by (group, topic) (last_over_time((bowline_consumer_deadlettered_waiting_messages >= 0)[1h:1m])) > 0
+            and last_over_time((max by (group, topic) (bowline_consumer_deadlettered_waiting_messages >= 0))[1h:1m]) > 0
           ) or (
             sum by (group, topic) (increase(bowline_consumer_deadlettered_total[1d])) > 0
-            unless max by (group, topic) (last_over_time((bowline_consumer_deadlettered_waiting_messages >= 0)[1h:1m]))
+            unless last_over_time((max by (group, topic) (bowline_consumer_deadlettered_waiting_messages >= 0))[1h:1m])
           )
         labels:
           severity: ticket
@@ -445,10 +445,10 @@ groups:
               or (max_over_time(bowline_consumer_shed_total[7d]) > 0
                 unless last_over_time(bowline_consumer_shed_total[1h] offset 7d))
             )
-            and max by (group, topic) (last_over_time((bowline_consumer_shed_waiting_messages >= 0)[1h:1m])) > 0
+            and last_over_time((max by (group, topic) (bowline_consumer_shed_waiting_messages >= 0))[1h:1m]) > 0
           ) or (
             sum by (group, topic) (increase(bowline_consumer_shed_total[1d])) > 0
-            unless max by (group, topic) (last_over_time((bowline_consumer_shed_waiting_messages >= 0)[1h:1m]))
+            unless last_over_time((max by (group, topic) (bowline_consumer_shed_waiting_messages >= 0))[1h:1m])
           )
         labels:
           severity: ticket
