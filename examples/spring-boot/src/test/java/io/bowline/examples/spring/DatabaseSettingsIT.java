@@ -3,6 +3,7 @@ package io.bowline.examples.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.testkit.Patience;
@@ -16,9 +17,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.Test;
@@ -27,14 +33,20 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /**
  * The service starts on an empty database with the manual's addresses and rights. Flyway has the
  * login {@code migrator}, and the service the login {@code shop}, which may create no table.
  */
 final class DatabaseSettingsIT {
+  private static final String PAGE = Manual.page("operation/stores.md");
+  private static final String BASELINE = "spring.flyway.baseline-on-migrate=true";
+  private static final int REPLICAS = 4;
+
   @Test
   void theRecommendedSettingsWorkOnPostgres(@TempDir Path grants) throws IOException, SQLException {
     try (BrokerServer server = LocalPostgres.startNew()) {
@@ -43,16 +55,75 @@ final class DatabaseSettingsIT {
           "create role migrator login",
           "create role shop login",
           "create database shop owner migrator");
-      Files.writeString(
-          grants.resolve("afterMigrate.sql"),
-          String.join("\n", JdbcSchema.grants().forService("shop"))
-              + "\ngrant select, insert, update on customer, product, invoice to shop;"
-              + "\ngrant usage on sequence invoice_id to shop;");
-      assertServiceWorks(
-          server,
-          "--spring.flyway.locations=classpath:db/migration,classpath:bowline/flyway/{vendor},filesystem:"
-              + grants);
+      assertServiceWorks(server, "--spring.flyway.locations=" + writeGrants(grants));
     }
+  }
+
+  @Test
+  void flywayTakesOverTheTablesThatTheServiceHasCreated(@TempDir Path grants)
+      throws IOException, SQLException {
+    try (BrokerServer server = LocalPostgres.startNew()) {
+      execute(
+          server,
+          "create role migrator login",
+          "create role shop login",
+          "create database shop owner shop");
+      DataSource own = new DriverManagerDataSource(shopAddress(server), "shop", "");
+      new ResourceDatabasePopulator(new ClassPathResource("db/migration/V1__shop.sql"))
+          .execute(own);
+      JdbcSchema.of(own).create();
+
+      new JdbcTemplate(new DriverManagerDataSource(shopAddress(server), "postgres", ""))
+          .execute(Manual.sql(PAGE, "reassign owned"));
+
+      assertTrue(PAGE.contains("`" + BASELINE + "`"));
+      assertServiceWorks(
+          server, "--spring.flyway.locations=" + writeGrants(grants), "--" + BASELINE);
+    }
+  }
+
+  @Test
+  void replicasThatStartTogetherCanAllRunTheGrants(@TempDir Path grants) throws Exception {
+    ExecutorService replicas = Executors.newFixedThreadPool(REPLICAS);
+    try (BrokerServer server = LocalPostgres.startNew()) {
+      execute(
+          server,
+          "create role migrator login",
+          "create role shop login",
+          "create database shop owner migrator");
+      String[] locations = writeGrants(grants).replace("{vendor}", "postgresql").split(",", -1);
+      Callable<Boolean> start =
+          () ->
+              Flyway.configure()
+                  .dataSource(shopAddress(server), "migrator", "")
+                  .locations(locations)
+                  .load()
+                  .migrate()
+                  .success;
+
+      for (Future<Boolean> started : replicas.invokeAll(Collections.nCopies(20, start))) {
+        assertTrue(started.get());
+      }
+    } finally {
+      replicas.shutdownNow();
+    }
+  }
+
+  /** Saves the manual's {@code afterMigrate.sql} in a folder, and returns Flyway's locations. */
+  private static String writeGrants(Path folder) throws IOException {
+    Files.writeString(
+        folder.resolve("afterMigrate.sql"),
+        String.join(
+            "\n",
+            Manual.sql(PAGE, "select pg_advisory"),
+            String.join("\n", JdbcSchema.grants().forService("shop")),
+            "grant select, insert, update on customer, product, invoice to shop;",
+            "grant usage on sequence invoice_id to shop;"));
+    return "classpath:db/migration,classpath:bowline/flyway/{vendor},filesystem:" + folder;
+  }
+
+  private static String shopAddress(BrokerServer server) {
+    return server.address().replaceFirst("/\\w+\\?user=\\w+", "/shop?tcpKeepAlive=true");
   }
 
   @Test
@@ -96,7 +167,7 @@ final class DatabaseSettingsIT {
   }
 
   private static ConfigurableApplicationContext start(BrokerServer server, String... settings) {
-    String address = server.address().replaceFirst("/\\w+\\?user=\\w+", "/shop?tcpKeepAlive=true");
+    String address = shopAddress(server);
     Map<String, Object> variables = new HashMap<>(Manual.databaseVariables(address));
     variables.put("SPRING_DATASOURCE_USERNAME", "shop");
     variables.put("SPRING_FLYWAY_USER", "migrator");

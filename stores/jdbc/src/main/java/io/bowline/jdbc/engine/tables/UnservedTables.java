@@ -183,7 +183,7 @@ public final class UnservedTables {
   }
 
   private String describeMissingRelay(RelayCheckResult ofDefaultTable) {
-    return "Messages of outbox %s wait in %s, where no relay is running. Check that an instance has its relay turned on, and reaches the broker"
+    return "Messages of outbox %s wait in %s, where no relay is running. Check that an instance has its relay turned on, and whether that relay's health says why it waits"
         .formatted(outboxName, ofDefaultTable.address);
   }
 
