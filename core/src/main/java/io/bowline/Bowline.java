@@ -519,12 +519,11 @@ public final class Bowline implements AutoCloseable {
       List<Audited> uses = auditedTopics;
       return new Bowline(
           this,
-          prepare.andThen(
-              reached -> {
-                if (mode != AuditMode.OFF) {
-                  reached.audit(mode, uses);
-                }
-              }));
+          prepare.andThen(reached -> {
+            if (mode != AuditMode.OFF) {
+              reached.audit(mode, uses);
+            }
+          }));
     }
 
     private TransportConfig toTransportConfig() {

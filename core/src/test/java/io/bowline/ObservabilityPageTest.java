@@ -78,10 +78,9 @@ final class ObservabilityPageTest {
     ConsumerBuilder builder =
         new ConsumerBuilder(connected, "orders", "billing").deadLetters("dead");
     try (ReliableConsumer consumer =
-        builder.start(
-            message -> {
-              throw new Unprocessable("no such bean");
-            })) {
+        builder.start(message -> {
+          throw new Unprocessable("no such bean");
+        })) {
       broker.nextSubscription().deliver(0, "k", "a", Map.of());
       broker.nextSend().confirm();
       Await.until(consumer + " reported all", () -> observed.ended.size() >= 3);

@@ -148,12 +148,11 @@ public final class Main implements Runnable {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(100)
         .setExpandAtFiles(false)
-        .setExecutionStrategy(
-            parsed -> {
-              ArgumentPreprocessor.requireValidEncoding(parsed);
-              return ExtraJarLoader.runWithExtraJars(
-                  terminal, all, () -> executeAndCloseStores(parsed));
-            })
+        .setExecutionStrategy(parsed -> {
+          ArgumentPreprocessor.requireValidEncoding(parsed);
+          return ExtraJarLoader.runWithExtraJars(
+              terminal, all, () -> executeAndCloseStores(parsed));
+        })
         .setParameterExceptionHandler(failures)
         .setExecutionExceptionHandler(failures);
   }

@@ -52,15 +52,14 @@ final class BusyOutboxKeyIT {
       try (var consumer =
               bowline
                   .consumer(topic, topic)
-                  .start(
-                      message -> {
-                        String key = message.key().orElseThrow();
-                        if (!key.equals("busy")) {
-                          others.add(key);
-                        } else if (others.size() < OTHERS) {
-                          before.incrementAndGet();
-                        }
-                      });
+                  .start(message -> {
+                    String key = message.key().orElseThrow();
+                    if (!key.equals("busy")) {
+                      others.add(key);
+                    } else if (others.size() < OTHERS) {
+                      before.incrementAndGet();
+                    }
+                  });
           OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("shop")).start()) {
         Patience.until(
             "the other keys or a tenth of the backlog arrive",

@@ -57,9 +57,8 @@ final class CommandLineMongoIT {
   }
 
   private void append(String id) throws Exception {
-    outbox.inTransaction(
-        session ->
-            outbox.append(session, Message.to("beans").id(id).key("user-7").text("body of " + id)));
+    outbox.inTransaction(session ->
+        outbox.append(session, Message.to("beans").id(id).key("user-7").text("body of " + id)));
   }
 
   @Test

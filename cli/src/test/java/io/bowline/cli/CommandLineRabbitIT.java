@@ -183,19 +183,18 @@ final class CommandLineRabbitIT {
   @Test
   void theQueuesOfATailGo() {
     CompletableFuture<Result> tail =
-        CompletableFuture.supplyAsync(
-            () ->
-                Shell.run(
-                    patient(
-                        "tail",
-                        address,
-                        topic,
-                        "--group",
-                        "look",
-                        "--count",
-                        "1",
-                        "--property",
-                        "queues.expire=5000")));
+        CompletableFuture.supplyAsync(() ->
+            Shell.run(
+                patient(
+                    "tail",
+                    address,
+                    topic,
+                    "--group",
+                    "look",
+                    "--count",
+                    "1",
+                    "--property",
+                    "queues.expire=5000")));
     try (Bowline bowline = Patience.connect(address)) {
       Patience.until("the group is there", () -> isThere(bowline));
       Shell.run(patient("send", address, topic, "100", "--key", "user-7"));

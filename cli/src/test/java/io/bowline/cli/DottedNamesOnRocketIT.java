@@ -98,13 +98,12 @@ final class DottedNamesOnRocketIT {
     bowline
         .consumer(spec, billing)
         .start(
-            bills.handler(
-                (order, sql) -> {
-                  if (billingIsBroken.get()) {
-                    throw new Unprocessable("a bug");
-                  }
-                  billed.add(order.id());
-                }));
+            bills.handler((order, sql) -> {
+              if (billingIsBroken.get()) {
+                throw new Unprocessable("a bug");
+              }
+              billed.add(order.id());
+            }));
   }
 
   private void replayTheRestInTheConsole() {

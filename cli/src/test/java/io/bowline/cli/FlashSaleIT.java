@@ -188,12 +188,11 @@ final class FlashSaleIT {
   /** Sends orders of 301 customers; every third message is a newsletter with a key of its own. */
   private void send(ReliableProducer producer, int count) {
     IntStream.range(sentCount, sentCount + count)
-        .mapToObj(
-            n ->
-                producer.send(
-                    Message.to(name)
-                        .key(n % 3 == 0 ? "news" + n : "customer" + n % 301)
-                        .text(Integer.toString(n))))
+        .mapToObj(n ->
+            producer.send(
+                Message.to(name)
+                    .key(n % 3 == 0 ? "news" + n : "customer" + n % 301)
+                    .text(Integer.toString(n))))
         .toList()
         .forEach(CompletableFuture::join);
     sentCount += count;

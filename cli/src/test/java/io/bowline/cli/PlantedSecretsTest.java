@@ -186,10 +186,9 @@ final class PlantedSecretsTest {
             .map(CommandLine::getCommandSpec)
             .filter(command -> command.findOption("--dry-run") == null)
             .map(command -> command.qualifiedName().replace("bowline ", ""))
-            .filter(
-                name ->
-                    Stream.concat(WITHOUT_BODIES.stream(), WITH_BODIES.stream())
-                        .noneMatch(line -> line.startsWith(name + " ")))
+            .filter(name ->
+                Stream.concat(WITHOUT_BODIES.stream(), WITH_BODIES.stream())
+                    .noneMatch(line -> line.startsWith(name + " ")))
             .collect(Collectors.toSet());
     assertEquals(
         Set.of("console", "prove", "send", "help", "generate-completion", "tables grants"),
@@ -227,9 +226,8 @@ final class PlantedSecretsTest {
   private String logged() {
     assertFalse(log.list.isEmpty(), "the log is captured");
     return log.list.stream()
-        .map(
-            line ->
-                line.getFormattedMessage() + ThrowableProxyUtil.asString(line.getThrowableProxy()))
+        .map(line ->
+            line.getFormattedMessage() + ThrowableProxyUtil.asString(line.getThrowableProxy()))
         .collect(Collectors.joining("\n"));
   }
 

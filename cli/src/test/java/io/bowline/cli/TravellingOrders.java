@@ -140,12 +140,11 @@ public final class TravellingOrders implements AutoCloseable {
     JdbcOutbox outbox = JdbcOutbox.in(database, topic).scheduling();
     outbox.inTransaction(
         connection -> outbox.append(connection, order.id("unsent").text(body("unsent"))));
-    outbox.inTransaction(
-        connection ->
-            outbox.schedule(
-                connection,
-                order.id("reminder").text(body("reminder")),
-                Instant.now().plusSeconds(86_400)));
+    outbox.inTransaction(connection ->
+        outbox.schedule(
+            connection,
+            order.id("reminder").text(body("reminder")),
+            Instant.now().plusSeconds(86_400)));
     JdbcOutbox held = JdbcOutbox.in(database, topic + "-held");
     held.inTransaction(
         connection -> held.append(connection, order.id("parked").text(body("parked"))));
@@ -204,24 +203,22 @@ public final class TravellingOrders implements AutoCloseable {
   public void eachPageOfATableIsScanned() throws Exception {
     List<Message> messages =
         IntStream.range(0, 1_100)
-            .mapToObj(
-                i ->
-                    Message.to(topic)
-                        .key("user-" + i % 2)
-                        .id("page-" + i)
-                        .text(i % 100 == 99 ? "x".repeat(i * 10) + "Müller" : "Meier"))
+            .mapToObj(i ->
+                Message.to(topic)
+                    .key("user-" + i % 2)
+                    .id("page-" + i)
+                    .text(i % 100 == 99 ? "x".repeat(i * 10) + "Müller" : "Meier"))
             .toList();
     send(messages);
     moveToRetryStore(billing);
     JdbcOutbox outbox = JdbcOutbox.in(database, topic).scheduling();
     outbox.inTransaction(connection -> outbox.append(connection, messages));
-    outbox.inTransaction(
-        connection -> {
-          for (Message one : messages) {
-            outbox.schedule(connection, one, Instant.parse("2100-01-01T00:00:00Z"));
-          }
-          return messages;
-        });
+    outbox.inTransaction(connection -> {
+      for (Message one : messages) {
+        outbox.schedule(connection, one, Instant.parse("2100-01-01T00:00:00Z"));
+      }
+      return messages;
+    });
     Result found = find("--text=MÜLLER", "--ignore-case", "--json");
     for (String state : List.of("SCHEDULED", "OUTBOX", "RETRYING")) {
       assertEquals(
@@ -237,10 +234,9 @@ public final class TravellingOrders implements AutoCloseable {
             .consumer(topic, group)
             .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
             .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
-            .start(
-                order -> {
-                  throw new IllegalStateException("the partner is down");
-                })) {
+            .start(order -> {
+              throw new IllegalStateException("the partner is down");
+            })) {
       Patience.until("all are in the retry store", () -> backlog(topic, group) == 0);
     }
   }
@@ -252,12 +248,11 @@ public final class TravellingOrders implements AutoCloseable {
         bowline
             .consumer(topic, billing)
             .deadLetters(deadLetterTopic)
-            .start(
-                order -> {
-                  if (order.key().equals(Optional.of(key))) {
-                    throw new Unprocessable("no such user");
-                  }
-                })) {
+            .start(order -> {
+              if (order.key().equals(Optional.of(key))) {
+                throw new Unprocessable("no such user");
+              }
+            })) {
       Patience.until("all are acknowledged", () -> backlog(topic, billing) == 0);
     }
   }

@@ -89,13 +89,11 @@ public record BacklogView(
     Map<Integer, Lane> lanes = new TreeMap<>();
     reported
         .lanes()
-        .forEach(
-            (lane, left) -> {
-              HeldLane ours = held.getOrDefault(lane, HeldLane.NOTHING);
-              long messages = leavesOut ? left + ours.messages() : left;
-              lanes.put(
-                  lane, new Lane(messages, reported.quality(), ours.age(now), ours.messages()));
-            });
+        .forEach((lane, left) -> {
+          HeldLane ours = held.getOrDefault(lane, HeldLane.NOTHING);
+          long messages = leavesOut ? left + ours.messages() : left;
+          lanes.put(lane, new Lane(messages, reported.quality(), ours.age(now), ours.messages()));
+        });
     held.forEach(
         (lane, ours) -> lanes.computeIfAbsent(lane, fresh -> laneFromHeldMessages(ours, now)));
     return new BacklogView(

@@ -75,12 +75,11 @@ public final class InMemoryGapStore implements GapStore {
   @Override
   public synchronized Map<Integer, List<ChainState>> read(String topic, String group) {
     Map<Integer, List<ChainState>> saved = new HashMap<>();
-    lanes.forEach(
-        (lane, kept) -> {
-          if (lane.topic().equals(topic) && lane.group().equals(group) && !kept.chains.isEmpty()) {
-            saved.put(lane.lane(), List.copyOf(kept.chains.values()));
-          }
-        });
+    lanes.forEach((lane, kept) -> {
+      if (lane.topic().equals(topic) && lane.group().equals(group) && !kept.chains.isEmpty()) {
+        saved.put(lane.lane(), List.copyOf(kept.chains.values()));
+      }
+    });
     return saved;
   }
 

@@ -261,14 +261,13 @@ public final class LeasedLocks implements KeyLock {
         }
       }
     }
-    releaseForCancelledThread(
-        () -> {
-          try {
-            store.giveBack(lease);
-          } catch (RuntimeException failure) {
-            warnOfFailedRelease(lease, failure);
-          }
-        });
+    releaseForCancelledThread(() -> {
+      try {
+        store.giveBack(lease);
+      } catch (RuntimeException failure) {
+        warnOfFailedRelease(lease, failure);
+      }
+    });
   }
 
   /**

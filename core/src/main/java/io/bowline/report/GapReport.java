@@ -95,20 +95,18 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     Map<Integer, List<ChainState>> states = gapStore.read(scope.topic, scope.group);
     Map<String, SourceReport> bySource = new TreeMap<>();
     Set<Integer> unaccounted = new HashSet<>();
-    stretches.forEach(
-        (chain, stretch) -> {
-          NumberRangeSet numbers =
-              NumberRangeSet.between(stretch.numberBeforePeriod + 1, stretch.lastNumber);
-          ChainReconciliation account =
-              ChainReconciliation.of(numbers, findChainState(chain, states));
-          if (numbers.cardinality() > 0) {
-            bySource.merge(
-                chain.source(), toSourceReport(chain, numbers, account), GapReport::mergeReports);
-          }
-          if (account.unfinished().cardinality() + account.unverified().cardinality() > 0) {
-            unaccounted.add(chain.lane());
-          }
-        });
+    stretches.forEach((chain, stretch) -> {
+      NumberRangeSet numbers =
+          NumberRangeSet.between(stretch.numberBeforePeriod + 1, stretch.lastNumber);
+      ChainReconciliation account = ChainReconciliation.of(numbers, findChainState(chain, states));
+      if (numbers.cardinality() > 0) {
+        bySource.merge(
+            chain.source(), toSourceReport(chain, numbers, account), GapReport::mergeReports);
+      }
+      if (account.unfinished().cardinality() + account.unverified().cardinality() > 0) {
+        unaccounted.add(chain.lane());
+      }
+    });
     for (Gap loss : gapStore.losses(scope.topic, scope.group)) {
       // Messages are sent before their loss is noticed, by any length of time.
       boolean noticedLater = loss.since().isAfter(scope.to);

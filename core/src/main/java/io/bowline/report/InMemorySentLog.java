@@ -51,15 +51,14 @@ public final class InMemorySentLog implements SentLog {
   @Override
   public synchronized List<SentMark> read(String topic, Instant from, Instant to) {
     List<SentMark> read = new ArrayList<>();
-    sentNumberHistoryByChain.forEach(
-        (chain, numbers) -> {
-          if (chain.topic().equals(topic)) {
-            Instant before = numbers.lowerKey(from);
-            numbers
-                .subMap(before == null ? from : before, true, to, true)
-                .forEach((at, number) -> read.add(new SentMark(chain, number, at)));
-          }
-        });
+    sentNumberHistoryByChain.forEach((chain, numbers) -> {
+      if (chain.topic().equals(topic)) {
+        Instant before = numbers.lowerKey(from);
+        numbers
+            .subMap(before == null ? from : before, true, to, true)
+            .forEach((at, number) -> read.add(new SentMark(chain, number, at)));
+      }
+    });
     return read;
   }
 }

@@ -138,13 +138,12 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
   @Override
   public synchronized Map<Integer, LaneKeys> entered(Map<Integer, Long> versions) {
     Map<Integer, LaneKeys> newer = new HashMap<>();
-    versions.forEach(
-        (lane, version) -> {
-          LaneState state = lanes.get(lane);
-          if (state != null && state.version > version) {
-            newer.put(lane, keysOf(lane, state, version));
-          }
-        });
+    versions.forEach((lane, version) -> {
+      LaneState state = lanes.get(lane);
+      if (state != null && state.version > version) {
+        newer.put(lane, keysOf(lane, state, version));
+      }
+    });
     return newer;
   }
 
@@ -370,9 +369,8 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
       String key, String messageId, UnaryOperator<StoredMessage> change) {
     List<StoredQueue> parked =
         queuesOfKey(key)
-            .filter(
-                queue ->
-                    queue.dueAt.isEmpty() && queue.firstMessage().content().id().equals(messageId))
+            .filter(queue ->
+                queue.dueAt.isEmpty() && queue.firstMessage().content().id().equals(messageId))
             .toList();
     for (StoredQueue queue : parked) {
       queue.changeWithDuplicates(messageId, List.of(queue.firstMessage().row()), change);

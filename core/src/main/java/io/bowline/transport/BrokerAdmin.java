@@ -102,10 +102,9 @@ public interface BrokerAdmin {
       TopicSpec topic, TopicStorage storage, Provisioning mainTopicResult, Mode mode) {
     return topic
         .deadLetterSpec()
-        .map(
-            dead ->
-                mainTopicResult.withPartsOf(
-                    provisionWithAnyLaneCount(dead, storage.deadLetterStorage(), mode)))
+        .map(dead ->
+            mainTopicResult.withPartsOf(
+                provisionWithAnyLaneCount(dead, storage.deadLetterStorage(), mode)))
         .orElse(mainTopicResult);
   }
 
@@ -189,12 +188,11 @@ public interface BrokerAdmin {
   default Growth planGrowth(String topic, int lanes) {
     Growable broker =
         growable()
-            .orElseThrow(
-                () ->
-                    new TransportException(
-                        Verdict.REFUSED,
-                        "Topic %s cannot grow on this transport: use a new topic with more lanes"
-                            .formatted(topic)));
+            .orElseThrow(() ->
+                new TransportException(
+                    Verdict.REFUSED,
+                    "Topic %s cannot grow on this transport: use a new topic with more lanes"
+                        .formatted(topic)));
     return new TopicGrowthRunner(broker, topic).plan(lanes);
   }
 
@@ -393,11 +391,10 @@ public interface BrokerAdmin {
     }
     return left.age()
         .map(age -> Fact.of(age.compareTo(minAge) > 0))
-        .orElseGet(
-            () ->
-                Fact.unknown(
-                    "the broker does not report the age of its messages",
-                    "see the metric bowline.consumer.held.age of the group's members"));
+        .orElseGet(() ->
+            Fact.unknown(
+                "the broker does not report the age of its messages",
+                "see the metric bowline.consumer.held.age of the group's members"));
   }
 
   /**

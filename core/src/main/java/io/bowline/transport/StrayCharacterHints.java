@@ -36,9 +36,8 @@ final class StrayCharacterHints {
     boolean isNameIllegal =
         CauseChain.of(failure).stream()
             .filter(CertificateException.class::isInstance)
-            .anyMatch(
-                cause ->
-                    String.valueOf(cause.getMessage()).matches("Illegal given domain name.*_.*"));
+            .anyMatch(cause ->
+                String.valueOf(cause.getMessage()).matches("Illegal given domain name.*_.*"));
     return isNameIllegal
         ? Optional.of(
             "The host's name has an underscore, and Java accepts no certificate for such a name:"
@@ -56,12 +55,11 @@ final class StrayCharacterHints {
     addIfEndsLine(parts, "the token", supplied.flatMap(Credentials::token));
     addIfEndsLine(parts, "the path of the address", Optional.of(address.path()));
     new TreeMap<>(config.properties())
-        .forEach(
-            (name, value) -> {
-              if (QUOTED_LINE_BREAK.matcher(value).find()) {
-                parts.add("a quoted value in " + LogSafeText.formatName(name));
-              }
-            });
+        .forEach((name, value) -> {
+          if (QUOTED_LINE_BREAK.matcher(value).find()) {
+            parts.add("a quoted value in " + LogSafeText.formatName(name));
+          }
+        });
     return parts.isEmpty()
         ? Optional.empty()
         : Optional.of(

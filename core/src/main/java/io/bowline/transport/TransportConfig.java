@@ -52,16 +52,15 @@ public record TransportConfig(
   public static TransportConfig of(BrokerAddress address) {
     address
         .query()
-        .forEach(
-            (name, value) -> {
-              if (AddressTypoDetector.valueContainsAnotherSetting(name, value)) {
-                log.warn(
-                    "In {}, what follows the second ? is a part of the value of {}. If it is a"
-                        + " setting, write & instead",
-                    address,
-                    LogSafeText.formatName(name));
-              }
-            });
+        .forEach((name, value) -> {
+          if (AddressTypoDetector.valueContainsAnotherSetting(name, value)) {
+            log.warn(
+                "In {}, what follows the second ? is a part of the value of {}. If it is a"
+                    + " setting, write & instead",
+                address,
+                LogSafeText.formatName(name));
+          }
+        });
     return new TransportConfig(
         address, address.query(), CONNECT_TIMEOUT, CONFIRM_TIMEOUT, BrokerEvents.NONE);
   }
@@ -149,17 +148,16 @@ public record TransportConfig(
    */
   private static Map<String, String> withoutByteOrderMark(Map<String, String> settings) {
     Map<String, String> clean = new HashMap<>(settings);
-    settings.forEach(
-        (name, value) -> {
-          String plain = name.replaceFirst("^(\ufeff|\u00ef\u00bb\u00bf)", "");
-          if (!plain.equals(name)) {
-            clean.remove(name);
-            // # and ! begin a comment.
-            if (!plain.isEmpty() && !plain.startsWith("#") && !plain.startsWith("!")) {
-              clean.put(plain, value);
-            }
-          }
-        });
+    settings.forEach((name, value) -> {
+      String plain = name.replaceFirst("^(\ufeff|\u00ef\u00bb\u00bf)", "");
+      if (!plain.equals(name)) {
+        clean.remove(name);
+        // # and ! begin a comment.
+        if (!plain.isEmpty() && !plain.startsWith("#") && !plain.startsWith("!")) {
+          clean.put(plain, value);
+        }
+      }
+    });
     return Map.copyOf(clean);
   }
 }

@@ -227,11 +227,10 @@ class LeasedWorkerIdSourceTest {
   void anInterruptedThreadStillWaitsUntilTheWorkerIdIsReleased() throws InterruptedException {
     SnowflakeIds kept = SnowflakeIds.leased(store).prefix("").workers(9, 9).open();
     Thread closing =
-        new Thread(
-            () -> {
-              Thread.currentThread().interrupt();
-              kept.close();
-            });
+        new Thread(() -> {
+          Thread.currentThread().interrupt();
+          kept.close();
+        });
     synchronized (store) {
       closing.start();
       Await.until(

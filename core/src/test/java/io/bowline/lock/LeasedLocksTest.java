@@ -201,10 +201,9 @@ final class LeasedLocksTest {
   @Test
   void aListenerThatFailsKeepsNoOtherFromBeingCalled() {
     HeldLock lock = taken("u1");
-    lock.onLost(
-        () -> {
-          throw new IllegalStateException("a listener's own");
-        });
+    lock.onLost(() -> {
+      throw new IllegalStateException("a listener's own");
+    });
     lock.onLost(lost::incrementAndGet);
     HeldLock other = taken("u2");
     store.forget();
@@ -219,14 +218,13 @@ final class LeasedLocksTest {
     HeldLock first = taken("u1");
     CompletableFuture<HeldLock> second = new CompletableFuture<>();
     Thread waiting =
-        new Thread(
-            () -> {
-              try {
-                second.complete(swept.take("u1", Duration.ofMinutes(1)).orElseThrow());
-              } catch (InterruptedException | RuntimeException failure) {
-                second.completeExceptionally(failure);
-              }
-            });
+        new Thread(() -> {
+          try {
+            second.complete(swept.take("u1", Duration.ofMinutes(1)).orElseThrow());
+          } catch (InterruptedException | RuntimeException failure) {
+            second.completeExceptionally(failure);
+          }
+        });
     waiting.start();
     first.close();
     assertTrue(second.join().isHeld());
@@ -313,11 +311,10 @@ final class LeasedLocksTest {
   void aCancelledHolderEndsWhileTheStoreHangs() {
     HeldLock lock = taken("u1");
     Thread holder =
-        new Thread(
-            () -> {
-              Thread.currentThread().interrupt();
-              lock.close();
-            });
+        new Thread(() -> {
+          Thread.currentThread().interrupt();
+          lock.close();
+        });
     synchronized (store) {
       holder.start();
       Await.until("the holder has ended", () -> !holder.isAlive());

@@ -134,12 +134,11 @@ class RelayClosingTest {
                 })
             .start();
     Thread closing =
-        new Thread(
-            () -> {
-              Thread.currentThread().interrupt();
-              relay.close(Await.limit());
-              calls.add("interrupted: " + Thread.interrupted());
-            });
+        new Thread(() -> {
+          Thread.currentThread().interrupt();
+          relay.close(Await.limit());
+          calls.add("interrupted: " + Thread.interrupted());
+        });
     closing.start();
     leaving.awaitBegun();
     Await.until(

@@ -61,13 +61,12 @@ final class RelayThreadsTest {
   private final ProducerBuilder producer = new ProducerBuilder(broker.connected(), "trades");
 
   private void blockSendsExceptTo(String healthy, CompletableFuture<?> until) {
-    broker.sending(
-        sent -> {
-          if (!sent.message().topic().equals(healthy)) {
-            until.join();
-          }
-          return CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message()));
-        });
+    broker.sending(sent -> {
+      if (!sent.message().topic().equals(healthy)) {
+        until.join();
+      }
+      return CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message()));
+    });
   }
 
   @ParameterizedTest

@@ -27,12 +27,11 @@ final class CutBroker {
   private final Map<String, List<Integer>> stored = new HashMap<>();
   private final Deque<Sent> unanswered = new ArrayDeque<>();
   private final ExecutorService answers =
-      Executors.newSingleThreadExecutor(
-          task -> {
-            Thread thread = new Thread(task, "cut-broker");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "cut-broker");
+        thread.setDaemon(true);
+        return thread;
+      });
   private boolean cut;
   private int cuts;
 

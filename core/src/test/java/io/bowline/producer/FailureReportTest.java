@@ -39,16 +39,14 @@ class FailureReportTest {
     var unused = producer.send(message);
     Sent failing = broker.nextSend();
     LastingWork handOver = new LastingWork();
-    broker.sending(
-        sent -> {
-          handOver.run();
-          return sent.answer();
-        });
+    broker.sending(sent -> {
+      handOver.run();
+      return sent.answer();
+    });
     Thread caller =
-        new Thread(
-            () -> {
-              var unusedToo = producer.send(message);
-            });
+        new Thread(() -> {
+          var unusedToo = producer.send(message);
+        });
     caller.start();
     handOver.awaitBegun();
 

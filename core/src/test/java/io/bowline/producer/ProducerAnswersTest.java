@@ -45,12 +45,11 @@ class ProducerAnswersTest {
   @BeforeEach
   void answerByHand() {
     fixture.builder.retry(Retry.forever().backoff(BACK_OFF, BACK_OFF));
-    fixture.broker.sending(
-        sent -> {
-          handedOver.add(sent);
-          duringHandOver.run();
-          return sent.answer();
-        });
+    fixture.broker.sending(sent -> {
+      handedOver.add(sent);
+      duringHandOver.run();
+      return sent.answer();
+    });
   }
 
   /** The first letter of a text is its key, and a dash stands for none. */
@@ -219,12 +218,11 @@ class ProducerAnswersTest {
     store("a0");
     Sent inFlight = start("a1");
     var unused = List.of(send("a2"), send("a3"));
-    fixture.broker.sending(
-        sent -> {
-          handedOver.add(sent);
-          sent.confirm();
-          return sent.answer();
-        });
+    fixture.broker.sending(sent -> {
+      handedOver.add(sent);
+      sent.confirm();
+      return sent.answer();
+    });
     inFlight.fail(Verdict.REFUSED);
     expect("a2", "a3");
   }
@@ -392,10 +390,9 @@ class ProducerAnswersTest {
     RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
     Message message = Message.to("one").key("a");
-    fixture.broker.lookup(
-        topic -> {
-          throw new TransportException(Verdict.REFUSED, "no such topic");
-        });
+    fixture.broker.lookup(topic -> {
+      throw new TransportException(Verdict.REFUSED, "no such topic");
+    });
     var first = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));
     assertEquals(Outcome.REJECTED, outcomeOf(first.result()));
     assertTrue(run.get(1).isCancelled());

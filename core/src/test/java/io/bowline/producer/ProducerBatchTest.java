@@ -136,11 +136,10 @@ class ProducerBatchTest {
     Sent first = broker.nextSend();
     Thread[] closing = new Thread[1];
     var closed =
-        CompletableFuture.supplyAsync(
-            () -> {
-              closing[0] = Thread.currentThread();
-              return producer.close(Await.limit());
-            });
+        CompletableFuture.supplyAsync(() -> {
+          closing[0] = Thread.currentThread();
+          return producer.close(Await.limit());
+        });
     Await.until(
         "it waits",
         () -> closing[0] != null && closing[0].getState() == Thread.State.TIMED_WAITING);

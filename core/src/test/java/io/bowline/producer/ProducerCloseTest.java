@@ -72,14 +72,12 @@ class ProducerCloseTest {
     var first = ordered.send(Message.to("single").text("a"));
     Sent stored = broker.nextSend();
     Thread closing = new Thread(() -> ordered.close(Duration.ZERO));
-    broker.sending(
-        second -> {
-          closing.start();
-          Await.until(
-              "the close waits for the lane", () -> closing.getState() == Thread.State.WAITING);
-          stored.confirm();
-          return second.answer();
-        });
+    broker.sending(second -> {
+      closing.start();
+      Await.until("the close waits for the lane", () -> closing.getState() == Thread.State.WAITING);
+      stored.confirm();
+      return second.answer();
+    });
     var unused = ordered.send(Message.to("single").text("b"));
     closing.join();
     assertTrue(stored.answer().isDone());
@@ -121,11 +119,10 @@ class ProducerCloseTest {
     var first = narrow.send(MESSAGE);
     Thread[] waiting = new Thread[1];
     var second =
-        CompletableFuture.supplyAsync(
-            () -> {
-              waiting[0] = Thread.currentThread();
-              return failureOf(narrow.send(MESSAGE));
-            });
+        CompletableFuture.supplyAsync(() -> {
+          waiting[0] = Thread.currentThread();
+          return failureOf(narrow.send(MESSAGE));
+        });
     Await.until(
         "it waits",
         () -> waiting[0] != null && waiting[0].getState() == Thread.State.TIMED_WAITING);
@@ -138,11 +135,10 @@ class ProducerCloseTest {
   void aSendRejectedByClosingDuringALookupIsNeverSent() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(1);
     CompletableFuture<Integer> answer = new CompletableFuture<>();
-    broker.lookup(
-        topic -> {
-          asked.countDown();
-          return answer.join();
-        });
+    broker.lookup(topic -> {
+      asked.countDown();
+      return answer.join();
+    });
     var failure = CompletableFuture.supplyAsync(() -> failureOf(producer.send(MESSAGE)));
     asked.await();
     producer.close(Duration.ZERO);
@@ -181,11 +177,10 @@ class ProducerCloseTest {
     ReliableProducer racing = builder.open();
     Queue<CompletableFuture<Receipt>> sends = new ConcurrentLinkedQueue<>();
     AtomicInteger handedOver = new AtomicInteger();
-    broker.sending(
-        sent -> {
-          handedOver.incrementAndGet();
-          return CompletableFuture.supplyAsync(() -> ScriptedTransport.receipt(sent.message()));
-        });
+    broker.sending(sent -> {
+      handedOver.incrementAndGet();
+      return CompletableFuture.supplyAsync(() -> ScriptedTransport.receipt(sent.message()));
+    });
     CountDownLatch begun = new CountDownLatch(4);
     List<Thread> senders =
         IntStream.range(0, 4).mapToObj(i -> sender(racing, sends, begun)).toList();
@@ -210,14 +205,13 @@ class ProducerCloseTest {
 
   private static Thread sender(
       ReliableProducer racing, Queue<CompletableFuture<Receipt>> sends, CountDownLatch begun) {
-    return new Thread(
-        () -> {
-          for (int i = 0; i < 200; i++) {
-            sends.add(racing.send(MESSAGE.key("k" + i % 3)));
-            if (i == 20) {
-              begun.countDown();
-            }
-          }
-        });
+    return new Thread(() -> {
+      for (int i = 0; i < 200; i++) {
+        sends.add(racing.send(MESSAGE.key("k" + i % 3)));
+        if (i == 20) {
+          begun.countDown();
+        }
+      }
+    });
   }
 }

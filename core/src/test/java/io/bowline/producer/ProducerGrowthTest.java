@@ -210,11 +210,10 @@ class ProducerGrowthTest {
     fixture.machine.pass(ofSeconds(4));
     fixture.roundTrip = ofMillis(10);
     grow(2, 4, MOVING);
-    duringMove(
-        () -> {
-          var unusedSend = send("c");
-          var unusedBatch = fixture.producer().sendAll(List.of(message("d"), message("e")));
-        });
+    duringMove(() -> {
+      var unusedSend = send("c");
+      var unusedBatch = fixture.producer().sendAll(List.of(message("d"), message("e")));
+    });
     awaitCheck();
     store("f");
 
@@ -301,11 +300,10 @@ class ProducerGrowthTest {
   @Test
   void aMessageThatWasRoutedBeforeAMoveAndArrivesAfterItGoesToTheNewLane() {
     CountedKeys numbers = new CountedKeys();
-    fixture.builder.keySequences(
-        (source, keys, longest) -> {
-          awaitCheck();
-          return numbers.next(source, keys, longest);
-        });
+    fixture.builder.keySequences((source, keys, longest) -> {
+      awaitCheck();
+      return numbers.next(source, keys, longest);
+    });
     store("a");
     grow(2, 4, MOVING);
     store("b");

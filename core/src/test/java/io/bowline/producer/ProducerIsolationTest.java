@@ -93,11 +93,10 @@ class ProducerIsolationTest {
     ScriptedTransport broker = new ScriptedTransport();
     CompletableFuture<Integer> answer = new CompletableFuture<>();
     CountDownLatch asked = new CountDownLatch(offline);
-    broker.lookup(
-        topic -> {
-          asked.countDown();
-          return topic.equals("orders") ? 1 : answer.join();
-        });
+    broker.lookup(topic -> {
+      asked.countDown();
+      return topic.equals("orders") ? 1 : answer.join();
+    });
     ReliableProducer producer =
         new ProducerBuilder(broker.connected(), "shop")
             .window(2, 100)

@@ -128,10 +128,9 @@ class ProducerLargeBatchTest {
     var singles =
         CompletableFuture.runAsync(
             () ->
-                single.forEach(
-                    one -> {
-                      var unused = producer.send(one);
-                    }),
+                single.forEach(one -> {
+                  var unused = producer.send(one);
+                }),
             callers);
     for (int from = 0; from < batched.size(); from += 250) {
       var unused = producer.sendAll(batched.subList(from, from + 250));
@@ -171,13 +170,12 @@ class ProducerLargeBatchTest {
   void aFailedLookupLeavesNoHoleInAKeyAndStopsNoOtherTopic() {
     answerAll();
     AtomicInteger asked = new AtomicInteger();
-    broker.lookup(
-        topic -> {
-          if (topic.equals("orders") && asked.incrementAndGet() == 1) {
-            throw new TransportException(Verdict.NOT_STORED, "no leader");
-          }
-          return 1;
-        });
+    broker.lookup(topic -> {
+      if (topic.equals("orders") && asked.incrementAndGet() == 1) {
+        throw new TransportException(Verdict.NOT_STORED, "no leader");
+      }
+      return 1;
+    });
     var batch = open(builder()).sendAll(List.of(ORDER, Message.to("audit"), ORDER));
     assertEquals(List.of(Outcome.REJECTED, Outcome.CONFIRMED, Outcome.REJECTED), outcomes(batch));
     String why = batch.join().results().get(2).failure().orElseThrow().toString();
@@ -190,11 +188,10 @@ class ProducerLargeBatchTest {
     CompletableFuture<BatchResult> result = new CompletableFuture<>();
     AtomicBoolean stillInterrupted = new AtomicBoolean();
     Thread caller =
-        new Thread(
-            () -> {
-              var unused = producer.sendAll(messages(3, i -> ORDER)).thenAccept(result::complete);
-              stillInterrupted.set(Thread.currentThread().isInterrupted());
-            });
+        new Thread(() -> {
+          var unused = producer.sendAll(messages(3, i -> ORDER)).thenAccept(result::complete);
+          stillInterrupted.set(Thread.currentThread().isInterrupted());
+        });
     caller.start();
     Sent first = broker.nextSend();
     caller.interrupt();

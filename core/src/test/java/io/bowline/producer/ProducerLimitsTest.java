@@ -96,13 +96,12 @@ class ProducerLimitsTest {
   @Test
   void aFailedLookupIsRepeated() throws InterruptedException {
     AtomicInteger asked = new AtomicInteger();
-    broker.lookup(
-        topic -> {
-          if (asked.getAndIncrement() < 6) {
-            throw new TransportException(Verdict.UNKNOWN, "no answer");
-          }
-          return 4;
-        });
+    broker.lookup(topic -> {
+      if (asked.getAndIncrement() < 6) {
+        throw new TransportException(Verdict.UNKNOWN, "no answer");
+      }
+      return 4;
+    });
     rejectedUnsent(producer.send(MESSAGE));
     rejectedUnsent(producer.send(MESSAGE));
     worksAgain();
@@ -113,11 +112,10 @@ class ProducerLimitsTest {
   void aLookUpThatHangsBlocksNoLongerThanAllowed() throws InterruptedException {
     CompletableFuture<Integer> answer = new CompletableFuture<>();
     CountDownLatch asked = new CountDownLatch(1);
-    broker.lookup(
-        topic -> {
-          asked.countDown();
-          return topic.equals("slow") ? answer.join() : 4;
-        });
+    broker.lookup(topic -> {
+      asked.countDown();
+      return topic.equals("slow") ? answer.join() : 4;
+    });
     for (int i = 0; i < 2; i++) {
       var send = CompletableFuture.supplyAsync(() -> failureOf(producer.send(Message.to("slow"))));
       asked.await();
@@ -142,13 +140,12 @@ class ProducerLimitsTest {
     for (int i = 0; i < 5; i++) {
       rejectedUnsent(producer.send(Message.to("odd")));
     }
-    broker.lookup(
-        topic -> {
-          if (topic.equals("odd")) {
-            throw new NoClassDefFoundError("missing");
-          }
-          return 4;
-        });
+    broker.lookup(topic -> {
+      if (topic.equals("odd")) {
+        throw new NoClassDefFoundError("missing");
+      }
+      return 4;
+    });
     for (int i = 0; i < 5; i++) {
       rejectedUnsent(producer.send(Message.to("odd")));
     }
@@ -212,13 +209,12 @@ class ProducerLimitsTest {
   @Test
   void aSendOutlastsALookupWithoutAnAnswer() {
     AtomicInteger lookups = new AtomicInteger();
-    broker.lookup(
-        topic -> {
-          if (lookups.incrementAndGet() == 1) {
-            throw new TransportException(Verdict.UNKNOWN, "no answer");
-          }
-          return 1;
-        });
+    broker.lookup(topic -> {
+      if (lookups.incrementAndGet() == 1) {
+        throw new TransportException(Verdict.UNKNOWN, "no answer");
+      }
+      return 1;
+    });
     broker.sending(
         sent -> CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message())));
     try (ReliableProducer patient =

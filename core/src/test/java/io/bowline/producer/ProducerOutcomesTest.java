@@ -78,12 +78,11 @@ class ProducerOutcomesTest {
   @Test
   void afterARefusalKeysGoToTheLanesThatTheirTopicHasNow() {
     AtomicInteger lane = new AtomicInteger(-1);
-    broker.sending(
-        sent -> {
-          lane.set(sent.message().lane());
-          sent.fail(Verdict.REFUSED);
-          return sent.answer();
-        });
+    broker.sending(sent -> {
+      lane.set(sent.message().lane());
+      sent.fail(Verdict.REFUSED);
+      return sent.answer();
+    });
     String key =
         "k"
             + IntStream.range(0, 100)
@@ -188,16 +187,15 @@ class ProducerOutcomesTest {
   @Test
   void aTransportThatThrowsIsTriedAgainAndHoldsUpNothing() throws InterruptedException {
     AtomicInteger tries = new AtomicInteger();
-    broker.sending(
-        sent -> {
-          switch (tries.getAndIncrement()) {
-            case 0 -> throw new IllegalStateException("bug");
-            case 1 -> throw new NoClassDefFoundError("missing");
-            default -> {
-              return CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message()));
-            }
-          }
-        });
+    broker.sending(sent -> {
+      switch (tries.getAndIncrement()) {
+        case 0 -> throw new IllegalStateException("bug");
+        case 1 -> throw new NoClassDefFoundError("missing");
+        default -> {
+          return CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message()));
+        }
+      }
+    });
     assertNotNull(send("k", "a").join());
     assertNotNull(send("k", "b").join());
     assertEquals(4, tries.get());
@@ -294,11 +292,10 @@ class ProducerOutcomesTest {
   @Test
   void theDeadlineEndsASendThatFailsOnAndOn() {
     producer = hasty().deadline(Duration.ofSeconds(3)).open();
-    broker.sending(
-        sent -> {
-          machine.advance(Duration.ofSeconds(1));
-          return CompletableFuture.failedFuture(new TransportException(Verdict.NOT_STORED, "busy"));
-        });
+    broker.sending(sent -> {
+      machine.advance(Duration.ofSeconds(1));
+      return CompletableFuture.failedFuture(new TransportException(Verdict.NOT_STORED, "busy"));
+    });
     SendException failure = failureOf(send("k", "a"));
     assertEquals(Outcome.REJECTED, failure.outcome());
     assertEquals(2, failure.attempts(), "a third might end after the deadline");
@@ -324,11 +321,10 @@ class ProducerOutcomesTest {
         new ProducerBuilder(broker.connected(Duration.ofMinutes(2)).machine(machine), "shop")
             .retry(Retry.forever().backoff(ms(1), ms(2)))
             .open();
-    broker.sending(
-        sent -> {
-          machine.advance(Duration.ofMinutes(2));
-          return CompletableFuture.failedFuture(new TransportException(Verdict.UNKNOWN, "silent"));
-        });
+    broker.sending(sent -> {
+      machine.advance(Duration.ofMinutes(2));
+      return CompletableFuture.failedFuture(new TransportException(Verdict.UNKNOWN, "silent"));
+    });
     assertEquals(2, failureOf(send("k", "a")).attempts());
   }
 

@@ -110,13 +110,12 @@ class ProducerPipelineTest {
     unused = send("3");
     List<Sent> tries = List.of(next("2"), next("3")); // too few to pause the lane
     CompletableFuture<Void> reported = new CompletableFuture<>();
-    broker.sending(
-        sent -> {
-          if (sent.text().equals("3")) {
-            reported.join();
-          }
-          return sent.answer();
-        });
+    broker.sending(sent -> {
+      if (sent.text().equals("3")) {
+        reported.join();
+      }
+      return sent.answer();
+    });
     tries.forEach(sent -> sent.fail(Verdict.UNKNOWN));
     unused = send("4");
     Sent second = next("2");

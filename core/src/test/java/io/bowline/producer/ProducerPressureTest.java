@@ -62,11 +62,10 @@ class ProducerPressureTest {
       state.blocked("memory alarm", "low");
       CountDownLatch asked = new CountDownLatch(1);
       var sent =
-          CompletableFuture.supplyAsync(
-              () -> {
-                asked.countDown();
-                return producer.send(MESSAGE).join();
-              });
+          CompletableFuture.supplyAsync(() -> {
+            asked.countDown();
+            return producer.send(MESSAGE).join();
+          });
       asked.await();
       assertFalse(sent.isDone());
       assertEquals(0, broker.sendsWaiting());
@@ -82,11 +81,10 @@ class ProducerPressureTest {
     state.blocked("memory alarm", "low");
     Thread[] waiting = new Thread[1];
     var failure =
-        CompletableFuture.supplyAsync(
-            () -> {
-              waiting[0] = Thread.currentThread();
-              return failureOf(producer.send(MESSAGE));
-            });
+        CompletableFuture.supplyAsync(() -> {
+          waiting[0] = Thread.currentThread();
+          return failureOf(producer.send(MESSAGE));
+        });
     Await.until(
         "it waits",
         () -> waiting[0] != null && waiting[0].getState() == Thread.State.TIMED_WAITING);

@@ -41,13 +41,12 @@ class ProducerSequencesBatchTest extends SequencedProducers {
   void aBatchThatIsLargerThanTheWindowAsksAgainOnceThereIsRoom() {
     ReliableProducer narrow = open(builder().window(3, 1_000));
     List<Long> numbers = new ArrayList<>();
-    broker.sending(
-        sent -> {
-          synchronized (numbers) {
-            numbers.add(number(sent).sequence());
-          }
-          return CompletableFuture.supplyAsync(() -> ScriptedTransport.receipt(sent.message()));
-        });
+    broker.sending(sent -> {
+      synchronized (numbers) {
+        numbers.add(number(sent).sequence());
+      }
+      return CompletableFuture.supplyAsync(() -> ScriptedTransport.receipt(sent.message()));
+    });
     List<Message> ten = LongStream.rangeClosed(1, 10).mapToObj(i -> message("a", "" + i)).toList();
     assertTrue(narrow.sendAll(ten).join().allConfirmed());
     synchronized (numbers) {

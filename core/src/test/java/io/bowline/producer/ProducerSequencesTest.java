@@ -162,13 +162,12 @@ class ProducerSequencesTest extends SequencedProducers {
     int threads = 4;
     int each = 200;
     List<Long> lane = new ArrayList<>();
-    broker.sending(
-        sent -> {
-          synchronized (lane) {
-            lane.add(number(sent).sequence());
-          }
-          return CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message()));
-        });
+    broker.sending(sent -> {
+      synchronized (lane) {
+        lane.add(number(sent).sequence());
+      }
+      return CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message()));
+    });
     ExecutorService pool = Executors.newFixedThreadPool(threads);
     try {
       List<Future<?>> sending = new ArrayList<>();

@@ -38,10 +38,9 @@ final class CredentialsFetcherTest {
   void aFailureBeforeTheFirstAnswerCanBeRetried() {
     RuntimeException sealed = new IllegalStateException("the vault is sealed");
     Supplier<Credentials> logins =
-        ofTransport(
-            () -> {
-              throw sealed;
-            });
+        ofTransport(() -> {
+          throw sealed;
+        });
     TransportException failure = assertThrows(TransportException.class, logins::get);
     assertEquals(Verdict.NOT_STORED, failure.verdict());
     assertSame(sealed, failure.getCause());

@@ -185,16 +185,15 @@ public final class ScriptedSubscription
   /** Runs this on the polling thread, inside the next poll, and returns once it was run. */
   public CompletableFuture<Void> inPoll(Runnable order) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    orders.add(
-        () -> {
-          try {
-            order.run();
-            done.complete(null);
-          } catch (RuntimeException | Error failure) {
-            done.completeExceptionally(failure);
-            throw failure;
-          }
-        });
+    orders.add(() -> {
+      try {
+        order.run();
+        done.complete(null);
+      } catch (RuntimeException | Error failure) {
+        done.completeExceptionally(failure);
+        throw failure;
+      }
+    });
     return done;
   }
 
@@ -269,11 +268,10 @@ public final class ScriptedSubscription
     ready.drainTo(fetched);
     List<Delivery> taken = new ArrayList<>();
     Map<Integer, Integer> counts = new HashMap<>();
-    fetched.removeIf(
-        next ->
-            taken.size() < max
-                && counts.merge(next.lane(), 1, Integer::sum) <= room.applyAsInt(next.lane())
-                && taken.add(next));
+    fetched.removeIf(next ->
+        taken.size() < max
+            && counts.merge(next.lane(), 1, Integer::sum) <= room.applyAsInt(next.lane())
+            && taken.add(next));
     if (taken.isEmpty() && max > 0) {
       waitForOne(timeout, fetched);
     }

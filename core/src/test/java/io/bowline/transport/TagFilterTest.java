@@ -50,12 +50,11 @@ final class TagFilterTest {
             "control characters",
             "ü".repeat(128),
             "255 bytes")
-        .forEach(
-            (pattern, reason) -> {
-              String said =
-                  assertThrows(IllegalArgumentException.class, () -> passing(pattern)).toString();
-              assertTrue(said.contains(reason), said);
-            });
+        .forEach((pattern, reason) -> {
+          String said =
+              assertThrows(IllegalArgumentException.class, () -> passing(pattern)).toString();
+          assertTrue(said.contains(reason), said);
+        });
     assertThrows(IllegalArgumentException.class, () -> passing(" "));
     assertThrows(IllegalArgumentException.class, () -> passing());
   }

@@ -28,11 +28,10 @@ final class LargeReceipts {
       for (String group : groups) {
         bowline
             .consumer(arguments[1], group)
-            .start(
-                message -> {
-                  full.await();
-                  handled.countDown();
-                });
+            .start(message -> {
+              full.await();
+              handled.countDown();
+            });
       }
       Patience.until(
           "all hold most of what they may",

@@ -177,10 +177,9 @@ final class RetryStoreFaultsIT {
         });
     anyMemberContinues();
     assertAllHandledInOrder();
-    members.forEach(
-        member ->
-            Patience.until(
-                "it is UP", () -> member.health().status() == Health.Status.UP, member::health));
+    members.forEach(member ->
+        Patience.until(
+            "it is UP", () -> member.health().status() == Health.Status.UP, member::health));
   }
 
   @Tag("long")

@@ -128,13 +128,9 @@ final class TracingAgentIT {
     return output.subList(output.indexOf(from), output.indexOf(to)).stream()
         .map(SPAN::matcher)
         .filter(Matcher::find)
-        .map(
-            span ->
-                new Span(
-                    span.group(1).replaceAll(" .*", ""),
-                    span.group(2),
-                    span.group(3),
-                    span.group(4)))
+        .map(span ->
+            new Span(
+                span.group(1).replaceAll(" .*", ""), span.group(2), span.group(3), span.group(4)))
         .toList();
   }
 

@@ -197,14 +197,9 @@ public final class BowlineAutoConfiguration {
       return given
           .brokerAccess
           .map(access -> createConnection(access, settings, context))
-          .orElseGet(
-              () ->
-                  new BrokerConnection(
-                      null,
-                      "",
-                      () -> {},
-                      () -> {},
-                      new ShutdownTimeBudget(context.getEnvironment())));
+          .orElseGet(() ->
+              new BrokerConnection(
+                  null, "", () -> {}, () -> {}, new ShutdownTimeBudget(context.getEnvironment())));
     }
 
     /**

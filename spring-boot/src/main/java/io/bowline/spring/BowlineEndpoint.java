@@ -33,9 +33,8 @@ public final class BowlineEndpoint {
         consumersAndRelays.consumers().stream().map(BowlineEndpoint::describeConsumer).toList());
     consumersAndRelays
         .relaysByName()
-        .forEach(
-            (name, relay) ->
-                relay.relayHealth().ifPresent(health -> all.put(name, describeOutbox(health))));
+        .forEach((name, relay) ->
+            relay.relayHealth().ifPresent(health -> all.put(name, describeOutbox(health))));
     return all;
   }
 

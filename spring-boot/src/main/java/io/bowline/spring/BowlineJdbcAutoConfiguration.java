@@ -376,10 +376,9 @@ public final class BowlineJdbcAutoConfiguration {
         DataSource database, ObjectProvider<PlatformTransactionManager> managers) {
       return () -> {
         if (managers.stream()
-            .allMatch(
-                one ->
-                    PlatformTransactionRunner.ofOutbox(one, database)
-                        .probeIfManagerExcludesDatabase())) {
+            .allMatch(one ->
+                PlatformTransactionRunner.ofOutbox(one, database)
+                    .probeIfManagerExcludesDatabase())) {
           log.warn(
               "TransactionalOutbox cannot append, since the transactions of no transaction manager"
                   + " include the DataSource. Declare a JdbcTransactionManager for it; with JTA,"

@@ -225,16 +225,14 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnMissingBean
   static OutboxAppendingEventListener bowlinePublishedEvents(
       ListableBeanFactory beans, Environment environment) {
-    return new OutboxAppendingEventListener(
-        event -> {
-          TransactionalOutbox outbox =
-              beans.getBeanProvider(TransactionalOutbox.class).getIfUnique();
-          if (outbox == null) {
-            throw OutboxAppendingEventListener.notPublishedError(
-                event, MissingOutboxCause.describe(beans, environment));
-          }
-          outbox.appendPublished(event);
-        });
+    return new OutboxAppendingEventListener(event -> {
+      TransactionalOutbox outbox = beans.getBeanProvider(TransactionalOutbox.class).getIfUnique();
+      if (outbox == null) {
+        throw OutboxAppendingEventListener.notPublishedError(
+            event, MissingOutboxCause.describe(beans, environment));
+      }
+      outbox.appendPublished(event);
+    });
   }
 
   @Bean

@@ -43,10 +43,9 @@ final class ServiceHealthAggregator {
     parts.consumers().forEach(health::addConsumer);
     parts.startedListeners().stream()
         .filter(one -> !one.topicSyncFailures().isEmpty())
-        .forEach(
-            one ->
-                health.addDetail(
-                    one.toString(), HealthLevel.DEGRADED, "DEGRADED", one.topicSyncFailures()));
+        .forEach(one ->
+            health.addDetail(
+                one.toString(), HealthLevel.DEGRADED, "DEGRADED", one.topicSyncFailures()));
     parts
         .relaysByName()
         .forEach((name, relay) -> health.addRelay(name, relay, parts.connection().hasAddress()));

@@ -71,11 +71,10 @@ final class TesterIdleWaiter {
     if (SPRING_TX_ON_CLASS_PATH
         && TransactionSynchronizationManager.isSynchronizationActive()
         && TransactionSynchronizationManager.getSynchronizations().stream()
-            .anyMatch(
-                (Object callback) ->
-                    callback instanceof OutboxWriter.AppendCallbackMarker
-                        || (callback instanceof TrackedTransaction tracked
-                            && tracked.hasOutboxWrites()))) {
+            .anyMatch((Object callback) ->
+                callback instanceof OutboxWriter.AppendCallbackMarker
+                    || (callback instanceof TrackedTransaction tracked
+                        && tracked.hasOutboxWrites()))) {
       throw new IllegalStateException(
           "Messages were appended in a transaction that is still open, and are only sent after its"
               + " commit. Remove @Transactional from the test, or commit with TestTransaction");

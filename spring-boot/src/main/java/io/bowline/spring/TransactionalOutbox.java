@@ -106,12 +106,11 @@ public class TransactionalOutbox {
 
   /** Returns a converter that takes only String and byte[] values. */
   static ValueMessageConverter textAndBytesConverter() {
-    return valueMessagesFor(
-        type -> {
-          throw new IllegalStateException(
-              "A value of %s is neither String nor byte[], and this outbox has no mapper: pass the bean ValueCodecs to its constructor"
-                  .formatted(type.getTypeName()));
-        });
+    return valueMessagesFor(type -> {
+      throw new IllegalStateException(
+          "A value of %s is neither String nor byte[], and this outbox has no mapper: pass the bean ValueCodecs to its constructor"
+              .formatted(type.getTypeName()));
+    });
   }
 
   private static ValueMessageConverter valueMessagesFor(ValueCodecs codecs) {

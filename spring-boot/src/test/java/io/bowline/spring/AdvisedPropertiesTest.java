@@ -69,28 +69,27 @@ final class AdvisedPropertiesTest {
         new Shop(false)
             .property("bowline.outbox.relay.enabled", "false")
             .property("bowline.outbox.relay.warn-after", "200ms");
-    shop.run(
-        context -> {
-          awaitHealth(context, ServiceHealthAggregator.HealthLevel.UP);
-          append(context);
-          awaitHealth(context, ServiceHealthAggregator.HealthLevel.DEGRADED);
-          assertThat(
-                  ServiceHealthAggregator.of(context.getBean(MessagingComponents.class))
-                      .details()
-                      .toString())
-              .contains("RELAY OFF", "bowline.outbox.relay.enabled=true");
-          assertThat(shop.broker.stored(Shop.TOPIC)).isEmpty();
+    shop.run(context -> {
+      awaitHealth(context, ServiceHealthAggregator.HealthLevel.UP);
+      append(context);
+      awaitHealth(context, ServiceHealthAggregator.HealthLevel.DEGRADED);
+      assertThat(
+              ServiceHealthAggregator.of(context.getBean(MessagingComponents.class))
+                  .details()
+                  .toString())
+          .contains("RELAY OFF", "bowline.outbox.relay.enabled=true");
+      assertThat(shop.broker.stored(Shop.TOPIC)).isEmpty();
 
-          OutboxRelay other =
-              OutboxRelay.of(
-                      context.getBean(JdbcOutbox.class),
-                      context.getBean(Bowline.class).producer("shop"))
-                  .start();
-          try (other) {
-            awaitHealth(context, ServiceHealthAggregator.HealthLevel.UP);
-            assertThat(shop.broker.stored(Shop.TOPIC)).isNotEmpty();
-          }
-        });
+      OutboxRelay other =
+          OutboxRelay.of(
+                  context.getBean(JdbcOutbox.class),
+                  context.getBean(Bowline.class).producer("shop"))
+              .start();
+      try (other) {
+        awaitHealth(context, ServiceHealthAggregator.HealthLevel.UP);
+        assertThat(shop.broker.stored(Shop.TOPIC)).isNotEmpty();
+      }
+    });
   }
 
   @Test
@@ -100,19 +99,18 @@ final class AdvisedPropertiesTest {
             .property("bowline.database.tables", "outbox")
             .property("bowline.outbox.keep-sent", "7d")
             .property("bowline.producer.watermarks", "10ms");
-    shop.run(
-        context -> {
-          append(context);
-          awaitRow(context, "bowline_outbox_sent");
-          awaitWatermark(shop);
-          assertThat(
-                  context
-                      .getBean(JdbcTemplate.class)
-                      .queryForList(
-                          "select 1 from information_schema.tables where table_name like"
-                              + " 'BOWLINE%'"))
-              .hasSize(8);
-        });
+    shop.run(context -> {
+      append(context);
+      awaitRow(context, "bowline_outbox_sent");
+      awaitWatermark(shop);
+      assertThat(
+              context
+                  .getBean(JdbcTemplate.class)
+                  .queryForList(
+                      "select 1 from information_schema.tables where table_name like"
+                          + " 'BOWLINE%'"))
+          .hasSize(8);
+    });
   }
 
   @Test
@@ -125,13 +123,12 @@ final class AdvisedPropertiesTest {
         .property("bowline.listener.retry.attempts", "1000")
         .property("bowline.listener.dead-letters", "dead")
         .property("bowline.topics[0].dead-letters", "dead")
-        .run(
-            context -> {
-              context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "1").join();
-              context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "bad").join();
-              List.of("bowline_sent_mark", "bowline_gap_chain", "bowline_attempt")
-                  .forEach(table -> awaitRow(context, table));
-            });
+        .run(context -> {
+          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "1").join();
+          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "bad").join();
+          List.of("bowline_sent_mark", "bowline_gap_chain", "bowline_attempt")
+              .forEach(table -> awaitRow(context, table));
+        });
   }
 
   @Test
@@ -172,16 +169,15 @@ final class AdvisedPropertiesTest {
         .property("bowline.ported", "true")
         .property("bowline.ported-from", "kafka")
         .property("bowline.outbox.parallel-keys", "true")
-        .run(
-            context -> {
-              append(context);
-              var relay =
-                  OutboxRelay.of(
-                      context.getBean(JdbcOutbox.class),
-                      context.getBean(Bowline.class).producer("shop").orderPerLane());
-              assertThat(assertThrows(IllegalStateException.class, relay::start))
-                  .hasMessageContaining("orderPerLane");
-            });
+        .run(context -> {
+          append(context);
+          var relay =
+              OutboxRelay.of(
+                  context.getBean(JdbcOutbox.class),
+                  context.getBean(Bowline.class).producer("shop").orderPerLane());
+          assertThat(assertThrows(IllegalStateException.class, relay::start))
+              .hasMessageContaining("orderPerLane");
+        });
   }
 
   @Test

@@ -61,26 +61,24 @@ public final class Billing {
   }
 
   public void run(Consumer<ApplicationContext> test) {
-    runner.run(
-        context -> {
-          if (context.getStartupFailure() != null) {
-            throw new AssertionError("It did not start", context.getStartupFailure());
-          }
-          running = context;
-          test.accept(context);
-        });
+    runner.run(context -> {
+      if (context.getStartupFailure() != null) {
+        throw new AssertionError("It did not start", context.getStartupFailure());
+      }
+      running = context;
+      test.accept(context);
+    });
   }
 
   /** Fails unless the start ends with an error that says this. */
   public void isRefused(String reason) {
-    runner.run(
-        context -> {
-          StringBuilder said = new StringBuilder();
-          for (Throwable one = context.getStartupFailure(); one != null; one = one.getCause()) {
-            said.append(one.getMessage()).append('\n');
-          }
-          assertTrue(said.indexOf(reason) >= 0, "expected '" + reason + "' in: " + said);
-        });
+    runner.run(context -> {
+      StringBuilder said = new StringBuilder();
+      for (Throwable one = context.getStartupFailure(); one != null; one = one.getCause()) {
+        said.append(one.getMessage()).append('\n');
+      }
+      assertTrue(said.indexOf(reason) >= 0, "expected '" + reason + "' in: " + said);
+    });
   }
 
   public static Message order(String text) {

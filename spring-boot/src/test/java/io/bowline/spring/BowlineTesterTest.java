@@ -46,45 +46,43 @@ final class BowlineTesterTest {
   @Test
   void itReturnsTheValuesThatWereSentOrAppendedAndCommitted() {
     shop.with(BowlineSenderTest.Tracing.class)
-        .run(
-            context -> {
-              BowlineTester tester = context.getBean(BowlineTester.class);
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", new Placed(1)).join();
-              tester.awaitIdle(Patience.limit());
-              inTransaction(
-                  context,
-                  status -> {
-                    outbox.append(Shop.TOPIC, "anna", new Placed(2));
-                    says(IllegalStateException.class, tester::awaitIdle, "still open");
-                    status.setRollbackOnly();
-                  });
-              inTransaction(context, status -> outbox.append(Shop.TOPIC, "anna", new Cancelled(3)));
+        .run(context -> {
+          BowlineTester tester = context.getBean(BowlineTester.class);
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", new Placed(1)).join();
+          tester.awaitIdle(Patience.limit());
+          inTransaction(
+              context,
+              status -> {
+                outbox.append(Shop.TOPIC, "anna", new Placed(2));
+                says(IllegalStateException.class, tester::awaitIdle, "still open");
+                status.setRollbackOnly();
+              });
+          inTransaction(context, status -> outbox.append(Shop.TOPIC, "anna", new Cancelled(3)));
 
-              assertEquals(List.of(new Cancelled(3)), tester.sent(Shop.TOPIC, Cancelled.class));
-              assertEquals(
-                  List.of(new Placed(1), new Cancelled(3)), tester.sent(Shop.TOPIC, Event.class));
-              assertEquals("{\"amount\":1}", tester.sent(Shop.TOPIC, String.class).get(0));
-              assertEquals("anna", tester.sent(Shop.TOPIC).get(0).key().orElseThrow());
-              tester.clear();
-              assertEquals(List.of(), tester.sent(Shop.TOPIC));
-            });
+          assertEquals(List.of(new Cancelled(3)), tester.sent(Shop.TOPIC, Cancelled.class));
+          assertEquals(
+              List.of(new Placed(1), new Cancelled(3)), tester.sent(Shop.TOPIC, Event.class));
+          assertEquals("{\"amount\":1}", tester.sent(Shop.TOPIC, String.class).get(0));
+          assertEquals("anna", tester.sent(Shop.TOPIC).get(0).key().orElseThrow());
+          tester.clear();
+          assertEquals(List.of(), tester.sent(Shop.TOPIC));
+        });
   }
 
   @Test
   void itDoesNotWaitForTheRelaysNextDeletion() {
-    shop.run(
-        context -> {
-          BowlineTester tester = context.getBean(BowlineTester.class);
-          tester.awaitIdle(Patience.limit());
-          postponeDeletions(context.getBean(MessagingComponents.class));
+    shop.run(context -> {
+      BowlineTester tester = context.getBean(BowlineTester.class);
+      tester.awaitIdle(Patience.limit());
+      postponeDeletions(context.getBean(MessagingComponents.class));
 
-          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-          inTransaction(context, status -> outbox.append(Shop.TOPIC, "anna", new Placed(1)));
-          tester.awaitIdle(Patience.limit());
+      TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+      inTransaction(context, status -> outbox.append(Shop.TOPIC, "anna", new Placed(1)));
+      tester.awaitIdle(Patience.limit());
 
-          assertEquals(List.of(new Placed(1)), tester.sent(Shop.TOPIC, Placed.class));
-        });
+      assertEquals(List.of(new Placed(1)), tester.sent(Shop.TOPIC, Placed.class));
+    });
   }
 
   /** No setting changes the interval of deletions, so this reaches into the relay. */
@@ -105,32 +103,29 @@ final class BowlineTesterTest {
   void itKeepsBinaryHeadersAndTombstones() {
     byte[] id = {0, -1};
     Message message = Message.to(Shop.TOPIC).header("a", "b").binaryHeader("id", id).withoutBody();
-    shop.run(
-        context -> {
-          context.getBean(BowlineSender.class).send(message).join();
-          Received sent = context.getBean(BowlineTester.class).sent(Shop.TOPIC).get(0);
-          assertArrayEquals(id, sent.binaryHeader("id").orElseThrow());
-          assertArrayEquals(new byte[] {'b'}, sent.binaryHeader("a").orElseThrow());
-          assertFalse(sent.raw().hasBody());
-        });
+    shop.run(context -> {
+      context.getBean(BowlineSender.class).send(message).join();
+      Received sent = context.getBean(BowlineTester.class).sent(Shop.TOPIC).get(0);
+      assertArrayEquals(id, sent.binaryHeader("id").orElseThrow());
+      assertArrayEquals(new byte[] {'b'}, sent.binaryHeader("a").orElseThrow());
+      assertFalse(sent.raw().hasBody());
+    });
   }
 
   @Test
   void itWaitsForScheduledMessagesThatAreDueOnly() {
     shop.property("bowline.outbox.scheduling", "true")
-        .run(
-            context -> {
-              BowlineTester tester = context.getBean(BowlineTester.class);
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
-              inTransaction(
-                  context, status -> outbox.schedule(Shop.TOPIC, "anna", new Placed(1), tomorrow));
-              inTransaction(
-                  context,
-                  status -> outbox.schedule(Shop.TOPIC, "anna", new Placed(2), Instant.EPOCH));
-              tester.awaitIdle(Patience.limit());
-              assertEquals(List.of(new Placed(2)), tester.sent(Shop.TOPIC, Placed.class));
-            });
+        .run(context -> {
+          BowlineTester tester = context.getBean(BowlineTester.class);
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
+          inTransaction(
+              context, status -> outbox.schedule(Shop.TOPIC, "anna", new Placed(1), tomorrow));
+          inTransaction(
+              context, status -> outbox.schedule(Shop.TOPIC, "anna", new Placed(2), Instant.EPOCH));
+          tester.awaitIdle(Patience.limit());
+          assertEquals(List.of(new Placed(2)), tester.sent(Shop.TOPIC, Placed.class));
+        });
   }
 
   static class Deductions {
@@ -141,27 +136,26 @@ final class BowlineTesterTest {
   @Test
   void aFailureSaysWhatStillWaits() {
     shop.with(Deductions.class)
-        .run(
-            context -> {
-              BowlineTester tester = context.getBean(BowlineTester.class);
-              Executable once = () -> tester.awaitIdle(Duration.ZERO);
-              ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
-              listeners.pause("beans", "stocktaking");
-              context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "1").join();
-              says(AssertionError.class, once, "Group beans of topic beans.deduct: 1 messages");
-              says(AssertionError.class, once, "stocktaking");
+        .run(context -> {
+          BowlineTester tester = context.getBean(BowlineTester.class);
+          Executable once = () -> tester.awaitIdle(Duration.ZERO);
+          ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+          listeners.pause("beans", "stocktaking");
+          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "1").join();
+          says(AssertionError.class, once, "Group beans of topic beans.deduct: 1 messages");
+          says(AssertionError.class, once, "stocktaking");
 
-              listeners.stop("beans");
-              tester.awaitIdle(Patience.limit());
-              shop.broker.pause();
-              var unused = context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "2");
-              says(AssertionError.class, once, "Topic beans.deduct: 1 sends in flight");
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              inTransaction(context, status -> outbox.append(Message.to(Shop.TOPIC).text("3")));
-              says(AssertionError.class, once, "Outbox trades: 1 messages are not sent");
-              shop.broker.resume();
-              tester.awaitIdle(Patience.limit());
-            });
+          listeners.stop("beans");
+          tester.awaitIdle(Patience.limit());
+          shop.broker.pause();
+          var unused = context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "2");
+          says(AssertionError.class, once, "Topic beans.deduct: 1 sends in flight");
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          inTransaction(context, status -> outbox.append(Message.to(Shop.TOPIC).text("3")));
+          says(AssertionError.class, once, "Outbox trades: 1 messages are not sent");
+          shop.broker.resume();
+          tester.awaitIdle(Patience.limit());
+        });
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -177,47 +171,44 @@ final class BowlineTesterTest {
   @Test
   void sendsThatAreNotObservedAreNotReportedAsNone() {
     shop.with(Unobserved.class)
-        .run(
-            context ->
-                says(
-                    IllegalStateException.class,
-                    () -> context.getBean(BowlineTester.class).sent(Shop.TOPIC),
-                    "Do not disable Bowline's observations"));
+        .run(context ->
+            says(
+                IllegalStateException.class,
+                () -> context.getBean(BowlineTester.class).sent(Shop.TOPIC),
+                "Do not disable Bowline's observations"));
   }
 
   @Test
   @Tag("long")
   void moreMessagesThanAreKeptAreReportedUntilItIsCleared() {
-    shop.run(
-        context -> {
-          BowlineTester tester = context.getBean(BowlineTester.class);
-          BowlineSender sender = context.getBean(BowlineSender.class);
-          for (int n = 0; n <= TesterMessageRecorder.MAX_RECORDED_MESSAGES; n++) {
-            var sent = sender.send(Message.to(Shop.TOPIC));
-            if (n % 1_000 == 0) {
-              sent.join();
-            }
-          }
-          says(IllegalStateException.class, () -> tester.sent(Shop.TOPIC), "call clear()");
-          tester.clear();
-          assertEquals(List.of(), tester.sent(Shop.TOPIC));
-        });
+    shop.run(context -> {
+      BowlineTester tester = context.getBean(BowlineTester.class);
+      BowlineSender sender = context.getBean(BowlineSender.class);
+      for (int n = 0; n <= TesterMessageRecorder.MAX_RECORDED_MESSAGES; n++) {
+        var sent = sender.send(Message.to(Shop.TOPIC));
+        if (n % 1_000 == 0) {
+          sent.join();
+        }
+      }
+      says(IllegalStateException.class, () -> tester.sent(Shop.TOPIC), "call clear()");
+      tester.clear();
+      assertEquals(List.of(), tester.sent(Shop.TOPIC));
+    });
   }
 
   @Test
   void anApplicationThatDoesNotImportItHasNoPartOfIt() {
     new Shop(false)
-        .run(
-            context -> {
-              for (Class<?> part :
-                  List.of(
-                      BowlineTester.class,
-                      TesterIdleWaiter.class,
-                      TesterRecorderRegistrar.class,
-                      ObservationRegistry.class)) {
-                assertEquals(List.of(), List.of(context.getBeanNamesForType(part)));
-              }
-            });
+        .run(context -> {
+          for (Class<?> part :
+              List.of(
+                  BowlineTester.class,
+                  TesterIdleWaiter.class,
+                  TesterRecorderRegistrar.class,
+                  ObservationRegistry.class)) {
+            assertEquals(List.of(), List.of(context.getBeanNamesForType(part)));
+          }
+        });
   }
 
   private static void inTransaction(ApplicationContext context, Consumer<TransactionStatus> work) {

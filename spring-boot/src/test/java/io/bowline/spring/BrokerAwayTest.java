@@ -61,16 +61,15 @@ public final class BrokerAwayTest {
   void aListenerKeepsTheJvmAliveUntilTheApplicationEnds() {
     Billing billing = new Billing(Worker.class).with("bowline.connect-timeout=1s");
     billing.broker.kill();
-    billing.run(
-        context -> {
-          assertThat(keepingAlive()).isNotEmpty();
-          billing.broker.start();
-          Patience.until(
-              "the tries have ended",
-              () -> keepingAlive().stream().noneMatch(name -> name.startsWith("bowline-start")));
-          assertEquals(List.of("one"), billing.handle(Billing.order("one")));
-          assertThat(keepingAlive()).isNotEmpty();
-        });
+    billing.run(context -> {
+      assertThat(keepingAlive()).isNotEmpty();
+      billing.broker.start();
+      Patience.until(
+          "the tries have ended",
+          () -> keepingAlive().stream().noneMatch(name -> name.startsWith("bowline-start")));
+      assertEquals(List.of("one"), billing.handle(Billing.order("one")));
+      assertThat(keepingAlive()).isNotEmpty();
+    });
     Patience.until("the JVM can end", () -> keepingAlive().isEmpty(), this::keepingAlive);
   }
 
@@ -85,22 +84,21 @@ public final class BrokerAwayTest {
   void anInjectedBowlineRejectsSendsUntilItHasConnected() {
     Shop shop = new Shop(false).with(Sender.class).property("bowline.outbox.name", "false");
     shop.broker.kill();
-    shop.run(
-        context -> {
-          ReliableProducer producer = context.getBean(Sender.class).producer;
-          Message message = Message.to(Shop.TOPIC).key("anna").text("100");
-          Throwable failure =
-              assertThrows(CompletionException.class, () -> producer.send(message).join());
-          SendException rejected = assertInstanceOf(SendException.class, failure.getCause());
-          assertEquals(Outcome.REJECTED, rejected.outcome());
-          assertThrows(TransportException.class, context.getBean(Bowline.class)::admin);
-          assertEquals(HealthLevel.DEGRADED, health(context));
-          shop.broker.start();
-          Patience.until("it connects by itself", () -> health(context) == HealthLevel.UP);
-          assertEquals(List.of(), shop.broker.stored(Shop.TOPIC));
-          producer.send(message).join();
-          assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
-        });
+    shop.run(context -> {
+      ReliableProducer producer = context.getBean(Sender.class).producer;
+      Message message = Message.to(Shop.TOPIC).key("anna").text("100");
+      Throwable failure =
+          assertThrows(CompletionException.class, () -> producer.send(message).join());
+      SendException rejected = assertInstanceOf(SendException.class, failure.getCause());
+      assertEquals(Outcome.REJECTED, rejected.outcome());
+      assertThrows(TransportException.class, context.getBean(Bowline.class)::admin);
+      assertEquals(HealthLevel.DEGRADED, health(context));
+      shop.broker.start();
+      Patience.until("it connects by itself", () -> health(context) == HealthLevel.UP);
+      assertEquals(List.of(), shop.broker.stored(Shop.TOPIC));
+      producer.send(message).join();
+      assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
+    });
   }
 
   @Test
@@ -108,12 +106,11 @@ public final class BrokerAwayTest {
     AtomicInteger calls = new AtomicInteger();
     Bowline.Builder builder = Bowline.at("memory://lazy-" + UUID.randomUUID());
     try (Bowline lazy =
-        builder.connectLazily(
-            reached -> {
-              if (calls.incrementAndGet() == 1) {
-                throw new IllegalStateException("not yet");
-              }
-            })) {
+        builder.connectLazily(reached -> {
+          if (calls.incrementAndGet() == 1) {
+            throw new IllegalStateException("not yet");
+          }
+        })) {
       assertEquals(0, calls.get());
       assertThrows(IllegalStateException.class, lazy::admin);
       assertEquals(List.of(), lazy.admin().topics());
@@ -129,11 +126,10 @@ public final class BrokerAwayTest {
     CompletableFuture<Void> end = new CompletableFuture<>();
     Bowline lazy =
         Bowline.at(broker.address())
-            .connectLazily(
-                reached -> {
-                  preparing.complete(null);
-                  end.join();
-                });
+            .connectLazily(reached -> {
+              preparing.complete(null);
+              end.join();
+            });
     try {
       CompletableFuture<?> call =
           CompletableFuture.supplyAsync(lazy::admin, work -> new Thread(work).start());

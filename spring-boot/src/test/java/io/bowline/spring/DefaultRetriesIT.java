@@ -57,13 +57,12 @@ final class DefaultRetriesIT {
 
   private List<String> billedUpToTheCancellation(Shop shop) {
     List<String> billed = new CopyOnWriteArrayList<>();
-    shop.run(
-        context -> {
-          placeAndCancel(context);
-          Billing billing = context.getBean(Billing.class);
-          Patience.until("the cancellation is billed", () -> billing.billed.contains("cancelled"));
-          billed.addAll(billing.billed);
-        });
+    shop.run(context -> {
+      placeAndCancel(context);
+      Billing billing = context.getBean(Billing.class);
+      Patience.until("the cancellation is billed", () -> billing.billed.contains("cancelled"));
+      billed.addAll(billing.billed);
+    });
     return billed;
   }
 

@@ -54,25 +54,22 @@ final class IgnoredPropertiesTest {
                 BowlineListenerAutoConfiguration.class,
                 BowlineHealthAutoConfiguration.class))
         .withPropertyValues("bowline.source=shop", "bowline.outbox.name=trades")
-        .run(
-            context -> {
-              HealthReport report =
-                  ServiceHealthAggregator.of(context.getBean(MessagingComponents.class));
-              assertEquals(HealthLevel.DEGRADED, report.level());
-              assertThat(String.valueOf(report.details().get("outbox")))
-                  .contains("bowline.address");
-            });
+        .run(context -> {
+          HealthReport report =
+              ServiceHealthAggregator.of(context.getBean(MessagingComponents.class));
+          assertEquals(HealthLevel.DEGRADED, report.level());
+          assertThat(String.valueOf(report.details().get("outbox"))).contains("bowline.address");
+        });
   }
 
   @Test
   void anOwnBowlineGetsTheTopicsAndAWarningOfTheRest() {
     new Billing(OwnBroker.class)
         .with("spring.kafka.security.protocol=SSL", "bowline.properties.a.b=hunter2")
-        .run(
-            context ->
-                assertEquals(
-                    List.of(Billing.TOPIC, Billing.DEAD),
-                    context.getBean(Bowline.class).admin().topics()));
+        .run(context ->
+            assertEquals(
+                List.of(Billing.TOPIC, Billing.DEAD),
+                context.getBean(Bowline.class).admin().topics()));
     assertThat(log.warnings(IgnoredPropertyWarnings.class))
         .contains("[bowline.address, bowline.properties.a.b, spring.kafka.security.protocol]")
         .doesNotContain("hunter2");
@@ -97,12 +94,11 @@ final class IgnoredPropertiesTest {
         .withConfiguration(
             AutoConfigurations.of(
                 BowlineAutoConfiguration.class, BowlineListenerAutoConfiguration.class))
-        .withInitializer(
-            context ->
-                context
-                    .getEnvironment()
-                    .getPropertySources()
-                    .addLast(new SystemEnvironmentPropertySource("a-systemEnvironment", variables)))
+        .withInitializer(context ->
+            context
+                .getEnvironment()
+                .getPropertySources()
+                .addLast(new SystemEnvironmentPropertySource("a-systemEnvironment", variables)))
         .withPropertyValues(
             "bowline.adress=hunter2",
             "bowline.connectTimeout=5s",
@@ -154,13 +150,11 @@ final class IgnoredPropertiesTest {
         .withConfiguration(AutoConfigurations.of(BowlineAutoConfiguration.class))
         .withClassLoader(new FilteredClassLoader(Patience.class))
         .withPropertyValues("bowline.kafka.address=kafka://localhost")
-        .withInitializer(
-            context ->
-                context
-                    .getEnvironment()
-                    .getPropertySources()
-                    .addFirst(
-                        new SystemEnvironmentPropertySource("test-systemEnvironment", variables)))
+        .withInitializer(context ->
+            context
+                .getEnvironment()
+                .getPropertySources()
+                .addFirst(new SystemEnvironmentPropertySource("test-systemEnvironment", variables)))
         .run(context -> assertThat(context).hasNotFailed());
     assertThat(log.warnings(IgnoredPropertyWarnings.class))
         .contains("bowline.adress", "bowline.kafka.address")

@@ -71,132 +71,121 @@ final class ListenerLimitsTest {
 
   @Test
   void theTopicsOfAListenerShareItsNewConcurrency() {
-    billing.run(
-        context -> {
-          ListenerRegistry registry = context.getBean(ListenerRegistry.class);
-          TwoTopics listener = context.getBean(TwoTopics.class);
-          billing.send(
-              IntStream.range(0, 40)
-                  .mapToObj(
-                      i ->
-                          Message.to(i % 2 == 0 ? Billing.TOPIC : Billing.DEAD)
-                              .key("k" + i)
-                              .text("x"))
-                  .toArray(Message[]::new));
-          Patience.until("two calls run", () -> listener.mostRunning.get() == 2);
-          registry.setConcurrency("billing", 9);
-          Patience.until("nine calls run", () -> listener.mostRunning.get() == 9);
-          registry.setConcurrency("billing", 3);
-          listener.mostRunning.set(0);
-          listener.mayReturn.release(12);
-          Patience.until(
-              "three calls run",
-              () -> listener.mayReturn.availablePermits() == 0 && listener.mostRunning.get() >= 3);
-          listener.mayReturn.release(40);
-          Patience.until("all are handled", () -> billing.unacknowledged() == 0);
-          assertEquals(3, listener.mostRunning.get());
-        });
+    billing.run(context -> {
+      ListenerRegistry registry = context.getBean(ListenerRegistry.class);
+      TwoTopics listener = context.getBean(TwoTopics.class);
+      billing.send(
+          IntStream.range(0, 40)
+              .mapToObj(
+                  i -> Message.to(i % 2 == 0 ? Billing.TOPIC : Billing.DEAD).key("k" + i).text("x"))
+              .toArray(Message[]::new));
+      Patience.until("two calls run", () -> listener.mostRunning.get() == 2);
+      registry.setConcurrency("billing", 9);
+      Patience.until("nine calls run", () -> listener.mostRunning.get() == 9);
+      registry.setConcurrency("billing", 3);
+      listener.mostRunning.set(0);
+      listener.mayReturn.release(12);
+      Patience.until(
+          "three calls run",
+          () -> listener.mayReturn.availablePermits() == 0 && listener.mostRunning.get() >= 3);
+      listener.mayReturn.release(40);
+      Patience.until("all are handled", () -> billing.unacknowledged() == 0);
+      assertEquals(3, listener.mostRunning.get());
+    });
   }
 
   @Test
   void changedLimitsOutlastAStopAndStart() {
-    billing.run(
-        context -> {
-          ListenerRegistry registry = context.getBean(ListenerRegistry.class);
-          registry.setConcurrency("billing", 6);
-          registry.stop("billing");
-          registry.removeRateLimit("billing");
-          assertThrows(IllegalArgumentException.class, () -> registry.setConcurrency("billing", 0));
-          assertThrows(IllegalArgumentException.class, () -> registry.setRateLimit("billing", 0));
-          registry.start("billing");
-          assertLimits(registry, 6, OptionalDouble.empty());
-        });
+    billing.run(context -> {
+      ListenerRegistry registry = context.getBean(ListenerRegistry.class);
+      registry.setConcurrency("billing", 6);
+      registry.stop("billing");
+      registry.removeRateLimit("billing");
+      assertThrows(IllegalArgumentException.class, () -> registry.setConcurrency("billing", 0));
+      assertThrows(IllegalArgumentException.class, () -> registry.setRateLimit("billing", 0));
+      registry.start("billing");
+      assertLimits(registry, 6, OptionalDouble.empty());
+    });
   }
 
   @Test
   void theEndpointChangesAllThatItIsGivenOrNothing() {
-    billing.run(
-        context -> {
-          ListenerRegistry registry = context.getBean(ListenerRegistry.class);
-          BowlineListenersEndpoint endpoint = new BowlineListenersEndpoint(registry);
-          assertEquals(200, endpoint.change("billing", "4", "2.5", "true").getStatus());
-          for (var refused :
-              List.of(
-                  endpoint.change("billing", "8", "0", "false"),
-                  endpoint.change("billing", "0", "none", "false"),
-                  endpoint.change("billing", "many", "9", null),
-                  endpoint.change("billing", "8", null, "maybe"),
-                  endpoint.change("billing", null, null, null),
-                  endpoint.change("unknown", null, null, "false"))) {
-            assertEquals(400, refused.getStatus());
-          }
-          assertLimits(registry, 4, OptionalDouble.of(2.5));
-          assertTrue(
-              endpoint.read().toString().contains("concurrency=4, rateLimit=2.5, paused=true"));
-          endpoint.change("billing", null, "none", "false");
-          assertTrue(endpoint.read().toString().contains("concurrency=4, paused=false"));
-        });
+    billing.run(context -> {
+      ListenerRegistry registry = context.getBean(ListenerRegistry.class);
+      BowlineListenersEndpoint endpoint = new BowlineListenersEndpoint(registry);
+      assertEquals(200, endpoint.change("billing", "4", "2.5", "true").getStatus());
+      for (var refused :
+          List.of(
+              endpoint.change("billing", "8", "0", "false"),
+              endpoint.change("billing", "0", "none", "false"),
+              endpoint.change("billing", "many", "9", null),
+              endpoint.change("billing", "8", null, "maybe"),
+              endpoint.change("billing", null, null, null),
+              endpoint.change("unknown", null, null, "false"))) {
+        assertEquals(400, refused.getStatus());
+      }
+      assertLimits(registry, 4, OptionalDouble.of(2.5));
+      assertTrue(endpoint.read().toString().contains("concurrency=4, rateLimit=2.5, paused=true"));
+      endpoint.change("billing", null, "none", "false");
+      assertTrue(endpoint.read().toString().contains("concurrency=4, paused=false"));
+    });
   }
 
   @Test
   void actuatorFindsTheEndpointOffByDefaultWithOptionalValuesAndNoOthers() {
     new Shop(false)
-        .run(
-            context -> {
-              WebEndpointDiscoverer discoverer =
-                  new WebEndpointDiscoverer(
-                      context,
-                      new ConversionServiceParameterValueMapper(),
-                      EndpointMediaTypes.DEFAULT,
-                      List.of(),
-                      List.of(),
-                      context.getBeansOfType(OperationInvokerAdvisor.class).values(),
-                      List.of(),
-                      List.of());
-              var endpoint =
-                  discoverer.getEndpoints().stream()
-                      .filter(one -> one.getRootPath().equals("bowlinelisteners"))
-                      .findFirst()
-                      .orElseThrow();
-              assertEquals(Access.NONE, endpoint.getDefaultAccess());
-              var change =
-                  endpoint.getOperations().stream()
-                      .filter(one -> one.getType() == OperationType.WRITE)
-                      .findFirst()
-                      .orElseThrow();
-              Object misspelt =
-                  change.invoke(
-                      new InvocationContext(
-                          SecurityContext.NONE,
-                          Map.of("id", "billing", "concurrency", "2", "ratelimit", "5")));
-              assertTrue(
-                  String.valueOf(((WebEndpointResponse<?>) misspelt).getBody())
-                      .contains("Unknown fields [ratelimit]"));
-              Object response =
-                  change.invoke(
-                      new InvocationContext(SecurityContext.NONE, Map.of("id", "unknown")));
-              assertTrue(
-                  String.valueOf(((WebEndpointResponse<?>) response).getBody())
-                      .contains("No listener has the id unknown"));
-            });
+        .run(context -> {
+          WebEndpointDiscoverer discoverer =
+              new WebEndpointDiscoverer(
+                  context,
+                  new ConversionServiceParameterValueMapper(),
+                  EndpointMediaTypes.DEFAULT,
+                  List.of(),
+                  List.of(),
+                  context.getBeansOfType(OperationInvokerAdvisor.class).values(),
+                  List.of(),
+                  List.of());
+          var endpoint =
+              discoverer.getEndpoints().stream()
+                  .filter(one -> one.getRootPath().equals("bowlinelisteners"))
+                  .findFirst()
+                  .orElseThrow();
+          assertEquals(Access.NONE, endpoint.getDefaultAccess());
+          var change =
+              endpoint.getOperations().stream()
+                  .filter(one -> one.getType() == OperationType.WRITE)
+                  .findFirst()
+                  .orElseThrow();
+          Object misspelt =
+              change.invoke(
+                  new InvocationContext(
+                      SecurityContext.NONE,
+                      Map.of("id", "billing", "concurrency", "2", "ratelimit", "5")));
+          assertTrue(
+              String.valueOf(((WebEndpointResponse<?>) misspelt).getBody())
+                  .contains("Unknown fields [ratelimit]"));
+          Object response =
+              change.invoke(new InvocationContext(SecurityContext.NONE, Map.of("id", "unknown")));
+          assertTrue(
+              String.valueOf(((WebEndpointResponse<?>) response).getBody())
+                  .contains("No listener has the id unknown"));
+        });
   }
 
   @Test
   void aSerialListenerIsRaisedOnlyByAnIdOfItsOwn() {
     new Billing(SerialBesideConcurrent.class)
-        .run(
-            context -> {
-              ListenerRegistry registry = context.getBean(ListenerRegistry.class);
-              registry.setConcurrency("billing", 8);
-              registry.setConcurrency("alone", 8);
-              assertEquals(
-                  Map.of(Billing.TOPIC, 8, Billing.DEAD, 1),
-                  registry.consumers("billing").stream()
-                      .collect(
-                          Collectors.toMap(
-                              ReliableConsumer::topic, ReliableConsumer::concurrency)));
-              assertEquals(8, registry.consumers("alone").get(0).concurrency());
-            });
+        .run(context -> {
+          ListenerRegistry registry = context.getBean(ListenerRegistry.class);
+          registry.setConcurrency("billing", 8);
+          registry.setConcurrency("alone", 8);
+          assertEquals(
+              Map.of(Billing.TOPIC, 8, Billing.DEAD, 1),
+              registry.consumers("billing").stream()
+                  .collect(
+                      Collectors.toMap(ReliableConsumer::topic, ReliableConsumer::concurrency)));
+          assertEquals(8, registry.consumers("alone").get(0).concurrency());
+        });
   }
 
   @Test
@@ -204,15 +193,13 @@ final class ListenerLimitsTest {
     Billing service = new Billing(SerialBesideConcurrent.class);
     LOGIN.set("application");
     try {
-      service.run(
-          context -> {
-            LOGIN.set("operator");
-            service.handle(Billing.order("one"));
-            context.getBean(ListenerRegistry.class).stop("billing");
-            context.getBean(ListenerRegistry.class).start("billing");
-            assertEquals(
-                List.of("application", "application"), service.handle(Billing.order("two")));
-          });
+      service.run(context -> {
+        LOGIN.set("operator");
+        service.handle(Billing.order("one"));
+        context.getBean(ListenerRegistry.class).stop("billing");
+        context.getBean(ListenerRegistry.class).start("billing");
+        assertEquals(List.of("application", "application"), service.handle(Billing.order("two")));
+      });
     } finally {
       LOGIN.remove();
     }

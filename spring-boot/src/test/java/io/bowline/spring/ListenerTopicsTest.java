@@ -65,39 +65,36 @@ final class ListenerTopicsTest {
   @Test
   void severalTopicsShareTheConcurrencyAndACallThatWaitsForItObeysAPause() {
     Billing billing = several(Several.class, SimpleMeterRegistry.class);
-    billing.run(
-        context -> {
-          MeterRegistry meters = context.getBean(MeterRegistry.class);
-          ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
-          billing.send(Billing.order("1"), Message.to("refunds"));
-          Patience.until(
-              "both have arrived", () -> inMemory(meters) == 2 && !billing.seen().isEmpty());
-          listeners.pause(Billing.GROUP, "for a test");
-          context.getBean(Several.class).open.complete("");
-          Patience.until("the running call has ended", () -> inMemory(meters) < 2);
-          assertEquals(1, billing.seen().size());
-          listeners.resume(Billing.GROUP);
-          Patience.until("both are handled", () -> billing.seen().size() == 2);
-          assertThat(billing.seen()).containsExactlyInAnyOrder("orders", "refunds");
-        });
+    billing.run(context -> {
+      MeterRegistry meters = context.getBean(MeterRegistry.class);
+      ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+      billing.send(Billing.order("1"), Message.to("refunds"));
+      Patience.until("both have arrived", () -> inMemory(meters) == 2 && !billing.seen().isEmpty());
+      listeners.pause(Billing.GROUP, "for a test");
+      context.getBean(Several.class).open.complete("");
+      Patience.until("the running call has ended", () -> inMemory(meters) < 2);
+      assertEquals(1, billing.seen().size());
+      listeners.resume(Billing.GROUP);
+      Patience.until("both are handled", () -> billing.seen().size() == 2);
+      assertThat(billing.seen()).containsExactlyInAnyOrder("orders", "refunds");
+    });
   }
 
   @Test
   void aPatternReadsALaterTopicFromItsStartAndLeavesOutItsDeadLetters() {
     Billing billing = several(Matching.class).with("bowline.listener.from=newest");
-    billing.run(
-        context -> {
-          ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
-          context.getBean(Bowline.class).admin().ensure(TopicSpec.of("orders.eu"));
-          billing.send(Message.to("orders.eu"));
-          listeners.start(Billing.GROUP);
-          Patience.until("it is read", () -> billing.seen().contains("orders.eu"));
-          listeners.pause(Billing.GROUP, "stocktaking");
-          assertThat(listeners.consumers(Billing.GROUP))
-              .allMatch(one -> one.health().reason().contains("stocktaking"))
-              .extracting(one -> one.topic())
-              .containsExactly("orders", "orders.eu");
-        });
+    billing.run(context -> {
+      ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+      context.getBean(Bowline.class).admin().ensure(TopicSpec.of("orders.eu"));
+      billing.send(Message.to("orders.eu"));
+      listeners.start(Billing.GROUP);
+      Patience.until("it is read", () -> billing.seen().contains("orders.eu"));
+      listeners.pause(Billing.GROUP, "stocktaking");
+      assertThat(listeners.consumers(Billing.GROUP))
+          .allMatch(one -> one.health().reason().contains("stocktaking"))
+          .extracting(one -> one.topic())
+          .containsExactly("orders", "orders.eu");
+    });
   }
 
   @Test
@@ -108,43 +105,40 @@ final class ListenerTopicsTest {
                 "single=orders.a",
                 "bowline.create-topics=never",
                 "bowline.listeners.single.auto-startup=false");
-    billing.run(
-        context -> {
-          List.of("orders.a", "orders.b")
-              .forEach(topic -> context.getBean(Bowline.class).admin().ensure(TopicSpec.of(topic)));
-          billing.send(Message.to("orders.b"));
-          context.getBean(ListenerRegistry.class).start(Billing.GROUP);
-          Patience.until(
-              "one is read and one reported",
-              () ->
-                  billing.seen().contains("orders.b")
-                      && ServiceHealthAggregator.of(context.getBean(MessagingComponents.class))
-                          .details()
-                          .toString()
-                          .contains("DEGRADED: cannot read topic orders.a"));
-        });
+    billing.run(context -> {
+      List.of("orders.a", "orders.b")
+          .forEach(topic -> context.getBean(Bowline.class).admin().ensure(TopicSpec.of(topic)));
+      billing.send(Message.to("orders.b"));
+      context.getBean(ListenerRegistry.class).start(Billing.GROUP);
+      Patience.until(
+          "one is read and one reported",
+          () ->
+              billing.seen().contains("orders.b")
+                  && ServiceHealthAggregator.of(context.getBean(MessagingComponents.class))
+                      .details()
+                      .toString()
+                      .contains("DEGRADED: cannot read topic orders.a"));
+    });
   }
 
   @Test
   void inMemoryATopicStandsForAQueue() {
     Billing billing = new Billing(Queued.class);
-    billing.run(
-        context -> {
-          billing.send(Billing.order("1"));
-          Patience.until("it is read", () -> billing.seen().contains("1"));
-        });
+    billing.run(context -> {
+      billing.send(Billing.order("1"));
+      Patience.until("it is read", () -> billing.seen().contains("1"));
+    });
   }
 
   @Test
   void oneLineSaysWhatIsReadAndPromised() {
     try (ConnectionLog log = new ConnectionLog()) {
       new Billing(Matching.class)
-          .run(
-              context ->
-                  assertThat(log.all())
-                      .containsOnlyOnce(
-                          "Consumer billing of orders started: at-least-once delivery, order per"
-                              + " key, concurrency 16, dead letters to orders.dead"));
+          .run(context ->
+              assertThat(log.all())
+                  .containsOnlyOnce(
+                      "Consumer billing of orders started: at-least-once delivery, order per"
+                          + " key, concurrency 16, dead letters to orders.dead"));
     }
   }
 

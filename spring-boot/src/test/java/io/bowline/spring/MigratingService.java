@@ -90,19 +90,18 @@ public final class MigratingService implements AutoCloseable {
 
   public void sendWithSpringAmqp(String routingKey, String text) {
     new RabbitTemplate(connections)
-        .invoke(
-            template -> {
-              template.convertAndSend(
-                  exchange,
-                  routingKey,
-                  text,
-                  message -> {
-                    message.getMessageProperties().setMessageId(routingKey + " " + text);
-                    return message;
-                  });
-              template.waitForConfirmsOrDie(Patience.limit().toMillis());
-              return true;
-            });
+        .invoke(template -> {
+          template.convertAndSend(
+              exchange,
+              routingKey,
+              text,
+              message -> {
+                message.getMessageProperties().setMessageId(routingKey + " " + text);
+                return message;
+              });
+          template.waitForConfirmsOrDie(Patience.limit().toMillis());
+          return true;
+        });
   }
 
   /** The messages of a queue that no consumer has fetched. */

@@ -100,10 +100,9 @@ final class MissingTablesTest {
         () -> parts.pendingStarts().stream().allMatch(one -> one.lastFailure().isPresent()));
     assertThat(ServiceHealthAggregator.of(parts).details().values())
         .hasSize(2)
-        .allSatisfy(
-            part ->
-                assertThat(part.toString())
-                    .contains("NOT STARTED", "schema-h2.sql", "bowline.create-tables=always"));
+        .allSatisfy(part ->
+            assertThat(part.toString())
+                .contains("NOT STARTED", "schema-h2.sql", "bowline.create-tables=always"));
     JdbcSchema.of(context.getBean(DataSource.class)).create();
     assertWorks(context);
   }

@@ -205,17 +205,16 @@ final class SecondOutboxStoreTest {
   @ValueSource(classes = {AsPrimary.class, NamedOutbox.class, BesideOwnJdbcOutbox.class})
   void eachOfTwoUnrelatedStoresGetsARelay(Class<?> beans) {
     shop.with(beans)
-        .run(
-            context -> {
-              awaitRowsOfBothStores(context);
-              assertEquals(Set.of("outbox", "outbox of TransactionalOutbox"), relaysOf(context));
-              context.stop();
-              assertThat(context.getBean(MessagingComponents.class).relaysByName().values())
-                  .allMatch(relay -> relay.relayHealth().isEmpty());
-              context.start();
-              publishEvent(context);
-              Patience.until("it is sent", () -> shop.broker.stored(Shop.TOPIC).size() >= 3);
-            });
+        .run(context -> {
+          awaitRowsOfBothStores(context);
+          assertEquals(Set.of("outbox", "outbox of TransactionalOutbox"), relaysOf(context));
+          context.stop();
+          assertThat(context.getBean(MessagingComponents.class).relaysByName().values())
+              .allMatch(relay -> relay.relayHealth().isEmpty());
+          context.start();
+          publishEvent(context);
+          Patience.until("it is sent", () -> shop.broker.stored(Shop.TOPIC).size() >= 3);
+        });
     assertEquals(3, shop.broker.stored(Shop.TOPIC).size());
     assertEquals(List.of(), warnings());
   }
@@ -231,14 +230,13 @@ final class SecondOutboxStoreTest {
         .with(LazyInitialization.class)
         .with(ApplicationAvailabilityBean.class)
         .property("bowline.create-tables", "never")
-        .run(
-            context -> {
-              AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
-              assertEquals(
-                  ReadinessState.ACCEPTING_TRAFFIC,
-                  context.getBean(ApplicationAvailabilityBean.class).getReadinessState());
-              assertEquals(Set.of("outbox"), relaysOf(context));
-            });
+        .run(context -> {
+          AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
+          assertEquals(
+              ReadinessState.ACCEPTING_TRAFFIC,
+              context.getBean(ApplicationAvailabilityBean.class).getReadinessState());
+          assertEquals(Set.of("outbox"), relaysOf(context));
+        });
     assertEquals(List.of(), warningsOfLazyStore());
   }
 
@@ -266,12 +264,11 @@ final class SecondOutboxStoreTest {
     shop.with(AsPrimary.class)
         .with(LazyInitialization.class)
         .property("bowline.create-tables", "never")
-        .run(
-            context -> {
-              JdbcSchema.of(context.getBean(DataSource.class)).create();
-              publishEvent(context);
-              publishEvent(context);
-            });
+        .run(context -> {
+          JdbcSchema.of(context.getBean(DataSource.class)).create();
+          publishEvent(context);
+          publishEvent(context);
+        });
     assertThat(warningsOfLazyStore()).singleElement().asString().contains("table was missing");
   }
 
@@ -279,11 +276,10 @@ final class SecondOutboxStoreTest {
   @ValueSource(classes = {WithOwnRelay.class, AsAdvised.class})
   void aStoreWithARelayOfTheApplicationGetsNoOther(Class<?> beans) {
     shop.with(beans)
-        .run(
-            context -> {
-              awaitRowsOfBothStores(context);
-              assertEquals(Set.of("outbox"), relaysOf(context));
-            });
+        .run(context -> {
+          awaitRowsOfBothStores(context);
+          assertEquals(Set.of("outbox"), relaysOf(context));
+        });
     assertEquals(List.of(), warnings());
   }
 
@@ -331,14 +327,13 @@ final class SecondOutboxStoreTest {
   @Test
   void aRefusedEventSaysWhetherTheNameIsMissingOrCameTooLate() {
     shop.property("bowline.outbox.name", "false")
-        .run(
-            context -> {
-              assertEventIsRefused(context, "Set bowline.outbox.name");
-              context
-                  .getEnvironment()
-                  .getPropertySources()
-                  .addFirst(new MapPropertySource("late", Map.of("bowline.outbox.name", "trades")));
-              assertEventIsRefused(context, "With Spring AOT");
-            });
+        .run(context -> {
+          assertEventIsRefused(context, "Set bowline.outbox.name");
+          context
+              .getEnvironment()
+              .getPropertySources()
+              .addFirst(new MapPropertySource("late", Map.of("bowline.outbox.name", "trades")));
+          assertEventIsRefused(context, "With Spring AOT");
+        });
   }
 }

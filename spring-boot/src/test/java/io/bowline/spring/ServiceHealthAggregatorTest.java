@@ -38,22 +38,19 @@ final class ServiceHealthAggregatorTest {
   void aBrokerThatIsAwayDoesNotMakeItDown() {
     shop.with(Beans.class);
     shop.broker.kill();
-    shop.run(
-        context -> {
-          HealthReport away = report(context);
-          assertEquals(HealthLevel.DEGRADED, away.level(), away::toString);
-          assertTrue(away.details().containsKey("consumer of Beans.deduct"), away::toString);
-          shop.broker.start();
-          Patience.until(
-              "all is well",
-              () -> report(context).level() == HealthLevel.UP,
-              () -> report(context));
-          Map<String, Object> shown = context.getBean(BowlineEndpoint.class).read();
-          List<?> consumers = (List<?>) Objects.requireNonNull(shown.get("consumers"));
-          assertEquals(1, consumers.size());
-          assertTrue(consumers.get(0).toString().contains("group=beans"), shown::toString);
-          assertTrue(shown.containsKey("outbox"), shown::toString);
-        });
+    shop.run(context -> {
+      HealthReport away = report(context);
+      assertEquals(HealthLevel.DEGRADED, away.level(), away::toString);
+      assertTrue(away.details().containsKey("consumer of Beans.deduct"), away::toString);
+      shop.broker.start();
+      Patience.until(
+          "all is well", () -> report(context).level() == HealthLevel.UP, () -> report(context));
+      Map<String, Object> shown = context.getBean(BowlineEndpoint.class).read();
+      List<?> consumers = (List<?>) Objects.requireNonNull(shown.get("consumers"));
+      assertEquals(1, consumers.size());
+      assertTrue(consumers.get(0).toString().contains("group=beans"), shown::toString);
+      assertTrue(shown.containsKey("outbox"), shown::toString);
+    });
   }
 
   /** Its handler blocks until the latch is released. */
@@ -75,20 +72,15 @@ final class ServiceHealthAggregatorTest {
   @Test
   void aStuckConsumerMakesItDown() {
     shop.with(Stuck.class);
-    shop.run(
-        context -> {
-          try (ReliableProducer producer = context.getBean(Bowline.class).producer("test").open()) {
-            producer.send(Message.to(Shop.TOPIC).text("100")).join();
-          }
-          Patience.until(
-              "it is down",
-              () -> report(context).level() == HealthLevel.DOWN,
-              () -> report(context));
-          context.getBean(Stuck.class).end.countDown();
-          Patience.until(
-              "it is up again",
-              () -> report(context).level() == HealthLevel.UP,
-              () -> report(context));
-        });
+    shop.run(context -> {
+      try (ReliableProducer producer = context.getBean(Bowline.class).producer("test").open()) {
+        producer.send(Message.to(Shop.TOPIC).text("100")).join();
+      }
+      Patience.until(
+          "it is down", () -> report(context).level() == HealthLevel.DOWN, () -> report(context));
+      context.getBean(Stuck.class).end.countDown();
+      Patience.until(
+          "it is up again", () -> report(context).level() == HealthLevel.UP, () -> report(context));
+    });
   }
 }

@@ -227,25 +227,23 @@ final class SeveralDatabasesTest {
   @ValueSource(strings = {"plain", "lazy"})
   void eachOrderIsBilledOnceInTheDatabaseOfItsTenant(String connections) {
     shop.property(connections, "true");
-    run(
-        (context, tenants) -> {
-          appendOrder(context, "north", 1);
-          appendOrder(context, "north", 1);
-          inTransaction(
-              context, "north", outbox -> outbox.append(order("north", 2).key("north-1")));
-          appendOrder(context, "south", 1);
+    run((context, tenants) -> {
+      appendOrder(context, "north", 1);
+      appendOrder(context, "north", 1);
+      inTransaction(context, "north", outbox -> outbox.append(order("north", 2).key("north-1")));
+      appendOrder(context, "south", 1);
 
-          tenants.north.awaitInvoices(2);
-          tenants.south.awaitInvoices(1);
-          assertEquals(List.of("north-1", "north-2"), tenants.north.invoices());
-          assertEquals(List.of("south-1"), tenants.south.invoices());
-          awaitHealth(context, "level=UP");
-          assertThat(health(context)).contains("outbox of north=UP", "database south=UP");
-          assertThat(context.getBean(BowlineEndpoint.class).read()).containsKey("outbox of south");
-          Patience.until(
-              "the messages of north are counted",
-              () -> Objects.requireNonNull(findSentCounter(context, "north")).count() == 3);
-        });
+      tenants.north.awaitInvoices(2);
+      tenants.south.awaitInvoices(1);
+      assertEquals(List.of("north-1", "north-2"), tenants.north.invoices());
+      assertEquals(List.of("south-1"), tenants.south.invoices());
+      awaitHealth(context, "level=UP");
+      assertThat(health(context)).contains("outbox of north=UP", "database south=UP");
+      assertThat(context.getBean(BowlineEndpoint.class).read()).containsKey("outbox of south");
+      Patience.until(
+          "the messages of north are counted",
+          () -> Objects.requireNonNull(findSentCounter(context, "north")).count() == 3);
+    });
   }
 
   private void useRetryStore() {
@@ -268,36 +266,34 @@ final class SeveralDatabasesTest {
   void anOperatorChangesNoMessageOfAnotherTenantWithTheSameKeyAndId(boolean corrects) {
     useRetryStore();
     shop.property("bowline.listener.park-key", "true");
-    run(
-        (context, tenants) -> {
-          StoredKeys keys = storeEqualIds(context);
+    run((context, tenants) -> {
+      StoredKeys keys = storeEqualIds(context);
 
-          assertTrue(
-              corrects
-                  ? keys.edit("17", "order-17", "north-17".getBytes(UTF_8))
-                  : keys.skip("17", "order-17"));
+      assertTrue(
+          corrects
+              ? keys.edit("17", "order-17", "north-17".getBytes(UTF_8))
+              : keys.skip("17", "order-17"));
 
-          Patience.until("the store is empty", () -> keys.summary().messages() == 0);
-          assertEquals(List.of("south-17"), tenants.south.invoices());
-          assertEquals(corrects ? List.of("north-17") : List.of(), tenants.north.invoices());
-          assertThat(shop.broker.stored(DEAD_LETTERS)).hasSize(corrects ? 0 : 2);
-        });
+      Patience.until("the store is empty", () -> keys.summary().messages() == 0);
+      assertEquals(List.of("south-17"), tenants.south.invoices());
+      assertEquals(corrects ? List.of("north-17") : List.of(), tenants.north.invoices());
+      assertThat(shop.broker.stored(DEAD_LETTERS)).hasSize(corrects ? 0 : 2);
+    });
   }
 
   @Test
   void aDeadLetterTakesNoMessageOfAnotherTenantWithIt() {
     useRetryStore();
-    run(
-        (context, tenants) -> {
-          tenants.north.down = true;
-          StoredKeys keys = storeEqualIds(context);
+    run((context, tenants) -> {
+      tenants.north.down = true;
+      StoredKeys keys = storeEqualIds(context);
 
-          tenants.north.down = false;
+      tenants.north.down = false;
 
-          Patience.until("the store is empty", () -> keys.summary().messages() == 0);
-          assertEquals(List.of("south-17"), tenants.south.invoices());
-          assertThat(shop.broker.stored(DEAD_LETTERS)).hasSize(2);
-        });
+      Patience.until("the store is empty", () -> keys.summary().messages() == 0);
+      assertEquals(List.of("south-17"), tenants.south.invoices());
+      assertThat(shop.broker.stored(DEAD_LETTERS)).hasSize(2);
+    });
   }
 
   @Test
@@ -307,230 +303,211 @@ final class SeveralDatabasesTest {
         .property("bowline.listeners.beans.attempt-store", "true")
         .property("bowline.listeners.beans.retry.backoff", "1m")
         .property("bowline.listeners.beans.retry.max-backoff", "1m");
-    run(
-        (context, tenants) -> {
-          JdbcTemplate common = context.getBean(CommonStores.class).common.jdbc;
-          Supplier<List<?>> counted =
-              () ->
-                  common.queryForList(
-                      "select message_id from bowline_attempt order by 1", String.class);
-          send(context, order("north", 17).text("broken"));
-          send(context, order("south", 17).text("broken"));
+    run((context, tenants) -> {
+      JdbcTemplate common = context.getBean(CommonStores.class).common.jdbc;
+      Supplier<List<?>> counted =
+          () ->
+              common.queryForList(
+                  "select message_id from bowline_attempt order by 1", String.class);
+      send(context, order("north", 17).text("broken"));
+      send(context, order("south", 17).text("broken"));
 
-          Patience.until(
-              "each has its own count",
-              () -> counted.get().equals(List.of("north order-17", "south order-17")),
-              counted);
-          Patience.until(
-              "the gap store is used",
-              () -> !common.queryForList("select 1 from bowline_gap_lane").isEmpty());
-        });
+      Patience.until(
+          "each has its own count",
+          () -> counted.get().equals(List.of("north order-17", "south order-17")),
+          counted);
+      Patience.until(
+          "the gap store is used",
+          () -> !common.queryForList("select 1 from bowline_gap_lane").isEmpty());
+    });
   }
 
   @Test
   @ExtendWith(OutputCaptureExtension.class)
   void removingADatabaseWithScheduledMessagesIsReported(CapturedOutput output) {
     shop.property("bowline.outbox.scheduling", "true");
-    run(
-        (context, tenants) -> {
-          inTransaction(
-              context,
-              "south",
-              outbox -> outbox.schedule(order("south", 1), Instant.parse("2999-01-01T00:00:00Z")));
+    run((context, tenants) -> {
+      inTransaction(
+          context,
+          "south",
+          outbox -> outbox.schedule(order("south", 1), Instant.parse("2999-01-01T00:00:00Z")));
 
-          tenants.routing.removeTenant("south");
+      tenants.routing.removeTenant("south");
 
-          Patience.until(
-              "a warning counts them",
-              () ->
-                  output
-                      .getAll()
-                      .contains("south was removed with at least 0 waiting and 1 scheduled"));
-        });
+      Patience.until(
+          "a warning counts them",
+          () ->
+              output
+                  .getAll()
+                  .contains("south was removed with at least 0 waiting and 1 scheduled"));
+    });
   }
 
   @Test
   void anAppendFollowsItsTransactionIfTheRoutingHasChangedSince() {
-    run(
-        (context, tenants) -> {
-          inTransaction(
-              context,
-              "north",
-              outbox -> TenantRouting.runAs("south", () -> outbox.append(order("north", 1))));
-          assertEquals(
-              List.of("shop-north"),
-              tenants.north.jdbc.queryForList(
-                  "select source from bowline_key_sequence", String.class));
-        });
+    run((context, tenants) -> {
+      inTransaction(
+          context,
+          "north",
+          outbox -> TenantRouting.runAs("south", () -> outbox.append(order("north", 1))));
+      assertEquals(
+          List.of("shop-north"),
+          tenants.north.jdbc.queryForList("select source from bowline_key_sequence", String.class));
+    });
   }
 
   @Test
   void aTransactionInAnUnlistedDatabaseCannotCommitAfterAnAppend() {
-    run(
-        (context, tenants) -> {
-          JdbcSchema.of(tenants.fallback).create();
-          assertThatThrownBy(
-                  () ->
-                      inTransaction(
-                          context,
-                          "west",
-                          outbox -> {
-                            context.getBean(Invoices.class).bill("without its message");
-                            assertThatThrownBy(() -> outbox.append(order("west", 1)))
-                                .hasMessageContaining("no relay serves");
-                          }))
-              .hasMessageContaining("exception was caught");
-          assertThat(tenants.fallback.invoices()).isEmpty();
-        });
+    run((context, tenants) -> {
+      JdbcSchema.of(tenants.fallback).create();
+      assertThatThrownBy(() ->
+              inTransaction(
+                  context,
+                  "west",
+                  outbox -> {
+                    context.getBean(Invoices.class).bill("without its message");
+                    assertThatThrownBy(() -> outbox.append(order("west", 1)))
+                        .hasMessageContaining("no relay serves");
+                  }))
+          .hasMessageContaining("exception was caught");
+      assertThat(tenants.fallback.invoices()).isEmpty();
+    });
   }
 
   @Test
   void aTenantIsAddedAndRemovedWhileTheServiceRuns() {
-    run(
-        (context, tenants) -> {
-          send(context, order("west", 1));
-          awaitHealth(context, "postponing");
-          TenantDatabase west = new TenantDatabase();
-          tenants.routing.addTenant("west", west);
-          appendOrder(context, "west", 2);
-          west.awaitInvoices(2);
+    run((context, tenants) -> {
+      send(context, order("west", 1));
+      awaitHealth(context, "postponing");
+      TenantDatabase west = new TenantDatabase();
+      tenants.routing.addTenant("west", west);
+      appendOrder(context, "west", 2);
+      west.awaitInvoices(2);
 
-          tenants.routing.removeTenant("west");
-          Patience.until("its relay has closed", () -> findSentCounter(context, "west") == null);
-          assertThat(west.jdbc.queryForList("select 1 from bowline_outbox_relay")).isEmpty();
-          assertThat(health(context)).doesNotContain("west");
-          assertThat(tenants.fallback.invoices()).isEmpty();
-        });
+      tenants.routing.removeTenant("west");
+      Patience.until("its relay has closed", () -> findSentCounter(context, "west") == null);
+      assertThat(west.jdbc.queryForList("select 1 from bowline_outbox_relay")).isEmpty();
+      assertThat(health(context)).doesNotContain("west");
+      assertThat(tenants.fallback.invoices()).isEmpty();
+    });
   }
 
   @Test
   void aDeadLetterAndItsDiscardAreRecordedInTheDatabaseOfItsTenant() {
     shop.property("bowline.listener.retry.attempts", "1");
-    run(
-        (context, tenants) -> {
-          send(context, order("north", 1).id("17").text("broken"));
-          send(context, order("south", 1).id("17").text("broken"));
-          Patience.until("both have failed", () -> shop.broker.stored(DEAD_LETTERS).size() == 2);
-          ReplayBuilder ofSouth =
-              context
-                  .getBean(Bowline.class)
-                  .replay(DEAD_LETTERS, "beans")
-                  .where(
-                      letter ->
-                          String.valueOf(letter.headers().get(DeadLetterHeaders.RECORDED))
-                              .endsWith(" south"));
+    run((context, tenants) -> {
+      send(context, order("north", 1).id("17").text("broken"));
+      send(context, order("south", 1).id("17").text("broken"));
+      Patience.until("both have failed", () -> shop.broker.stored(DEAD_LETTERS).size() == 2);
+      ReplayBuilder ofSouth =
+          context
+              .getBean(Bowline.class)
+              .replay(DEAD_LETTERS, "beans")
+              .where(letter ->
+                  String.valueOf(letter.headers().get(DeadLetterHeaders.RECORDED))
+                      .endsWith(" south"));
 
-          DiscardReport inOtherDatabase =
-              context
-                  .getBean(Bowline.class)
-                  .replay(DEAD_LETTERS, "beans")
-                  .all()
-                  .dryRun()
-                  .recordedIn(JdbcDeadLetterRecords.in(tenants.fallback))
-                  .discard(Patience.limit());
-          assertThat(inOtherDatabase.trouble()).contains("its database");
-          assertEquals(1, ofSouth.discard(Patience.limit()).discarded());
+      DiscardReport inOtherDatabase =
+          context
+              .getBean(Bowline.class)
+              .replay(DEAD_LETTERS, "beans")
+              .all()
+              .dryRun()
+              .recordedIn(JdbcDeadLetterRecords.in(tenants.fallback))
+              .discard(Patience.limit());
+      assertThat(inOtherDatabase.trouble()).contains("its database");
+      assertEquals(1, ofSouth.discard(Patience.limit()).discarded());
 
-          String states = "select state from bowline_inbox_letter";
-          assertEquals(List.of("recorded"), tenants.north.jdbc.queryForList(states, String.class));
-          assertEquals(List.of("discarded"), tenants.south.jdbc.queryForList(states, String.class));
-        });
+      String states = "select state from bowline_inbox_letter";
+      assertEquals(List.of("recorded"), tenants.north.jdbc.queryForList(states, String.class));
+      assertEquals(List.of("discarded"), tenants.south.jdbc.queryForList(states, String.class));
+    });
   }
 
   @Test
   void aMessageWithoutATenantBecomesADeadLetter() {
-    run(
-        (context, tenants) -> {
-          send(context, Message.to(Shop.TOPIC).text("of no tenant"));
-          Patience.until("it is a dead letter", () -> !shop.broker.stored(DEAD_LETTERS).isEmpty());
-          assertThat(tenants.fallback.invoices()).isEmpty();
-        });
+    run((context, tenants) -> {
+      send(context, Message.to(Shop.TOPIC).text("of no tenant"));
+      Patience.until("it is a dead letter", () -> !shop.broker.stored(DEAD_LETTERS).isEmpty());
+      assertThat(tenants.fallback.invoices()).isEmpty();
+    });
   }
 
   @Test
   void aMessageWaitsIfTheRoutingLeadsToAnotherDatabase() {
     shop.property("inboxes", "misrouted");
-    run(
-        (context, tenants) -> {
-          JdbcSchema.of(tenants.fallback).create();
-          send(context, order("north", 1));
-          awaitHealth(context, "postponing");
-          assertThat(tenants.fallback.invoices()).isEmpty();
-        });
+    run((context, tenants) -> {
+      JdbcSchema.of(tenants.fallback).create();
+      send(context, order("north", 1));
+      awaitHealth(context, "postponing");
+      assertThat(tenants.fallback.invoices()).isEmpty();
+    });
   }
 
   @Test
   void aDatabaseThatIsDownAtTheStartStopsNoOther() {
     shop.property("south.down", "true");
-    run(
-        (context, tenants) -> {
-          send(context, order("south", 1));
-          appendOrder(context, "north", 1);
-          tenants.north.awaitInvoices(1);
-          assertThat(health(context))
-              .contains("database south=DEGRADED: No route", "database north=UP")
-              .doesNotContain("secret");
+    run((context, tenants) -> {
+      send(context, order("south", 1));
+      appendOrder(context, "north", 1);
+      tenants.north.awaitInvoices(1);
+      assertThat(health(context))
+          .contains("database south=DEGRADED: No route", "database north=UP")
+          .doesNotContain("secret");
 
-          tenants.south.down = false;
-          appendOrder(context, "south", 2);
-          tenants.south.awaitInvoices(2);
-          awaitHealth(context, "level=UP");
-        });
+      tenants.south.down = false;
+      appendOrder(context, "south", 2);
+      tenants.south.awaitInvoices(2);
+      awaitHealth(context, "level=UP");
+    });
   }
 
   @Test
   void aDatabaseThatHangsStopsNoOther() {
     int moreThanAllHandlers = 150;
     shop.property("bowline.listener.concurrency", "1");
-    run(
-        (context, tenants) -> {
-          CompletableFuture<String> answers = new CompletableFuture<>();
-          tenants.south.answers = answers;
-          try {
-            IntStream.range(0, moreThanAllHandlers).forEach(n -> send(context, order("south", n)));
-            appendOrder(context, "north", 1);
-            tenants.north.awaitInvoices(1);
-          } finally {
-            answers.complete("");
-          }
-          tenants.south.awaitInvoices(moreThanAllHandlers);
-        });
+    run((context, tenants) -> {
+      CompletableFuture<String> answers = new CompletableFuture<>();
+      tenants.south.answers = answers;
+      try {
+        IntStream.range(0, moreThanAllHandlers).forEach(n -> send(context, order("south", n)));
+        appendOrder(context, "north", 1);
+        tenants.north.awaitInvoices(1);
+      } finally {
+        answers.complete("");
+      }
+      tenants.south.awaitInvoices(moreThanAllHandlers);
+    });
   }
 
   @Test
   void aFullOutboxRefusesOnlyItsOwnAppends() {
     shop.property("bowline.outbox.max-pending", "5")
         .property("bowline.outbox.relay.enabled", "false");
-    run(
-        (context, tenants) -> {
-          assertThatThrownBy(
-                  () ->
-                      IntStream.range(0, 30)
-                          .forEach(
-                              n ->
-                                  inTransaction(
-                                      context,
-                                      "south",
-                                      outbox ->
-                                          outbox.append(
-                                              Collections.nCopies(100, order("south", n))))))
-              .isInstanceOf(OutboxFull.class);
-          appendOrder(context, "north", 1);
-          assertThat(tenants.north.jdbc.queryForList("select 1 from bowline_outbox")).hasSize(1);
-        });
+    run((context, tenants) -> {
+      assertThatThrownBy(() ->
+              IntStream.range(0, 30)
+                  .forEach(n ->
+                      inTransaction(
+                          context,
+                          "south",
+                          outbox -> outbox.append(Collections.nCopies(100, order("south", n))))))
+          .isInstanceOf(OutboxFull.class);
+      appendOrder(context, "north", 1);
+      assertThat(tenants.north.jdbc.queryForList("select 1 from bowline_outbox")).hasSize(1);
+    });
   }
 
   @Test
   void missingTablesAreNamedForEachDatabase() {
     shop.property("bowline.create-tables", "never");
-    run(
-        (context, tenants) -> {
-          JdbcSchema.of(tenants.north).create();
-          appendOrder(context, "north", 1);
-          tenants.north.awaitInvoices(1);
-          awaitHealth(context, "database north=UP");
-          assertThat(health(context)).contains("database south=DEGRADED: The database lacks");
-        });
+    run((context, tenants) -> {
+      JdbcSchema.of(tenants.north).create();
+      appendOrder(context, "north", 1);
+      tenants.north.awaitInvoices(1);
+      awaitHealth(context, "database north=UP");
+      assertThat(health(context)).contains("database south=DEGRADED: The database lacks");
+    });
   }
 
   @ParameterizedTest
@@ -560,47 +537,44 @@ final class SeveralDatabasesTest {
   /** The plain name was the source of the outbox, before the service had several databases. */
   @Test
   void directSendsKeepASourceOfTheirOwn() {
-    run(
-        (context, tenants) -> {
-          send(context, order("north", 1));
-          assertThat(context.getBean(MeterRegistry.class).getMeters())
-              .extracting(meter -> String.valueOf(meter.getId().getTag("source")))
-              .contains("shop.direct")
-              .doesNotContain("shop");
-        });
+    run((context, tenants) -> {
+      send(context, order("north", 1));
+      assertThat(context.getBean(MeterRegistry.class).getMeters())
+          .extracting(meter -> String.valueOf(meter.getId().getTag("source")))
+          .contains("shop.direct")
+          .doesNotContain("shop");
+    });
   }
 
   @Test
   void aMessageWaitsForTheTablesOfItsDatabase() {
     shop.property("bowline.create-tables", "never");
-    run(
-        (context, tenants) -> {
-          send(context, order("south", 1));
-          awaitHealth(context, "its database has been failing");
-          JdbcSchema.of(tenants.south).create();
-          tenants.south.awaitInvoices(1);
-        });
+    run((context, tenants) -> {
+      send(context, order("south", 1));
+      awaitHealth(context, "its database has been failing");
+      JdbcSchema.of(tenants.south).create();
+      tenants.south.awaitInvoices(1);
+    });
   }
 
   @Test
   void aDatabaseIsStillServedAfterItsPoolWasReplaced() {
-    run(
-        (context, tenants) -> {
-          appendOrder(context, "north", 1);
-          tenants.north.awaitInvoices(1);
+    run((context, tenants) -> {
+      appendOrder(context, "north", 1);
+      tenants.north.awaitInvoices(1);
 
-          DataSource replacement = Objects.requireNonNull(tenants.north.jdbc.getDataSource());
-          tenants.routing.addTenant("north", replacement);
-          Patience.until(
-              "the new pool is used",
-              () ->
-                  context.getBean(MessagingComponents.class).databases().stream()
-                      .anyMatch(database -> database.pool().equals(replacement)));
+      DataSource replacement = Objects.requireNonNull(tenants.north.jdbc.getDataSource());
+      tenants.routing.addTenant("north", replacement);
+      Patience.until(
+          "the new pool is used",
+          () ->
+              context.getBean(MessagingComponents.class).databases().stream()
+                  .anyMatch(database -> database.pool().equals(replacement)));
 
-          appendOrder(context, "north", 2);
-          tenants.north.awaitInvoices(2);
-          awaitHealth(context, "level=UP");
-        });
+      appendOrder(context, "north", 2);
+      tenants.north.awaitInvoices(2);
+      awaitHealth(context, "level=UP");
+    });
   }
 
   static class HeldInvoices {
@@ -619,17 +593,16 @@ final class SeveralDatabasesTest {
   @Test
   void aRaisedConcurrencyAppliesToEachDatabaseOfAListenerWithSeveralTopics() {
     shop.with(HeldInvoices.class);
-    run(
-        (context, tenants) -> {
-          Semaphore calls = context.getBean(HeldInvoices.class).mayReturn;
-          for (int number = 0; number < 5; number++) {
-            appendOrder(context, "north", number);
-            appendOrder(context, "south", number);
-          }
-          Patience.until("each database has one call", () -> calls.getQueueLength() == 2);
-          context.getBean(ListenerRegistry.class).setConcurrency("held", 3);
-          Patience.until("each database has three calls", () -> calls.getQueueLength() == 6);
-          calls.release(10);
-        });
+    run((context, tenants) -> {
+      Semaphore calls = context.getBean(HeldInvoices.class).mayReturn;
+      for (int number = 0; number < 5; number++) {
+        appendOrder(context, "north", number);
+        appendOrder(context, "south", number);
+      }
+      Patience.until("each database has one call", () -> calls.getQueueLength() == 2);
+      context.getBean(ListenerRegistry.class).setConcurrency("held", 3);
+      Patience.until("each database has three calls", () -> calls.getQueueLength() == 6);
+      calls.release(10);
+    });
   }
 }

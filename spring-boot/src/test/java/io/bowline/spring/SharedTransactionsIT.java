@@ -285,36 +285,32 @@ final class SharedTransactionsIT {
     if (!flag) {
       shop.with(WithoutFlag.class);
     }
-    run(
-        service -> {
-          service.handle(orders());
-          assertEquals(List.of(ORDERS), service.numbers("count(*) from booking"));
-          assertEquals(List.of(1), service.numbers("count(distinct tx) from booking"));
-          service.handle(List.of(order(ORDERS)));
-          assertEquals(List.of(2), service.numbers("count(distinct tx) from booking"));
-        });
+    run(service -> {
+      service.handle(orders());
+      assertEquals(List.of(ORDERS), service.numbers("count(*) from booking"));
+      assertEquals(List.of(1), service.numbers("count(distinct tx) from booking"));
+      service.handle(List.of(order(ORDERS)));
+      assertEquals(List.of(2), service.numbers("count(distinct tx) from booking"));
+    });
   }
 
   @Test
   void aRateLimitIsRefusedAndTheListenerStillStarts() {
-    run(
-        service -> {
-          var endpoint =
-              new BowlineListenersEndpoint(service.context.getBean(ListenerRegistry.class));
-          assertEquals(400, endpoint.change("beans", "7", "10", null).getStatus());
-          service.handle(orders());
-          assertTrue(endpoint.read().toString().contains("concurrency=1, paused=false"));
-        });
+    run(service -> {
+      var endpoint = new BowlineListenersEndpoint(service.context.getBean(ListenerRegistry.class));
+      assertEquals(400, endpoint.change("beans", "7", "10", null).getStatus());
+      service.handle(orders());
+      assertTrue(endpoint.read().toString().contains("concurrency=1, paused=false"));
+    });
   }
 
   @Test
   void withOneMessagePerTransactionNothingIsShared() {
     shop.property("bowline.listeners.beans.messages-per-transaction", "1");
-    run(
-        service -> {
-          service.handle(orders());
-          assertEquals(List.of(ORDERS), service.numbers("count(distinct tx) from booking"));
-        });
+    run(service -> {
+      service.handle(orders());
+      assertEquals(List.of(ORDERS), service.numbers("count(distinct tx) from booking"));
+    });
   }
 
   enum Fault {
@@ -351,86 +347,82 @@ final class SharedTransactionsIT {
     } else if (fault == Fault.UNKNOWN_TYPE) {
       backlog.set(BAD, order(BAD).type("shared.unknown"));
     }
-    run(
-        service -> {
-          service.jdbc.execute(
-              "create table checked_late (id int unique deferrable initially deferred)");
-          service.steps.listener =
-              (booking, message) -> {
-                service.append(Integer.toString(booking.id));
-                if (booking.id == BAD) {
-                  cause(fault, booking, service);
-                }
-              };
-          service.steps.beforeCommit =
-              booking -> assertFalse(booking.id == BAD && fault == Fault.IN_EVENT_LISTENER);
-          service.handle(backlog);
+    run(service -> {
+      service.jdbc.execute(
+          "create table checked_late (id int unique deferrable initially deferred)");
+      service.steps.listener =
+          (booking, message) -> {
+            service.append(Integer.toString(booking.id));
+            if (booking.id == BAD) {
+              cause(fault, booking, service);
+            }
+          };
+      service.steps.beforeCommit =
+          booking -> assertFalse(booking.id == BAD && fault == Fault.IN_EVENT_LISTENER);
+      service.handle(backlog);
 
-          List<Integer> good = IntStream.range(0, ORDERS).filter(n -> n != BAD).boxed().toList();
-          assertEquals(List.of(new String(backlog.get(BAD).body(), UTF_8)), texts("dead"));
-          assertEquals(good, service.numbers("id from booking where attempt = 1 order by id"));
-          assertThat(service.numbers("distinct tx from booking")).hasSizeLessThan(good.size());
-          List<Integer> answers = service.answers().stream().map(Integer::valueOf).toList();
-          assertThat(answers).containsExactlyInAnyOrderElementsOf(good);
-          for (int key = 0; key < KEYS; key++) {
-            int own = key;
-            assertThat(answers.stream().filter(number -> number % KEYS == own)).isSorted();
-          }
-        });
+      List<Integer> good = IntStream.range(0, ORDERS).filter(n -> n != BAD).boxed().toList();
+      assertEquals(List.of(new String(backlog.get(BAD).body(), UTF_8)), texts("dead"));
+      assertEquals(good, service.numbers("id from booking where attempt = 1 order by id"));
+      assertThat(service.numbers("distinct tx from booking")).hasSizeLessThan(good.size());
+      List<Integer> answers = service.answers().stream().map(Integer::valueOf).toList();
+      assertThat(answers).containsExactlyInAnyOrderElementsOf(good);
+      for (int key = 0; key < KEYS; key++) {
+        int own = key;
+        assertThat(answers.stream().filter(number -> number % KEYS == own)).isSorted();
+      }
+    });
   }
 
   @Test
   void eachMessageFindsTheEarlierOnesWrittenAndTheSessionEmpty() {
-    run(
-        service -> {
-          List<Booking> earlier = new CopyOnWriteArrayList<>();
-          List<String> seen = new CopyOnWriteArrayList<>();
-          service.steps.listener =
-              (booking, message) -> {
-                seen.add(
-                    service.numbers("id from booking").size()
-                        + " "
-                        + earlier.stream().anyMatch(service.entities::contains));
-                earlier.add(booking);
-              };
-          service.handle(orders());
-          assertEquals(IntStream.range(0, ORDERS).mapToObj(n -> n + " false").toList(), seen);
-        });
+    run(service -> {
+      List<Booking> earlier = new CopyOnWriteArrayList<>();
+      List<String> seen = new CopyOnWriteArrayList<>();
+      service.steps.listener =
+          (booking, message) -> {
+            seen.add(
+                service.numbers("id from booking").size()
+                    + " "
+                    + earlier.stream().anyMatch(service.entities::contains));
+            earlier.add(booking);
+          };
+      service.handle(orders());
+      assertEquals(IntStream.range(0, ORDERS).mapToObj(n -> n + " false").toList(), seen);
+    });
   }
 
   @Test
   void aForcedIncrementOfAVersionIsWrittenForEachMessage() {
-    run(
-        service -> {
-          service.jdbc.update("insert into ledger (id, version) values (1, 0)");
-          service.steps.listener =
-              (booking, message) ->
-                  service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
-          service.handle(orders());
-          assertEquals(List.of(ORDERS), service.numbers("version from ledger"));
-        });
+    run(service -> {
+      service.jdbc.update("insert into ledger (id, version) values (1, 0)");
+      service.steps.listener =
+          (booking, message) ->
+              service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
+      service.handle(orders());
+      assertEquals(List.of(ORDERS), service.numbers("version from ledger"));
+    });
   }
 
   @Test
   void anOptimisticLockNoticesAChangeByAnotherTransaction() {
-    run(
-        service -> {
-          service.jdbc.update("insert into ledger (id, version) values (1, 0)");
-          AtomicInteger calls = new AtomicInteger();
-          service.steps.listener =
-              (booking, message) -> {
-                Ledger ledger = service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC);
-                booking.note = "version " + ledger.version;
-                if (calls.getAndIncrement() == 0) {
-                  CompletableFuture.runAsync(
-                          () -> service.jdbc.update("update ledger set version = 1"),
-                          task -> new Thread(task).start())
-                      .join();
-                }
-              };
-          service.handle(orders());
-          assertThat(service.numbers("id from booking where note = 'version 1'")).hasSize(ORDERS);
-        });
+    run(service -> {
+      service.jdbc.update("insert into ledger (id, version) values (1, 0)");
+      AtomicInteger calls = new AtomicInteger();
+      service.steps.listener =
+          (booking, message) -> {
+            Ledger ledger = service.entities.find(Ledger.class, 1, LockModeType.OPTIMISTIC);
+            booking.note = "version " + ledger.version;
+            if (calls.getAndIncrement() == 0) {
+              CompletableFuture.runAsync(
+                      () -> service.jdbc.update("update ledger set version = 1"),
+                      task -> new Thread(task).start())
+                  .join();
+            }
+          };
+      service.handle(orders());
+      assertThat(service.numbers("id from booking where note = 'version 1'")).hasSize(ORDERS);
+    });
   }
 
   @Test
@@ -439,78 +431,74 @@ final class SharedTransactionsIT {
     shop.property(jpa + "jakarta.persistence.sharedCache.mode", "ALL")
         .property(jpa + "hibernate.cache.region.factory_class", MapCache.class.getName())
         .property(jpa + "hibernate.cache.default_cache_concurrency_strategy", "read-write");
-    run(
-        service -> {
-          service.steps.listener =
-              (booking, message) -> {
-                if (booking.id == ORDERS - 1) {
-                  throw new Unprocessable("after the other messages");
-                }
-                if (service.entities.find(Ledger.class, booking.id % KEYS) == null) {
-                  service.jdbc.update("insert into ledger values (?, 0)", booking.id % KEYS);
-                }
-              };
-          service.handle(orders());
-          assertEquals(List.of(0, 1, 2), service.numbers("id from ledger order by id"));
-        });
+    run(service -> {
+      service.steps.listener =
+          (booking, message) -> {
+            if (booking.id == ORDERS - 1) {
+              throw new Unprocessable("after the other messages");
+            }
+            if (service.entities.find(Ledger.class, booking.id % KEYS) == null) {
+              service.jdbc.update("insert into ledger values (?, 0)", booking.id % KEYS);
+            }
+          };
+      service.handle(orders());
+      assertEquals(List.of(0, 1, 2), service.numbers("id from ledger order by id"));
+    });
   }
 
   @Test
   void appendsEventsAndTheirListenersKeepTheOrderOfSeparateTransactions() {
-    run(
-        service -> {
-          List<String> expected = new CopyOnWriteArrayList<>();
-          service.steps.listener =
-              (booking, message) -> {
-                service.append("first " + booking.id);
-                service.context.publishEvent(new Booked("all", booking.id));
-                expected.add("first " + booking.id);
-                expected.add("{\"book\":\"all\",\"number\":" + booking.id + "}");
-                expected.add("last " + booking.id);
-              };
-          service.steps.beforeCommit =
-              booking -> {
-                booking.note = "noted";
-                service.append("last " + booking.id);
-              };
-          service.handle(orders());
-          assertThat(service.answers()).hasSize(3 * ORDERS).isEqualTo(expected);
-          assertThat(service.numbers("id from booking where note = 'noted'")).hasSize(ORDERS);
-        });
+    run(service -> {
+      List<String> expected = new CopyOnWriteArrayList<>();
+      service.steps.listener =
+          (booking, message) -> {
+            service.append("first " + booking.id);
+            service.context.publishEvent(new Booked("all", booking.id));
+            expected.add("first " + booking.id);
+            expected.add("{\"book\":\"all\",\"number\":" + booking.id + "}");
+            expected.add("last " + booking.id);
+          };
+      service.steps.beforeCommit =
+          booking -> {
+            booking.note = "noted";
+            service.append("last " + booking.id);
+          };
+      service.handle(orders());
+      assertThat(service.answers()).hasSize(3 * ORDERS).isEqualTo(expected);
+      assertThat(service.numbers("id from booking where note = 'noted'")).hasSize(ORDERS);
+    });
   }
 
   @Test
   void theListenerAndItsCallbacksRunInTheScopeOfTheirMessage() {
-    run(
-        service -> {
-          List<String> seen = new CopyOnWriteArrayList<>();
-          Consumer<Booking> note = booking -> seen.add(booking.id + " " + service.scope());
-          service.steps.listener = (booking, message) -> note.accept(booking);
-          service.steps.beforeCommit = note;
-          service.steps.afterCommit = note;
-          service.handle(orders());
-          assertThat(seen).hasSize(3 * ORDERS).allMatch(one -> one.matches("(\\d+) \\1 \\1"));
-        });
+    run(service -> {
+      List<String> seen = new CopyOnWriteArrayList<>();
+      Consumer<Booking> note = booking -> seen.add(booking.id + " " + service.scope());
+      service.steps.listener = (booking, message) -> note.accept(booking);
+      service.steps.beforeCommit = note;
+      service.steps.afterCommit = note;
+      service.handle(orders());
+      assertThat(seen).hasSize(3 * ORDERS).allMatch(one -> one.matches("(\\d+) \\1 \\1"));
+    });
   }
 
   @Test
   void aCallbackThatFailsAfterTheCommitSkipsNoOther() {
-    run(
-        service -> {
-          List<Integer> called = new CopyOnWriteArrayList<>();
-          service.steps.listener =
-              (booking, message) ->
-                  TransactionSynchronizationManager.registerSynchronization(
-                      new TransactionSynchronization() {
-                        @Override
-                        public void afterCommit() {
-                          called.add(booking.id);
-                          assertFalse(booking.id == BAD);
-                        }
-                      });
-          service.handle(orders());
-          assertThat(called).hasSize(ORDERS).doesNotHaveDuplicates();
-        });
+    run(service -> {
+      List<Integer> called = new CopyOnWriteArrayList<>();
+      service.steps.listener =
+          (booking, message) ->
+              TransactionSynchronizationManager.registerSynchronization(
+                  new TransactionSynchronization() {
+                    @Override
+                    public void afterCommit() {
+                      called.add(booking.id);
+                      assertFalse(booking.id == BAD);
+                    }
+                  });
+      service.handle(orders());
+      assertThat(called).hasSize(ORDERS).doesNotHaveDuplicates();
+    });
   }
 
   @Test
@@ -519,59 +507,49 @@ final class SharedTransactionsIT {
     backlog.add(order(ORDERS).header("unwanted", "yes"));
     backlog.add(order(ORDERS + 1).id("twice"));
     backlog.add(order(ORDERS + 1).id("twice"));
-    run(
-        service -> {
-          service.handle(backlog);
-          assertEquals(List.of(ORDERS + 1), service.numbers("count(*) from booking"));
-          assertEquals(ORDERS + 1, service.calls("succeeded"));
-          assertEquals(2, service.calls("skipped"));
-          assertEquals(0, service.calls("failed"));
-          assertEquals(backlog.size(), service.timers("bowline.consumer.queue"));
-          assertEquals(backlog.size(), service.timers("bowline.process"));
-        });
+    run(service -> {
+      service.handle(backlog);
+      assertEquals(List.of(ORDERS + 1), service.numbers("count(*) from booking"));
+      assertEquals(ORDERS + 1, service.calls("succeeded"));
+      assertEquals(2, service.calls("skipped"));
+      assertEquals(0, service.calls("failed"));
+      assertEquals(backlog.size(), service.timers("bowline.consumer.queue"));
+      assertEquals(backlog.size(), service.timers("bowline.process"));
+    });
   }
 
   /** Its commit would record the later messages, which the failure would then leave unhandled. */
   @Test
   void aSecondTransactionManagerCannotCommitTheRecordsOfOtherMessages() {
-    run(
-        service -> {
-          var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
-          service
-              .context
-              .getBean(TransactionTracker.class)
-              .postProcessBeforeInitialization(other, "");
-          service.steps.listener =
-              (booking, message) -> {
-                if (booking.id == BAD) {
-                  new TransactionTemplate(other).executeWithoutResult(status -> {});
-                  throw new Unprocessable("after the other commit");
-                }
-              };
-          service.handle(orders());
-          assertThat(service.numbers("id from booking where id <> " + BAD)).hasSize(ORDERS - 1);
-        });
+    run(service -> {
+      var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
+      service.context.getBean(TransactionTracker.class).postProcessBeforeInitialization(other, "");
+      service.steps.listener =
+          (booking, message) -> {
+            if (booking.id == BAD) {
+              new TransactionTemplate(other).executeWithoutResult(status -> {});
+              throw new Unprocessable("after the other commit");
+            }
+          };
+      service.handle(orders());
+      assertThat(service.numbers("id from booking where id <> " + BAD)).hasSize(ORDERS - 1);
+    });
   }
 
   @Test
   void theWorkOfASecondManagerIsStoredOnceForEachMessage() {
-    run(
-        service -> {
-          var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
-          service
-              .context
-              .getBean(TransactionTracker.class)
-              .postProcessBeforeInitialization(other, "");
-          service.jdbc.execute("create table audit (id int)");
-          service.steps.listener =
-              (booking, message) ->
-                  new TransactionTemplate(other)
-                      .executeWithoutResult(
-                          status ->
-                              service.jdbc.update("insert into audit values (?)", booking.id));
-          service.handle(orders());
-          assertThat(service.numbers("id from audit")).hasSize(ORDERS).doesNotHaveDuplicates();
-        });
+    run(service -> {
+      var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
+      service.context.getBean(TransactionTracker.class).postProcessBeforeInitialization(other, "");
+      service.jdbc.execute("create table audit (id int)");
+      service.steps.listener =
+          (booking, message) ->
+              new TransactionTemplate(other)
+                  .executeWithoutResult(
+                      status -> service.jdbc.update("insert into audit values (?)", booking.id));
+      service.handle(orders());
+      assertThat(service.numbers("id from audit")).hasSize(ORDERS).doesNotHaveDuplicates();
+    });
   }
 
   static class AwareCaches {
@@ -599,27 +577,23 @@ final class SharedTransactionsIT {
   @Test
   void withATransactionAwareCacheManagerEachMessageHasItsOwnTransaction() {
     shop.with(AwareCaches.class);
-    run(
-        service ->
-            assertEquals(
-                ORDERS, countOrdersIn(service.context.getBean(CacheManager.class), service)));
+    run(service ->
+        assertEquals(ORDERS, countOrdersIn(service.context.getBean(CacheManager.class), service)));
   }
 
   @Test
   void aTransactionAwareCacheThatIsNoBeanIsNotReadStaleEither() {
-    run(
-        service ->
-            assertThat(countOrdersIn(new AwareCaches().caches(), service)).isGreaterThan(ORDERS));
+    run(service ->
+        assertThat(countOrdersIn(new AwareCaches().caches(), service)).isGreaterThan(ORDERS));
   }
 
   @Test
   void withAPlainCacheManagerMessagesShareTransactions() {
     shop.with(ConcurrentMapCacheManager.class);
-    run(
-        service -> {
-          assertEquals(ORDERS, countOrdersIn(service.context.getBean(CacheManager.class), service));
-          assertThat(service.numbers("distinct tx from booking")).hasSizeLessThan(ORDERS);
-        });
+    run(service -> {
+      assertEquals(ORDERS, countOrdersIn(service.context.getBean(CacheManager.class), service));
+      assertThat(service.numbers("distinct tx from booking")).hasSizeLessThan(ORDERS);
+    });
   }
 
   /** Hides the driver, so the inbox has no flag, as before PostgreSQL 14 and with some poolers. */
@@ -652,89 +626,85 @@ final class SharedTransactionsIT {
     if (!flag) {
       shop.with(WithoutFlag.class);
     }
-    run(
-        service -> {
-          service.jdbc.execute("create table audit (id int)");
-          service.steps.listener =
-              (booking, message) -> {
-                if (booking.id == BAD) {
-                  throw new Unprocessable("after the commits of other messages");
-                }
-                service.jdbc.update("insert into audit values (?)", booking.id);
-                try {
-                  service.jdbc.execute("commit");
-                } catch (DataAccessException refused) {
-                  if (!caught) {
-                    throw refused;
-                  }
-                }
-              };
-          service.handle(orders());
-          List<Integer> good = IntStream.range(0, ORDERS).filter(n -> n != BAD).boxed().toList();
-          assertEquals(good, service.numbers("id from audit order by id"));
-          assertEquals(good, service.numbers("id from booking where attempt = 1 order by id"));
-          assertThat(texts("dead")).hasSize(1);
-        });
+    run(service -> {
+      service.jdbc.execute("create table audit (id int)");
+      service.steps.listener =
+          (booking, message) -> {
+            if (booking.id == BAD) {
+              throw new Unprocessable("after the commits of other messages");
+            }
+            service.jdbc.update("insert into audit values (?)", booking.id);
+            try {
+              service.jdbc.execute("commit");
+            } catch (DataAccessException refused) {
+              if (!caught) {
+                throw refused;
+              }
+            }
+          };
+      service.handle(orders());
+      List<Integer> good = IntStream.range(0, ORDERS).filter(n -> n != BAD).boxed().toList();
+      assertEquals(good, service.numbers("id from audit order by id"));
+      assertEquals(good, service.numbers("id from booking where attempt = 1 order by id"));
+      assertThat(texts("dead")).hasSize(1);
+    });
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"1", "16"})
   void aCommitByTheListenerStoresItsAppendOnce(String messagesPerTransaction) {
     shop.property("bowline.listeners.beans.messages-per-transaction", messagesPerTransaction);
-    run(
-        service -> {
-          service.steps.listener =
-              (booking, message) -> {
-                service.append(Integer.toString(booking.id));
-                if (booking.id == BAD) {
-                  service.jdbc.execute("commit");
-                }
-              };
-          service.handle(orders());
-          assertThat(service.answers()).hasSize(ORDERS).doesNotHaveDuplicates();
-          assertEquals(List.of(), texts("dead"));
-          assertEquals(List.of(ORDERS), service.numbers("count(*) from bowline_inbox"));
-        });
+    run(service -> {
+      service.steps.listener =
+          (booking, message) -> {
+            service.append(Integer.toString(booking.id));
+            if (booking.id == BAD) {
+              service.jdbc.execute("commit");
+            }
+          };
+      service.handle(orders());
+      assertThat(service.answers()).hasSize(ORDERS).doesNotHaveDuplicates();
+      assertEquals(List.of(), texts("dead"));
+      assertEquals(List.of(ORDERS), service.numbers("count(*) from bowline_inbox"));
+    });
   }
 
   @Test
   void aMessageThatIsPostponedUntilALaterKeyIsHandledStallsNoOther() {
-    run(
-        service -> {
-          service.steps.listener =
-              (booking, message) -> {
-                if (booking.id == 0 && service.numbers("id from booking where id = 11").isEmpty()) {
-                  throw new Postponed("order 11 is missing");
-                }
-              };
-          service.handle(orders());
-          assertThat(service.numbers("id from booking where attempt = 1")).hasSize(ORDERS);
-        });
+    run(service -> {
+      service.steps.listener =
+          (booking, message) -> {
+            if (booking.id == 0 && service.numbers("id from booking where id = 11").isEmpty()) {
+              throw new Postponed("order 11 is missing");
+            }
+          };
+      service.handle(orders());
+      assertThat(service.numbers("id from booking where attempt = 1")).hasSize(ORDERS);
+    });
   }
 
   @Test
   void aLockedTablePostponesTheMessagesWhoseEntitiesAreFlushedAtTheCommit() {
-    run(
-        service -> {
-          DataSource database = service.context.getBean(DataSource.class);
-          try (Connection session = database.getConnection();
-              Statement migration = session.createStatement();
-              ConnectionLog log = new ConnectionLog()) {
-            session.setAutoCommit(false);
-            migration.execute("lock table booking");
-            service.steps.listener =
-                (booking, message) -> service.jdbc.execute("set local lock_timeout = '1ms'");
-            orders().forEach(one -> service.context.getBean(BowlineSender.class).send(one).join());
-            service.context.getBean(ListenerRegistry.class).start(GROUP);
+    run(service -> {
+      DataSource database = service.context.getBean(DataSource.class);
+      try (Connection session = database.getConnection();
+          Statement migration = session.createStatement();
+          ConnectionLog log = new ConnectionLog()) {
+        session.setAutoCommit(false);
+        migration.execute("lock table booking");
+        service.steps.listener =
+            (booking, message) -> service.jdbc.execute("set local lock_timeout = '1ms'");
+        orders().forEach(one -> service.context.getBean(BowlineSender.class).send(one).join());
+        service.context.getBean(ListenerRegistry.class).start(GROUP);
 
-            Patience.until("they wait", () -> log.all().contains("waits for a lock"), log::all);
-            session.rollback();
-          } catch (SQLException failure) {
-            throw new AssertionError(failure);
-          }
-          service.handle(List.of());
-          assertThat(service.numbers("id from booking where attempt = 1")).hasSize(ORDERS);
-        });
+        Patience.until("they wait", () -> log.all().contains("waits for a lock"), log::all);
+        session.rollback();
+      } catch (SQLException failure) {
+        throw new AssertionError(failure);
+      }
+      service.handle(List.of());
+      assertThat(service.numbers("id from booking where attempt = 1")).hasSize(ORDERS);
+    });
   }
 
   @ParameterizedTest
@@ -753,15 +723,11 @@ final class SharedTransactionsIT {
         .property("bowline.outbox.immediate-appends", immediate)
         .property("bowline.listeners.answering.messages-per-transaction", shared);
     try (ConnectionLog log = new ConnectionLog()) {
-      shop.run(
-          context -> {
-            context.getBean(ListenerRegistry.class).start("answering");
-            context
-                .getBean(BowlineSender.class)
-                .send(topic, "anna", String.valueOf(appends))
-                .join();
-            Patience.until("it is handled", () -> shop.broker.unaccepted(topic, "answering") == 0);
-          });
+      shop.run(context -> {
+        context.getBean(ListenerRegistry.class).start("answering");
+        context.getBean(BowlineSender.class).send(topic, "anna", String.valueOf(appends)).join();
+        Patience.until("it is handled", () -> shop.broker.unaccepted(topic, "answering") == 0);
+      });
       assertEquals(
           isLogged, log.all().contains(topic + " has messages-per-transaction, and its appends"));
     }

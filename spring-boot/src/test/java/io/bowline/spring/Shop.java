@@ -81,14 +81,12 @@ public final class Shop {
     whole
         .withUserConfiguration(more.toArray(Class<?>[]::new))
         .withPropertyValues(properties.toArray(String[]::new))
-        .run(
-            context -> {
-              if (context.getStartupFailure() != null) {
-                throw new AssertionError("It did not start", context.getStartupFailure());
-              }
-              test.accept(
-                  context.getSourceApplicationContext(ConfigurableApplicationContext.class));
-            });
+        .run(context -> {
+          if (context.getStartupFailure() != null) {
+            throw new AssertionError("It did not start", context.getStartupFailure());
+          }
+          test.accept(context.getSourceApplicationContext(ConfigurableApplicationContext.class));
+        });
   }
 
   /** Boot's own configurations, which Boot 4 has in packages of their own. */

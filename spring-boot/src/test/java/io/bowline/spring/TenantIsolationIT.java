@@ -128,28 +128,27 @@ final class TenantIsolationIT {
         .property(
             "bowline.listener.retry-store." + (sharesTopic ? "after" : "mode"),
             sharesTopic ? "0s" : "off")
-        .run(
-            context -> {
-              Tenants tenants = context.getBean(Tenants.class);
-              BowlineSender sender = context.getBean(BowlineSender.class);
-              MessagingComponents parts = context.getBean(MessagingComponents.class);
-              Patience.until(
-                  "the databases are usable",
-                  () -> parts.databases().stream().allMatch(one -> one.problems().isEmpty()));
-              beginTrouble(tenants.jdbc("south"), trouble);
-              try {
-                sendOrders(sender, topic, "south", BACKLOG);
-                sendOrders(sender, sharesTopic ? topic : otherTopic, "north", HEALTHY_ORDERS);
-                assertBilledOnceAndInOrder(tenants.jdbc("north"), HEALTHY_ORDERS);
-                if (trouble == Trouble.FULL) {
-                  assertThat(ServiceHealthAggregator.of(parts).toString())
-                      .contains("database south=DEGRADED", "database north=UP");
-                }
-              } finally {
-                tenants.jdbc("south").update("delete from trouble");
-              }
-              assertBilledOnceAndInOrder(tenants.jdbc("south"), BACKLOG);
-            });
+        .run(context -> {
+          Tenants tenants = context.getBean(Tenants.class);
+          BowlineSender sender = context.getBean(BowlineSender.class);
+          MessagingComponents parts = context.getBean(MessagingComponents.class);
+          Patience.until(
+              "the databases are usable",
+              () -> parts.databases().stream().allMatch(one -> one.problems().isEmpty()));
+          beginTrouble(tenants.jdbc("south"), trouble);
+          try {
+            sendOrders(sender, topic, "south", BACKLOG);
+            sendOrders(sender, sharesTopic ? topic : otherTopic, "north", HEALTHY_ORDERS);
+            assertBilledOnceAndInOrder(tenants.jdbc("north"), HEALTHY_ORDERS);
+            if (trouble == Trouble.FULL) {
+              assertThat(ServiceHealthAggregator.of(parts).toString())
+                  .contains("database south=DEGRADED", "database north=UP");
+            }
+          } finally {
+            tenants.jdbc("south").update("delete from trouble");
+          }
+          assertBilledOnceAndInOrder(tenants.jdbc("south"), BACKLOG);
+        });
   }
 
   private static void beginTrouble(JdbcTemplate jdbc, Trouble trouble) {
@@ -165,13 +164,12 @@ final class TenantIsolationIT {
 
   private static void sendOrders(BowlineSender sender, String topic, String tenant, int count) {
     IntStream.range(0, count)
-        .mapToObj(
-            number ->
-                sender.send(
-                    Message.to(topic)
-                        .key(tenant + "/" + number % CUSTOMERS)
-                        .header("tenant", tenant)
-                        .text(Integer.toString(number))))
+        .mapToObj(number ->
+            sender.send(
+                Message.to(topic)
+                    .key(tenant + "/" + number % CUSTOMERS)
+                    .header("tenant", tenant)
+                    .text(Integer.toString(number))))
         .toList()
         .forEach(CompletableFuture::join);
   }

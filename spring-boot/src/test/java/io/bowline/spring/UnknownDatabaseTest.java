@@ -89,12 +89,11 @@ final class UnknownDatabaseTest {
     service.run(context -> assertThat(context).hasNotFailed());
     for (var refused :
         List.of(service.withPropertyValues(OUTBOX), service.withBean(WithInbox.class))) {
-      refused.run(
-          context ->
-              assertThat(context)
-                  .getFailure()
-                  .rootCause()
-                  .hasMessageContainingAll("Oracle", "other-databases.md"));
+      refused.run(context ->
+          assertThat(context)
+              .getFailure()
+              .rootCause()
+              .hasMessageContainingAll("Oracle", "other-databases.md"));
     }
   }
 
@@ -105,27 +104,24 @@ final class UnknownDatabaseTest {
     service
         .withPropertyValues(OUTBOX)
         .withBean(beanName, OutboxStore.class, () -> own, bean -> bean.setPrimary(primary))
-        .run(
-            context -> {
-              assertThat(context).hasNotFailed();
-              assertThat(context.getBean(AdditionalRelay.class).relay()).isEmpty();
-              own.append(List.of(Message.to("orders").id("1")));
-              Patience.until("it is sent", () -> !broker.stored("orders").isEmpty());
-            });
+        .run(context -> {
+          assertThat(context).hasNotFailed();
+          assertThat(context.getBean(AdditionalRelay.class).relay()).isEmpty();
+          own.append(List.of(Message.to("orders").id("1")));
+          Patience.until("it is sent", () -> !broker.stored("orders").isEmpty());
+        });
   }
 
   @ParameterizedTest
   @ValueSource(classes = {Wrapping.class, WrappingByAlias.class})
   void theStoreOfTheRelayCanWrapThatOfTheStarter(Class<?> wrapping) {
     Shop shop = new Shop(false).with(wrapping);
-    shop.run(
-        context -> {
-          context
-              .getBean(TransactionTemplate.class)
-              .executeWithoutResult(
-                  status ->
-                      context.getBean(TransactionalOutbox.class).append(Message.to(Shop.TOPIC)));
-          Patience.until("it is sent", () -> !shop.broker.stored(Shop.TOPIC).isEmpty());
-        });
+    shop.run(context -> {
+      context
+          .getBean(TransactionTemplate.class)
+          .executeWithoutResult(
+              status -> context.getBean(TransactionalOutbox.class).append(Message.to(Shop.TOPIC)));
+      Patience.until("it is sent", () -> !shop.broker.stored(Shop.TOPIC).isEmpty());
+    });
   }
 }

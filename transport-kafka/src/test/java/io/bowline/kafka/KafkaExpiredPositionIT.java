@@ -144,14 +144,13 @@ final class KafkaExpiredPositionIT {
       TopicPartition lane = new TopicPartition(dead, 0);
       from.assign(List.of(lane));
       from.seek(lane, 1);
-      PlainKafka.await(
-          () -> {
-            for (var one : from.poll(Duration.ofMillis(100))) {
-              PlainKafka.write(
-                  to, new ProducerRecord<>(mirror, 0, one.key(), one.value(), one.headers()));
-            }
-            return from.position(lane) == 3;
-          });
+      PlainKafka.await(() -> {
+        for (var one : from.poll(Duration.ofMillis(100))) {
+          PlainKafka.write(
+              to, new ProducerRecord<>(mirror, 0, one.key(), one.value(), one.headers()));
+        }
+        return from.position(lane) == 3;
+      });
     }
     assertEquals(List.of("b"), listed(bowline.replay(mirror, group)));
   }

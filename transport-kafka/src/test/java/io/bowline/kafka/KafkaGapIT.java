@@ -42,17 +42,14 @@ final class KafkaGapIT extends GapConformance {
     var found = PlainKafka.get(kafka.admin.describeTopics(List.of(topic)).allTopicNames());
     found
         .values()
-        .forEach(
-            description ->
-                description
-                    .partitions()
-                    .forEach(
-                        partition -> {
-                          int lane = partition.partition();
-                          long end = kafka.end(topic, lane);
-                          all.put(
-                              new TopicPartition(topic, lane), RecordsToDelete.beforeOffset(end));
-                        }));
+        .forEach(description ->
+            description
+                .partitions()
+                .forEach(partition -> {
+                  int lane = partition.partition();
+                  long end = kafka.end(topic, lane);
+                  all.put(new TopicPartition(topic, lane), RecordsToDelete.beforeOffset(end));
+                }));
     PlainKafka.get(kafka.admin.deleteRecords(all).all());
   }
 }

@@ -99,13 +99,12 @@ final class KafkaLargeCopiesIT {
     return bowline
         .consumer(topic, topic)
         .deadLetters(dead)
-        .start(
-            message -> {
-              received.add(message);
-              if (received.size() == 1) {
-                throw new Unprocessable("the report is invalid");
-              }
-            });
+        .start(message -> {
+          received.add(message);
+          if (received.size() == 1) {
+            throw new Unprocessable("the report is invalid");
+          }
+        });
   }
 
   private void awaitDeadLetter() {

@@ -126,11 +126,10 @@ class KafkaLossIT {
     expire(1);
     List<String> positions = new ArrayList<>();
     try (BacklogCursor cursor = transport.admin().browse(topic, group).orElseThrow()) {
-      PlainKafka.await(
-          () -> {
-            cursor.next(Duration.ofMillis(100)).forEach(read -> positions.add(read.position()));
-            return cursor.isAtEnd();
-          });
+      PlainKafka.await(() -> {
+        cursor.next(Duration.ofMillis(100)).forEach(read -> positions.add(read.position()));
+        return cursor.isAtEnd();
+      });
       assertEquals(List.of(1L), cursor.losses().stream().map(Loss::messages).toList());
     }
     assertEquals(List.of("1", "2"), positions);

@@ -83,9 +83,8 @@ final class KafkaManyPartitionsIT {
     return bowline
         .consumer(topic, GROUP)
         .onGap(gaps::add)
-        .start(
-            message ->
-                numbers(message.key().orElseThrow()).add(Integer.valueOf(message.text().strip())));
+        .start(message ->
+            numbers(message.key().orElseThrow()).add(Integer.valueOf(message.text().strip())));
   }
 
   private List<Integer> numbers(String key) {

@@ -170,11 +170,10 @@ final class KafkaNeighboursIT {
       for (int i = 0; i < ROUNDS; i++) {
         lost.add(transport.send(message(topic, i % 2, "k", 4_000)));
       }
-      PlainKafka.await(
-          () -> {
-            healthy.add(transport.send(message(other, 0, "k", 1_000)));
-            return lost.stream().allMatch(CompletableFuture::isDone);
-          });
+      PlainKafka.await(() -> {
+        healthy.add(transport.send(message(other, 0, "k", 1_000)));
+        return lost.stream().allMatch(CompletableFuture::isDone);
+      });
       healthy.add(transport.send(message(other, 0, "k", 1_000)));
       assertStoredOnceInOrder(healthy);
       assertFalse(failure(lost.get(ROUNDS - 1)).isOfMessage());

@@ -75,12 +75,11 @@ final class KafkaReadingIT {
   /** Polls until so many came, and a little longer. */
   private static List<Delivery> read(Subscription subscription, int count) {
     List<Delivery> got = new ArrayList<>();
-    PlainKafka.await(
-        () -> {
-          List<Delivery> some = subscription.poll(10, WAIT);
-          got.addAll(some);
-          return got.size() >= count && some.isEmpty();
-        });
+    PlainKafka.await(() -> {
+      List<Delivery> some = subscription.poll(10, WAIT);
+      got.addAll(some);
+      return got.size() >= count && some.isEmpty();
+    });
     return got;
   }
 
@@ -205,11 +204,10 @@ final class KafkaReadingIT {
 
   private static void awaitTexts(Subscription subscription, Set<String> wanted) {
     Set<String> got = new HashSet<>();
-    PlainKafka.await(
-        () -> {
-          got.addAll(texts(subscription.poll(10, WAIT)));
-          return got.equals(wanted);
-        });
+    PlainKafka.await(() -> {
+      got.addAll(texts(subscription.poll(10, WAIT)));
+      return got.equals(wanted);
+    });
   }
 
   @Test
@@ -270,12 +268,11 @@ final class KafkaReadingIT {
       assertEquals(List.of("once"), texts(got));
       assertTrue(subscription.accept(got.get(0)));
       subscription.poll(0, WAIT);
-      PlainKafka.await(
-          () -> {
-            subscription.poll(1, WAIT);
-            OffsetAndMetadata committed = kafka.committed(group, topic, 0);
-            return committed != null && committed.offset() == kafka.end(topic, 0);
-          });
+      PlainKafka.await(() -> {
+        subscription.poll(1, WAIT);
+        OffsetAndMetadata committed = kafka.committed(group, topic, 0);
+        return committed != null && committed.offset() == kafka.end(topic, 0);
+      });
     }
   }
 

@@ -95,10 +95,9 @@ final class KafkaRenewalIT {
     kafka.grant(user.user(), topic, AclOperation.READ, AclOperation.WRITE);
     kafka.grantGroup(user.user(), topic, AclOperation.READ);
     kafka.user(user.user(), user.password());
-    PlainKafka.await(
-        () ->
-            PlainKafka.get(kafka.plain.admin.describeUserScramCredentials().users())
-                .contains(user.user()));
+    PlainKafka.await(() ->
+        PlainKafka.get(kafka.plain.admin.describeUserScramCredentials().users())
+            .contains(user.user()));
     return user;
   }
 
@@ -116,12 +115,8 @@ final class KafkaRenewalIT {
 
   private List<String> failedLogins() {
     return logged.list.stream()
-        .map(
-            line ->
-                line
-                    + (line.getThrowableProxy() == null
-                        ? ""
-                        : line.getThrowableProxy().getMessage()))
+        .map(line ->
+            line + (line.getThrowableProxy() == null ? "" : line.getThrowableProxy().getMessage()))
         .filter(line -> line.contains("AuthenticationException"))
         .toList();
   }

@@ -85,12 +85,11 @@ final class KafkaRunsIT {
       run.addAll(copies(small, 10));
       outbox.append(run);
       List<CompletableFuture<Receipt>> sends = new ArrayList<>();
-      PlainKafka.await(
-          () -> {
-            sends.add(healthy.send(direct));
-            outbox.append(copies(relayed, 10));
-            return !outbox.parked(1).isEmpty();
-          });
+      PlainKafka.await(() -> {
+        sends.add(healthy.send(direct));
+        outbox.append(copies(relayed, 10));
+        return !outbox.parked(1).isEmpty();
+      });
 
       assertEquals(before + 3, kafka.end(topic, 0));
       assertTrue(outbox.drop(outbox.parked(1).get(0).token(), "refused", "test"));
@@ -161,13 +160,12 @@ final class KafkaRunsIT {
     List<Integer> numbers = new ArrayList<>();
     try (var consumer = kafka.consumer()) {
       consumer.assign(List.of(new TopicPartition(topic, 0)));
-      PlainKafka.await(
-          () -> {
-            consumer
-                .poll(Duration.ofMillis(100))
-                .forEach(one -> numbers.add(Integer.valueOf(new String(one.value(), UTF_8))));
-            return numbers.size() == end;
-          });
+      PlainKafka.await(() -> {
+        consumer
+            .poll(Duration.ofMillis(100))
+            .forEach(one -> numbers.add(Integer.valueOf(new String(one.value(), UTF_8))));
+        return numbers.size() == end;
+      });
     }
     return numbers.stream().distinct().toList();
   }

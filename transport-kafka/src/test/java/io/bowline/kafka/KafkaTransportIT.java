@@ -62,11 +62,10 @@ final class KafkaTransportIT {
       transport.send(PlainKafka.message(topic, 1, "key", "body")).join();
       plain.assign(List.of(new TopicPartition(topic, 1)));
       List<ConsumerRecord<byte[], byte[]>> got = new ArrayList<>();
-      PlainKafka.await(
-          () -> {
-            plain.poll(Duration.ofMillis(100)).forEach(got::add);
-            return !got.isEmpty();
-          });
+      PlainKafka.await(() -> {
+        plain.poll(Duration.ofMillis(100)).forEach(got::add);
+        return !got.isEmpty();
+      });
       assertArrayEquals("key".getBytes(UTF_8), got.get(0).key());
       assertArrayEquals("body".getBytes(UTF_8), got.get(0).value());
       assertArrayEquals("v".getBytes(UTF_8), got.get(0).headers().lastHeader("h").value());
@@ -178,12 +177,11 @@ final class KafkaTransportIT {
       assertEquals(4, transport.lanes(topic));
       kafka.delete(topic);
       transport.admin().ensure(TopicSpec.of(topic).lanes(2));
-      PlainKafka.await(
-          () -> {
-            CompletableFuture<Receipt> gone =
-                transport.send(PlainKafka.message(topic, 3, null, "to the old lane"));
-            return verdict(gone) == Verdict.NOT_STORED;
-          });
+      PlainKafka.await(() -> {
+        CompletableFuture<Receipt> gone =
+            transport.send(PlainKafka.message(topic, 3, null, "to the old lane"));
+        return verdict(gone) == Verdict.NOT_STORED;
+      });
       assertEquals(2, transport.lanes(topic));
       PlainKafka.await(
           () -> isStored(transport.send(PlainKafka.message(topic, 1, null, "to the new lane"))));

@@ -49,14 +49,13 @@ final class KafkaTrimmingIT {
   private void store(String group, String... ids) {
     List<Message> letters =
         Arrays.stream(ids)
-            .map(
-                id ->
-                    Message.to(dead)
-                        .id(id)
-                        .key("k")
-                        .text(id)
-                        .header(DeadLetterHeaders.TOPIC, topic)
-                        .header(DeadLetterHeaders.GROUP, group))
+            .map(id ->
+                Message.to(dead)
+                    .id(id)
+                    .key("k")
+                    .text(id)
+                    .header(DeadLetterHeaders.TOPIC, topic)
+                    .header(DeadLetterHeaders.GROUP, group))
             .toList();
     try (ReliableProducer producer = bowline.producer("shop").open()) {
       assertTrue(producer.sendAll(letters).join().allConfirmed());
@@ -159,11 +158,10 @@ final class KafkaTrimmingIT {
     store(billing, "a");
     try (KafkaConsumer<byte[], byte[]> listener = kafka.member(PlainKafka.name())) {
       listener.subscribe(List.of(dead));
-      PlainKafka.await(
-          () -> {
-            listener.poll(Duration.ofMillis(100));
-            return listener.assignment().contains(new TopicPartition(dead, 0));
-          });
+      PlainKafka.await(() -> {
+        listener.poll(Duration.ofMillis(100));
+        return listener.assignment().contains(new TopicPartition(dead, 0));
+      });
       discardAll(billing);
     }
     assertEquals(List.of("a"), stored());

@@ -154,13 +154,12 @@ final class KafkaWaitingMessageIT {
   private static List<String> runUntil(String last, ConsumerBuilder builder) {
     List<String> handled = new CopyOnWriteArrayList<>();
     ReliableConsumer consumer =
-        builder.start(
-            message -> {
-              if (message.text().equals("waits")) {
-                throw new Postponed("the partner is away");
-              }
-              handled.add(message.text());
-            });
+        builder.start(message -> {
+          if (message.text().equals("waits")) {
+            throw new Postponed("the partner is away");
+          }
+          handled.add(message.text());
+        });
     try (consumer) {
       Patience.until(last + " is handled", () -> handled.contains(last));
     }

@@ -31,11 +31,10 @@ public final class Member implements AutoCloseable {
   }
 
   void pollUntil(BooleanSupplier holds) {
-    PlainKafka.await(
-        () -> {
-          deliveries.addAll(subscription.poll(10, WAIT));
-          return holds.getAsBoolean();
-        });
+    PlainKafka.await(() -> {
+      deliveries.addAll(subscription.poll(10, WAIT));
+      return holds.getAsBoolean();
+    });
   }
 
   /** Polls until all of these have arrived; returns everything received so far. */

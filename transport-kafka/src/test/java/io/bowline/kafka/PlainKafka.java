@@ -121,12 +121,10 @@ public final class PlainKafka implements PlainClient {
     AlterConfigOp change =
         new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
     get(admin.incrementalAlterConfigs(Map.of(resource, List.of(change))).all());
-    await(
-        () ->
-            new TopicOrBrokerConfig(
-                    get(admin.describeConfigs(List.of(resource)).all()).get(resource))
-                .text(name)
-                .equals(Optional.of(value)));
+    await(() ->
+        new TopicOrBrokerConfig(get(admin.describeConfigs(List.of(resource)).all()).get(resource))
+            .text(name)
+            .equals(Optional.of(value)));
   }
 
   public void delete(String topic) {
@@ -172,22 +170,20 @@ public final class PlainKafka implements PlainClient {
       TopicPartition partition = new TopicPartition(topic, 0);
       consumer.assign(List.of(partition));
       consumer.seek(partition, read.merge(topic, 1L, Long::sum) - 1);
-      await(
-          () -> {
-            consumer.poll(Duration.ofMillis(100)).forEach(got::add);
-            return !got.isEmpty();
-          });
+      await(() -> {
+        consumer.poll(Duration.ofMillis(100)).forEach(got::add);
+        return !got.isEmpty();
+      });
     }
     ConsumerRecord<byte[], byte[]> record = got.get(0);
     StringBuilder text = new StringBuilder(shown(record.key())).append(' ');
     record
         .headers()
-        .forEach(
-            header -> {
-              if (!header.key().startsWith("bowline-")) {
-                text.append(header.key()).append('=').append(shown(header.value())).append(' ');
-              }
-            });
+        .forEach(header -> {
+          if (!header.key().startsWith("bowline-")) {
+            text.append(header.key()).append('=').append(shown(header.value())).append(' ');
+          }
+        });
     return text.append(shown(record.value())).toString();
   }
 

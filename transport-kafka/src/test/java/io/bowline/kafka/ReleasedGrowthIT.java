@@ -47,14 +47,13 @@ final class ReleasedGrowthIT {
     bowline
         .consumer(topic, topic + "-g")
         .retry(Retry.forever())
-        .start(
-            message -> {
-              String key = message.key().orElseThrow();
-              if (message.text().equals("1") && attempts.merge(key, 1, Integer::sum) <= 3) {
-                throw new IOException("fails, so that a lane without a fence would overtake it");
-              }
-              handled.merge(key, message.text(), String::concat);
-            });
+        .start(message -> {
+          String key = message.key().orElseThrow();
+          if (message.text().equals("1") && attempts.merge(key, 1, Integer::sum) <= 3) {
+            throw new IOException("fails, so that a lane without a fence would overtake it");
+          }
+          handled.merge(key, message.text(), String::concat);
+        });
     int keys = ReleasedGrowthWriter.KEYS.size();
     Patience.until(
         "all are handled",

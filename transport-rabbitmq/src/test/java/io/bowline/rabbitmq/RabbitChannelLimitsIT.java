@@ -138,12 +138,11 @@ final class RabbitChannelLimitsIT {
   private ReliableConsumer start(Bowline service, String group) {
     return service
         .consumer(topic, group)
-        .start(
-            message -> {
-              if (message.text().equals("counted")) {
-                handled.add(group + message.key());
-              }
-            });
+        .start(message -> {
+          if (message.text().equals("counted")) {
+            handled.add(group + message.key());
+          }
+        });
   }
 
   private void send(Bowline service, String text) {

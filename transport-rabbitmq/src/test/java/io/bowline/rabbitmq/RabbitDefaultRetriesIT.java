@@ -76,11 +76,10 @@ final class RabbitDefaultRetriesIT {
       Bowline bowline, TopicSpec topic, AtomicInteger calls) {
     return bowline
         .consumer(topic, "g")
-        .start(
-            order -> {
-              calls.incrementAndGet();
-              throw new ConnectException("on purpose");
-            });
+        .start(order -> {
+          calls.incrementAndGet();
+          throw new ConnectException("on purpose");
+        });
   }
 
   @Test
@@ -106,14 +105,13 @@ final class RabbitDefaultRetriesIT {
       try (ReliableConsumer consumer =
           bowline
               .consumer(topicOf(env), "g")
-              .start(
-                  order -> {
-                    if (down.get()) {
-                      deliveries.add(order.origin().position());
-                      throw new ConnectException("on purpose");
-                    }
-                    handled.add(order.text());
-                  })) {
+              .start(order -> {
+                if (down.get()) {
+                  deliveries.add(order.origin().position());
+                  throw new ConnectException("on purpose");
+                }
+                handled.add(order.text());
+              })) {
         Patience.until("it was taken back twice", () -> deliveries.size() >= 3, consumer::health);
         down.set(false);
         Patience.until("both are handled", () -> handled.size() >= 2, consumer::health);

@@ -158,11 +158,10 @@ class RabbitDeliveriesIT {
     ReliableConsumer consumer =
         consumer()
             .concurrency(40)
-            .startAsync(
-                message -> {
-                  calls.incrementAndGet();
-                  return work;
-                });
+            .startAsync(message -> {
+              calls.incrementAndGet();
+              return work;
+            });
     Patience.until("every handler has a message", () -> calls.get() == 40, calls::get);
     Patience.until("the broker has the rest", () -> backlog() >= 300, this::backlog);
     work.complete(null);
@@ -200,11 +199,10 @@ class RabbitDeliveriesIT {
     ReliableConsumer first =
         consumer()
             .leaveWithin(Patience.limit())
-            .startAsync(
-                message -> {
-                  handled.add(message.key().orElseThrow());
-                  return after(400, () -> attempts.add(message.attempt()));
-                });
+            .startAsync(message -> {
+              handled.add(message.key().orElseThrow());
+              return after(400, () -> attempts.add(message.attempt()));
+            });
     Patience.until("the first member has both lanes", () -> handled.size() == 2);
     ReliableConsumer second = consumer().start(message -> attempts.add(message.attempt()));
     Patience.until("all are handled", () -> attempts.size() >= 16, () -> attempts);
@@ -220,13 +218,12 @@ class RabbitDeliveriesIT {
     for (int member = 0; member < 2; member++) {
       members.add(
           consumer()
-              .start(
-                  message -> {
-                    if (message.key().orElseThrow().equals("failing")) {
-                      throw new Postponed("not now");
-                    }
-                    handled.add(message.text());
-                  }));
+              .start(message -> {
+                if (message.key().orElseThrow().equals("failing")) {
+                  throw new Postponed("not now");
+                }
+                handled.add(message.text());
+              }));
     }
     send(0, 900, i -> i < 890 ? "failing" : "healthy");
     Patience.until("the healthy key is handled", () -> handled.size() == 10, () -> handled);
@@ -239,13 +236,12 @@ class RabbitDeliveriesIT {
     send(0, 200, i -> "k");
     ReliableConsumer consumer =
         consumer()
-            .start(
-                message -> {
-                  if (handled.isEmpty() && !message.text().equals("m199")) {
-                    throw new OutOfTurn("the last one comes first");
-                  }
-                  handled.add(message.text());
-                });
+            .start(message -> {
+              if (handled.isEmpty() && !message.text().equals("m199")) {
+                throw new OutOfTurn("the last one comes first");
+              }
+              handled.add(message.text());
+            });
     Patience.until("all are handled", () -> handled.size() == 200, handled::size);
     consumer.close();
   }
@@ -257,11 +253,10 @@ class RabbitDeliveriesIT {
     send(0, 310, i -> i < 300 ? "hanging" : "healthy");
     ReliableConsumer consumer =
         consumer()
-            .startAsync(
-                message ->
-                    message.key().orElseThrow().equals("hanging")
-                        ? new CompletableFuture<>()
-                        : after(0, () -> handled.add(message.text())));
+            .startAsync(message ->
+                message.key().orElseThrow().equals("hanging")
+                    ? new CompletableFuture<>()
+                    : after(0, () -> handled.add(message.text())));
     Patience.until("the healthy key is handled", () -> handled.size() == 10, () -> handled);
     consumer.close(Duration.ZERO);
   }

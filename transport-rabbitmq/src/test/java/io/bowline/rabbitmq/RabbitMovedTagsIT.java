@@ -121,10 +121,9 @@ final class RabbitMovedTagsIT {
     ReliableConsumer failing =
         group()
             .deadLetters(dead)
-            .start(
-                message -> {
-                  throw new Unprocessable("not yet");
-                });
+            .start(message -> {
+              throw new Unprocessable("not yet");
+            });
     awaitMessages(letters, 4);
     failing.close();
 
@@ -152,10 +151,9 @@ final class RabbitMovedTagsIT {
     ReliableConsumer failing =
         bowline
             .consumer(spec, "own")
-            .start(
-                message -> {
-                  throw new Unprocessable("not yet");
-                });
+            .start(message -> {
+              throw new Unprocessable("not yet");
+            });
     awaitMessages(RabbitNames.queue(dead, "own.replay", 0), 1);
     failing.close();
     bowline.consumer(spec, "own").start(message -> handled.add(described(message)));

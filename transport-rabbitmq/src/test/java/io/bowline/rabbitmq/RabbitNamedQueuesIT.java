@@ -85,16 +85,15 @@ final class RabbitNamedQueuesIT {
           bowline
               .consumer(topic, "g")
               .deadLetters("dead")
-              .start(
-                  message -> {
-                    if (message.text().equals("bad")) {
-                      throw new Unprocessable("never");
-                    }
-                    if (message.text().equals("retried") && message.attempt() == 1) {
-                      throw new IllegalStateException("not yet");
-                    }
-                    handled.add(message.text());
-                  })) {
+              .start(message -> {
+                if (message.text().equals("bad")) {
+                  throw new Unprocessable("never");
+                }
+                if (message.text().equals("retried") && message.attempt() == 1) {
+                  throw new IllegalStateException("not yet");
+                }
+                handled.add(message.text());
+              })) {
         Patience.until(
             "two are handled, and one is dead", () -> handled.size() == 2 && count(dead) == 1);
         assertEquals(Health.Status.UP, consumer.health().status(), consumer.health()::reason);
@@ -279,13 +278,12 @@ final class RabbitNamedQueuesIT {
       bowline
           .consumer(topic, "h")
           .deadLetters(dead)
-          .start(
-              message -> {
-                if (!message.headers().containsKey(DeadLetterHeaders.REPLAYS)) {
-                  throw new Unprocessable("not yet");
-                }
-                handled.add(message.text());
-              });
+          .start(message -> {
+            if (!message.headers().containsKey(DeadLetterHeaders.REPLAYS)) {
+              throw new Unprocessable("not yet");
+            }
+            handled.add(message.text());
+          });
       ReliableProducer producer = bowline.producer("forwarder").open();
       bowline.consumer(topic, "g").start(got -> producer.send(Message.copyOf(got, topic)).join());
       env.plain().basicPublish("", queue, null, "forwarded".getBytes(UTF_8));
@@ -340,10 +338,9 @@ final class RabbitNamedQueuesIT {
       bowline
           .consumer(topic, "g")
           .deadLetters(dead)
-          .start(
-              message -> {
-                throw new Unprocessable("not yet");
-              });
+          .start(message -> {
+            throw new Unprocessable("not yet");
+          });
       env.plain().basicPublish(topic, "order.paid", null, new byte[1]);
       env.plain().basicPublish(topic + "-other", "legacy", null, new byte[2]);
       env.plain().basicPublish("", queue, null, new byte[3]);
@@ -369,11 +366,10 @@ final class RabbitNamedQueuesIT {
     return bowline
         .consumer(queue, "g")
         .rejectOn(failure -> true)
-        .start(
-            message -> {
-              seen.accept(message);
-              throw new Unprocessable("never");
-            });
+        .start(message -> {
+          seen.accept(message);
+          throw new Unprocessable("never");
+        });
   }
 
   @Test
@@ -446,13 +442,12 @@ final class RabbitNamedQueuesIT {
           .consumer(queue, "g")
           .orderAsReceived()
           .rejectOn(failure -> true)
-          .start(
-              message -> {
-                called.add(message.text());
-                if (message.text().equals("bad")) {
-                  throw new Unprocessable("never");
-                }
-              });
+          .start(message -> {
+            called.add(message.text());
+            if (message.text().equals("bad")) {
+              throw new Unprocessable("never");
+            }
+          });
       Patience.until("the queue has moved on", () -> called.contains("last"), () -> called);
     }
 

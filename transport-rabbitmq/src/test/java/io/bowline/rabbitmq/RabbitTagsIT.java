@@ -187,10 +187,9 @@ final class RabbitTagsIT {
         group()
             .tags("user.*")
             .deadLetters(dead)
-            .start(
-                message -> {
-                  throw new Unprocessable("not yet");
-                });
+            .start(message -> {
+              throw new Unprocessable("not yet");
+            });
     assertEquals(List.of(), send("user.new").unconfirmed());
     env.plain().basicPublish(exchange, "user.old", null, new byte[0]);
     Patience.until("both are dead", () -> bowline.admin().backlog(dead, "g").messages() == 2);

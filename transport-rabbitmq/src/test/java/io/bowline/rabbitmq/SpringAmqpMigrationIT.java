@@ -104,18 +104,17 @@ final class SpringAmqpMigrationIT {
             return message;
           };
       new RabbitTemplate(connections)
-          .invoke(
-              template -> {
-                for (int copies = sendsTwice ? 2 : 1; copies > 0; copies--) {
-                  if (hasExchange) {
-                    template.convertAndSend(topic, ROUTING_KEY, text, withId);
-                  } else {
-                    template.convertAndSend(queue, (Object) text, withId);
-                  }
-                }
-                template.waitForConfirmsOrDie(Patience.limit().toMillis());
-                return true;
-              });
+          .invoke(template -> {
+            for (int copies = sendsTwice ? 2 : 1; copies > 0; copies--) {
+              if (hasExchange) {
+                template.convertAndSend(topic, ROUTING_KEY, text, withId);
+              } else {
+                template.convertAndSend(queue, (Object) text, withId);
+              }
+            }
+            template.waitForConfirmsOrDie(Patience.limit().toMillis());
+            return true;
+          });
     }
 
     @Override

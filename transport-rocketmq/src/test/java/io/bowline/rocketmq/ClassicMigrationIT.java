@@ -107,13 +107,12 @@ final class ClassicMigrationIT {
     try (var consumer =
         slowlyRetryingConsumer()
             .retryStore(store, Duration.ofSeconds(1))
-            .start(
-                message -> {
-                  if (message.text().equals("7")) {
-                    throw new IllegalStateException("planned");
-                  }
-                  byBowline.add(message.text());
-                })) {
+            .start(message -> {
+              if (message.text().equals("7")) {
+                throw new IllegalStateException("planned");
+              }
+              byBowline.add(message.text());
+            })) {
       try (var sender = bowline.producer("shop").open()) {
         for (String order : orders(0, 20)) {
           sender.send(pair.newMessage(order).key(keyOf(order))).join();

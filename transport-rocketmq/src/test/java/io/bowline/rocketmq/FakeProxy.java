@@ -485,18 +485,14 @@ public final class FakeProxy extends MessagingServiceImplBase implements AutoClo
     sends.add(request);
     answer
         .apply(request)
-        .ifPresent(
-            code -> {
-              String id = request.getMessages(0).getSystemProperties().getMessageId();
-              SendResultEntry entry =
-                  SendResultEntry.newBuilder().setStatus(status(code)).setMessageId(id).build();
-              reply(
-                  to,
-                  SendMessageResponse.newBuilder()
-                      .setStatus(status(code))
-                      .addEntries(entry)
-                      .build());
-            });
+        .ifPresent(code -> {
+          String id = request.getMessages(0).getSystemProperties().getMessageId();
+          SendResultEntry entry =
+              SendResultEntry.newBuilder().setStatus(status(code)).setMessageId(id).build();
+          reply(
+              to,
+              SendMessageResponse.newBuilder().setStatus(status(code)).addEntries(entry).build());
+        });
   }
 
   @Override

@@ -320,10 +320,8 @@ final class RocketAuditExperimentsIT {
       group.configure(member, settings);
     }
     if (READ_AT_START.stream()
-        .anyMatch(
-            name ->
-                settings.containsKey(name)
-                    && !before.getProperty(name).equals(settings.get(name)))) {
+        .anyMatch(name ->
+            settings.containsKey(name) && !before.getProperty(name).equals(settings.get(name)))) {
       group.killAndRestartMaster();
     }
   }
@@ -355,9 +353,8 @@ final class RocketAuditExperimentsIT {
     Patience.until(
         count + " members are in sync",
         () ->
-            unchecked(
-                    () ->
-                        operator.tools.getInSyncStateData(server.controller(), List.of(group.name)))
+            unchecked(() ->
+                    operator.tools.getInSyncStateData(server.controller(), List.of(group.name)))
                 .getReplicasInfoTable()
                 .values()
                 .stream()

@@ -56,10 +56,9 @@ final class RocketBacklogIT {
   private void send(int messages) {
     Stream<CompletableFuture<?>> sends =
         IntStream.range(0, messages)
-            .mapToObj(
-                i ->
-                    transport.send(
-                        new Outgoing("id" + i, topic, i % 8, "k" + i, Map.of(), new byte[] {1})));
+            .mapToObj(i ->
+                transport.send(
+                    new Outgoing("id" + i, topic, i % 8, "k" + i, Map.of(), new byte[] {1})));
     CompletableFuture.allOf(sends.toArray(CompletableFuture[]::new)).join();
   }
 

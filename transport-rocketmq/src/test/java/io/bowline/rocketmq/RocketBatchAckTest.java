@@ -102,12 +102,11 @@ final class RocketBatchAckTest {
   @Test
   void aMessageThatTheAnswerDoesNotConfirmIsAcknowledgedAgainAlone() {
     AtomicBoolean first = new AtomicBoolean(true);
-    fake.answersAcknowledgements(
-        handle ->
-            Optional.of(
-                handle.equals(HANDLES.get(2)) && first.getAndSet(false)
-                    ? Code.INTERNAL_SERVER_ERROR
-                    : Code.OK));
+    fake.answersAcknowledgements(handle ->
+        Optional.of(
+            handle.equals(HANDLES.get(2)) && first.getAndSet(false)
+                ? Code.INTERNAL_SERVER_ERROR
+                : Code.OK));
     accept(0, 1, 2, 3);
     assertEquals(List.of(HANDLES, List.of(HANDLES.get(2))), requestedInAll(2));
   }

@@ -183,19 +183,17 @@ final class RocketBrokerGroup implements AutoCloseable {
   }
 
   long firstOffset() {
-    return unchecked(
-        () ->
-            RocketBrokerLookup.internalApi(tools)
-                .getMinOffset(master().address(), queue(), Patience.limit().toMillis()));
+    return unchecked(() ->
+        RocketBrokerLookup.internalApi(tools)
+            .getMinOffset(master().address(), queue(), Patience.limit().toMillis()));
   }
 
   /** The end of the queue, once the master has indexed all that it has stored. */
   long endOffset() {
     Patience.until("all is indexed", () -> masterStatistic("dispatchBehindBytes").equals("0"));
-    return unchecked(
-        () ->
-            RocketBrokerLookup.internalApi(tools)
-                .getMaxOffset(master().address(), queue(), Patience.limit().toMillis()));
+    return unchecked(() ->
+        RocketBrokerLookup.internalApi(tools)
+            .getMaxOffset(master().address(), queue(), Patience.limit().toMillis()));
   }
 
   private MessageQueue queue() {

@@ -87,13 +87,12 @@ final class RocketClusterIT {
   private ReliableConsumer consume() {
     return service
         .consumer(topic, topic)
-        .start(
-            message -> {
-              String[] parts = message.text().split(" ", -1);
-              handled
-                  .computeIfAbsent(parts[0], key -> new CopyOnWriteArrayList<>())
-                  .add(Integer.valueOf(parts[1]));
-            });
+        .start(message -> {
+          String[] parts = message.text().split(" ", -1);
+          handled
+              .computeIfAbsent(parts[0], key -> new CopyOnWriteArrayList<>())
+              .add(Integer.valueOf(parts[1]));
+        });
   }
 
   private Stream<List<Integer>> rounds() {

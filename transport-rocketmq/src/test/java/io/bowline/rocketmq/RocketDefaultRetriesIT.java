@@ -39,14 +39,13 @@ final class RocketDefaultRetriesIT {
       ReliableConsumer consumer =
           bowline
               .consumer(topic, name)
-              .start(
-                  order -> {
-                    if (attempts.size() < FAILING_CALLS) {
-                      attempts.add(order.attempt());
-                      throw new ConnectException("on purpose");
-                    }
-                    handled.add(order.text() + " " + order.attempt());
-                  });
+              .start(order -> {
+                if (attempts.size() < FAILING_CALLS) {
+                  attempts.add(order.attempt());
+                  throw new ConnectException("on purpose");
+                }
+                handled.add(order.text() + " " + order.attempt());
+              });
       Patience.until("both are handled", () -> handled.size() >= 2, consumer::health);
     }
 

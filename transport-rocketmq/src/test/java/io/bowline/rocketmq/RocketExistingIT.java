@@ -103,16 +103,15 @@ final class RocketExistingIT {
         bowline
             .consumer(topic, group)
             .deadLetters(dead)
-            .start(
-                message -> {
-                  if (message.text().equals("0")) {
-                    throw new Unprocessable("never");
-                  }
-                  if (message.text().equals("1") && message.attempt() == 1) {
-                    throw new IllegalStateException("not yet");
-                  }
-                  handled.add(message.key().orElse("") + message.text());
-                })) {
+            .start(message -> {
+              if (message.text().equals("0")) {
+                throw new Unprocessable("never");
+              }
+              if (message.text().equals("1") && message.attempt() == 1) {
+                throw new IllegalStateException("not yet");
+              }
+              handled.add(message.key().orElse("") + message.text());
+            })) {
       Patience.until("the others are handled", () -> handled.size() >= MESSAGES - 1, () -> handled);
       awaitBacklog(dead, TopicSpec.replayGroup(group), 1);
       assertEquals(Health.Status.UP, consumer.health().status(), consumer.health()::reason);
@@ -211,13 +210,12 @@ final class RocketExistingIT {
     try (ReliableConsumer consumer =
         builder
             .retry(Retry.forever().backoff(backOff, backOff))
-            .start(
-                message -> {
-                  if (message.text().equals("3") && message.attempt() == 1) {
-                    throw new IllegalStateException("not yet");
-                  }
-                  handled.add(message.key().orElse("") + message.text());
-                })) {
+            .start(message -> {
+              if (message.text().equals("3") && message.attempt() == 1) {
+                throw new IllegalStateException("not yet");
+              }
+              handled.add(message.key().orElse("") + message.text());
+            })) {
       Patience.until("all are handled", () -> handled.size() >= MESSAGES, consumer::health);
     }
     assertEquals(texts, handled);

@@ -14,21 +14,19 @@ class RocketFixture extends ServerFixture {
 
   @Override
   public boolean deleteTopic(String topic) {
-    return byOperator(
-        operator -> {
-          String name = RocketNames.toBrokerTopic(topic);
-          Set<String> nameServers = Set.copyOf(operator.tools.getNameServerAddressList());
-          operator.tools.deleteTopicInBroker(Set.of(operator.master), name);
-          operator.tools.deleteTopicInNameServer(nameServers, name);
-        });
+    return byOperator(operator -> {
+      String name = RocketNames.toBrokerTopic(topic);
+      Set<String> nameServers = Set.copyOf(operator.tools.getNameServerAddressList());
+      operator.tools.deleteTopicInBroker(Set.of(operator.master), name);
+      operator.tools.deleteTopicInNameServer(nameServers, name);
+    });
   }
 
   @Override
   public boolean deleteGroup(String topic, String group) {
-    return byOperator(
-        operator ->
-            operator.tools.deleteSubscriptionGroup(
-                operator.master, RocketNames.toBrokerGroup(group), true));
+    return byOperator(operator ->
+        operator.tools.deleteSubscriptionGroup(
+            operator.master, RocketNames.toBrokerGroup(group), true));
   }
 
   interface Act {

@@ -65,12 +65,11 @@ final class RocketHandOverIT {
         bowline
             .consumer(topic, topic)
             .concurrency(1)
-            .start(
-                message -> {
-                  slowLane.complete(message.origin().lane());
-                  endOfSlowCall.await();
-                  record(message);
-                });
+            .start(message -> {
+              slowLane.complete(message.origin().lane());
+              endOfSlowCall.await();
+              record(message);
+            });
     Patience.until("the slow call runs", slowLane::isDone);
     CompletableFuture<?> closed =
         CompletableFuture.runAsync(
@@ -95,11 +94,10 @@ final class RocketHandOverIT {
     ReliableConsumer paused =
         bowline
             .consumer(topic, topic)
-            .start(
-                message -> {
-                  record(message);
-                  endOfSlowCall.await();
-                });
+            .start(message -> {
+              record(message);
+              endOfSlowCall.await();
+            });
     producer.send(Message.to(topic).key("early").text("before")).join();
     Patience.until("a call runs", () -> handledByKey.containsKey("early"));
     paused.pause();
@@ -126,10 +124,9 @@ final class RocketHandOverIT {
             .consumer(topic, topic)
             .retry(Retry.forever())
             .circuitBreaker(CircuitBreaker.after(2).on(IllegalStateException.class))
-            .start(
-                message -> {
-                  throw new IllegalStateException("The dependency is down");
-                });
+            .start(message -> {
+              throw new IllegalStateException("The dependency is down");
+            });
     Patience.until(
         "health names the cure",
         () -> cutOff.health().toString().contains("If only this instance fails, stop it"),
@@ -164,13 +161,12 @@ final class RocketHandOverIT {
         .consumer(topic, topic)
         .retry(Retry.attempts(2).backoff(Duration.ofMillis(1), Duration.ofMillis(1)))
         .deadLetters(topic + "-dead")
-        .start(
-            message -> {
-              if (failedOnce.add(message.id())) {
-                throw new IllegalStateException("Each first call fails");
-              }
-              record(message);
-            });
+        .start(message -> {
+          if (failedOnce.add(message.id())) {
+            throw new IllegalStateException("Each first call fails");
+          }
+          record(message);
+        });
   }
 
   private void record(Received message) {

@@ -75,10 +75,8 @@ final class RocketLanesIT {
   private void send(int count, IntUnaryOperator lane, int bytes) {
     for (int from = 0; from < count; from += 100) {
       IntStream.range(from, Math.min(count, from + 100))
-          .mapToObj(
-              i ->
-                  new Outgoing(
-                      "m" + i, topic, lane.applyAsInt(i), "k" + i, Map.of(), new byte[bytes]))
+          .mapToObj(i ->
+              new Outgoing("m" + i, topic, lane.applyAsInt(i), "k" + i, Map.of(), new byte[bytes]))
           .map(transport::send)
           .toList()
           .forEach(CompletableFuture::join);
@@ -165,10 +163,9 @@ final class RocketLanesIT {
         ReliableConsumer consumer =
             bowline
                 .consumer(topic, group)
-                .start(
-                    message -> {
-                      throw new Postponed("the account is locked");
-                    })) {
+                .start(message -> {
+                  throw new Postponed("the account is locked");
+                })) {
       Patience.until(
           "health names lane, key and queue",
           () ->

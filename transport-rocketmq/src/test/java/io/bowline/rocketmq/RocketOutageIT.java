@@ -61,15 +61,13 @@ final class RocketOutageIT extends OutageConformance {
   }
 
   private static void permit(String topic, int permissions) {
-    RocketFixture.byOperator(
-        operator -> {
-          TopicConfig config =
-              new TopicConfig(
-                  operator.tools.examineTopicConfig(
-                      operator.master, RocketNames.toBrokerTopic(topic)));
-          config.setPerm(permissions);
-          config.setAttributes(new HashMap<>()); // attributes are sent as changes
-          operator.tools.createAndUpdateTopicConfig(operator.master, config);
-        });
+    RocketFixture.byOperator(operator -> {
+      TopicConfig config =
+          new TopicConfig(
+              operator.tools.examineTopicConfig(operator.master, RocketNames.toBrokerTopic(topic)));
+      config.setPerm(permissions);
+      config.setAttributes(new HashMap<>()); // attributes are sent as changes
+      operator.tools.createAndUpdateTopicConfig(operator.master, config);
+    });
   }
 }

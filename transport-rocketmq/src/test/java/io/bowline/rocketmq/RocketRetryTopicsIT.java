@@ -273,14 +273,13 @@ final class RocketRetryTopicsIT {
   /** All that identifies each message for a handler. */
   private static Set<List<Object>> described(List<Delivery> deliveries) {
     return deliveries.stream()
-        .map(
-            each ->
-                List.of(
-                    each.asReceived().id(),
-                    each.topic() + "/" + each.lane() + "/" + each.key(),
-                    each.headers(),
-                    each.raw().properties(),
-                    Reading.text(each)))
+        .map(each ->
+            List.of(
+                each.asReceived().id(),
+                each.topic() + "/" + each.lane() + "/" + each.key(),
+                each.headers(),
+                each.raw().properties(),
+                Reading.text(each)))
         .collect(toSet());
   }
 }

@@ -237,10 +237,9 @@ final class RocketSendsTest {
 
   @Test
   void aLaneWithoutAnswersTimesOutAloneAndReplacesNoClient() {
-    fake.answers(
-        request ->
-            Optional.of(Code.OK)
-                .filter(ok -> !request.getMessages(0).getTopic().getName().equals("dead")));
+    fake.answers(request ->
+        Optional.of(Code.OK)
+            .filter(ok -> !request.getMessages(0).getTopic().getName().equals("dead")));
     try (Transport transport = open(Duration.ofSeconds(6))) {
       transport.send(message("k", "before")).join();
       long connections = way.connections();
@@ -294,15 +293,14 @@ final class RocketSendsTest {
   @Test
   void sendsOfAKeyAreUnderWayOneAtATime() throws Exception {
     CountDownLatch go = new CountDownLatch(1);
-    fake.answers(
-        request -> {
-          try {
-            go.await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-          return Optional.of(Code.OK);
-        });
+    fake.answers(request -> {
+      try {
+        go.await(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      return Optional.of(Code.OK);
+    });
     try (Transport transport = open(PATIENCE)) {
       List<CompletableFuture<Receipt>> sends = new ArrayList<>();
       for (int i = 0; i < 6; i++) {

@@ -38,15 +38,14 @@ final class RocketSpellingsIT {
           ReliableConsumer billing =
               bowline
                   .consumer(topic, group)
-                  .start(
-                      order -> {
-                        if (order.headers().containsKey("bowline-replays")) {
-                          replayed.add(order);
-                          return;
-                        }
-                        failed.add(order);
-                        throw new Unprocessable("a bug");
-                      })) {
+                  .start(order -> {
+                    if (order.headers().containsKey("bowline-replays")) {
+                      replayed.add(order);
+                      return;
+                    }
+                    failed.add(order);
+                    throw new Unprocessable("a bug");
+                  })) {
         for (String id : List.of("a", "b", "c")) {
           shop.send(Message.to(name + ".eu").key("anna").id(id).text(id)).join();
         }

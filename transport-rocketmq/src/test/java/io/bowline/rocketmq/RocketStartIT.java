@@ -40,14 +40,13 @@ final class RocketStartIT {
     Set<Thread> threads = ConcurrentHashMap.newKeySet();
     List<TopicTask> tasks =
         specs.stream()
-            .map(
-                spec ->
-                    new TopicTask(
-                        Set.of(spec.topic(), spec.deadLetters().orElseThrow()),
-                        (batch, inOrder) -> {
-                          threads.add(Thread.currentThread());
-                          assertTrue(batch.ensure(spec).isAsAsked());
-                        }))
+            .map(spec ->
+                new TopicTask(
+                    Set.of(spec.topic(), spec.deadLetters().orElseThrow()),
+                    (batch, inOrder) -> {
+                      threads.add(Thread.currentThread());
+                      assertTrue(batch.ensure(spec).isAsAsked());
+                    }))
             .toList();
     try (Bowline replica = Patience.connect(address)) {
       BatchingAdmin.runTasksWith(replica.admin(), List.of(), tasks);

@@ -23,11 +23,10 @@ final class RocketPushConsumerAdapter {
               .setConsumerGroup(task.topicAndGroup.group())
               .setSubscriptionExpressions(
                   Map.of(task.topicAndGroup.topic(), FilterExpression.SUB_ALL))
-              .setMessageListener(
-                  message -> {
-                    task.handleOneMessage();
-                    return ConsumeResult.SUCCESS;
-                  })
+              .setMessageListener(message -> {
+                task.handleOneMessage();
+                return ConsumeResult.SUCCESS;
+              })
               .build();
       return consumer::close;
     };

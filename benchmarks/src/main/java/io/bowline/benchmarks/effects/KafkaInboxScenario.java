@@ -247,11 +247,10 @@ public final class KafkaInboxScenario implements BenchmarkScenario {
         Map<String, Long> numbers = new LinkedHashMap<>();
         consumer
             .poll(POLL_WAIT)
-            .forEach(
-                record ->
-                    numbers.put(
-                        partition + "-" + record.offset(),
-                        Long.valueOf(Objects.requireNonNull(record.key()))));
+            .forEach(record ->
+                numbers.put(
+                    partition + "-" + record.offset(),
+                    Long.valueOf(Objects.requireNonNull(record.key()))));
         if (!numbers.isEmpty()) {
           work.apply(numbers);
           consumer.commitSync();

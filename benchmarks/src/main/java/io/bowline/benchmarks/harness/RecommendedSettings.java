@@ -36,10 +36,9 @@ public final class RecommendedSettings {
         .matcher(page)
         .results()
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    MANUAL_PAGE + " has no YAML block that begins with " + firstLine))
+        .orElseThrow(() ->
+            new IllegalStateException(
+                MANUAL_PAGE + " has no YAML block that begins with " + firstLine))
         .group(1);
   }
 }

@@ -73,13 +73,12 @@ public final class BenchmarkResultsUpdater {
   private static String runInNewJvm(Class<?> program, List<String> arguments)
       throws IOException, InterruptedException {
     ProcessBuilder builder = BenchmarkJvm.of(program, arguments);
-    BROKERS.forEach(
-        (name, broker) -> {
-          if (arguments.contains(name)) {
-            String variable = "BOWLINE_" + name.toUpperCase(Locale.ROOT) + "_ADDRESS";
-            builder.environment().put(variable, broker.get().address());
-          }
-        });
+    BROKERS.forEach((name, broker) -> {
+      if (arguments.contains(name)) {
+        String variable = "BOWLINE_" + name.toUpperCase(Locale.ROOT) + "_ADDRESS";
+        builder.environment().put(variable, broker.get().address());
+      }
+    });
     Process run = builder.start();
     String printed = new String(run.getInputStream().readAllBytes(), UTF_8);
     System.out.print(printed);
@@ -140,13 +139,12 @@ public final class BenchmarkResultsUpdater {
     return PublishedBenchmark.ALL.stream()
         .filter(run -> run.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "There is no run "
-                        + name
-                        + "; choose from "
-                        + PublishedBenchmark.ALL.stream().map(PublishedBenchmark::name).toList()));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "There is no run "
+                    + name
+                    + "; choose from "
+                    + PublishedBenchmark.ALL.stream().map(PublishedBenchmark::name).toList()));
   }
 
   private void writeResults(PublishedBenchmark run, List<String> arguments, String printed)

@@ -30,10 +30,9 @@ record ParsedResultTable(String title, List<String> lines) {
   /** Returns one cell of the line with this label. Columns are counted from 0 after the label. */
   String cell(String rowLabel, int column) {
     return findCell(rowLabel, column)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "Table '" + title + "' of the results has no line " + rowLabel));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "Table '" + title + "' of the results has no line " + rowLabel));
   }
 
   /** The ratio as printed. A division of the rounded rates could give another one. */

@@ -30,12 +30,11 @@ public final class ParallelConsumerAdapter implements Closeable {
     Map<String, String> settings = Map.of("hosts", hosts, "topic", topic, "group", group);
     processor =
         (AutoCloseable)
-            module.callWithContextClassLoader(
-                () ->
-                    module
-                        .load(ENTRY_CLASS_NAME)
-                        .getMethod("open", Map.class, int.class, Consumer.class)
-                        .invoke(null, settings, concurrency, handler));
+            module.callWithContextClassLoader(() ->
+                module
+                    .load(ENTRY_CLASS_NAME)
+                    .getMethod("open", Map.class, int.class, Consumer.class)
+                    .invoke(null, settings, concurrency, handler));
   }
 
   private static synchronized IsolatedModuleLoader loadModuleOnce() throws IOException {

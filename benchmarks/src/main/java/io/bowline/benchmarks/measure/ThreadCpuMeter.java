@@ -64,24 +64,21 @@ public final class ThreadCpuMeter {
     byName.values().stream()
         .sorted(Comparator.comparingLong(costs -> -costs.cpuNanos))
         .limit(MAX_REPORTED_THREADS)
-        .forEach(
-            costs ->
-                lines.append(
-                    "      %-16s %7.3f us %7.3f waits%n"
-                        .formatted(
-                            costs.name,
-                            costs.cpuNanos / 1e3 / messages,
-                            (double) costs.voluntaryContextSwitches / messages)));
+        .forEach(costs ->
+            lines.append(
+                "      %-16s %7.3f us %7.3f waits%n"
+                    .formatted(
+                        costs.name,
+                        costs.cpuNanos / 1e3 / messages,
+                        (double) costs.voluntaryContextSwitches / messages)));
     return lines.toString();
   }
 
   private List<ThreadUsage> costsSinceStart() {
     return readAllThreads().entrySet().stream()
-        .map(
-            now ->
-                now.getValue()
-                    .minus(
-                        startCostsByThread.getOrDefault(now.getKey(), new ThreadUsage("", 0, 0))))
+        .map(now ->
+            now.getValue()
+                .minus(startCostsByThread.getOrDefault(now.getKey(), new ThreadUsage("", 0, 0))))
         .toList();
   }
 

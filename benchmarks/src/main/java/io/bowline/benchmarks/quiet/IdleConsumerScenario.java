@@ -115,10 +115,9 @@ public record IdleConsumerScenario(BenchmarkOptions options, PrintStream out) {
 
   private static long countNewThreads(Set<Thread> earlierThreads) {
     return Thread.getAllStackTraces().keySet().stream()
-        .filter(
-            thread ->
-                !earlierThreads.contains(thread)
-                    && !thread.getName().equals(LatencyProxy.PROXY_THREAD_NAME))
+        .filter(thread ->
+            !earlierThreads.contains(thread)
+                && !thread.getName().equals(LatencyProxy.PROXY_THREAD_NAME))
         .count();
   }
 

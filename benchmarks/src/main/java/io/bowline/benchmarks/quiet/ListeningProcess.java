@@ -57,11 +57,10 @@ final class ListeningProcess {
   public static void main(String[] arguments) throws Exception {
     // The service's threads would keep this JVM alive, and its parent waiting.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              failure.printStackTrace(System.err);
-              System.exit(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          failure.printStackTrace(System.err);
+          System.exit(1);
+        });
     ListenerClass listeners = ListenerClass.valueOf(arguments[0]);
     long begun = System.nanoTime();
     try (AutoCloseable service = startService(listeners, Stream.of(arguments).skip(2).toList())) {

@@ -157,14 +157,13 @@ public final class ServiceStartScenario {
               Contestant::name,
               (contestant, round) -> runService(contestant, Duration.ZERO));
       StringBuilder rows = new StringBuilder();
-      starts.forEach(
-          (name, results) ->
-              rows.append(
-                  "| %s | %.1f | %.1f |%n"
-                      .formatted(
-                          name,
-                          MedianCalculator.of(results, Result::startedSeconds),
-                          MedianCalculator.of(results, Result::workingSeconds))));
+      starts.forEach((name, results) ->
+          rows.append(
+              "| %s | %.1f | %.1f |%n"
+                  .formatted(
+                      name,
+                      MedianCalculator.of(results, Result::startedSeconds),
+                      MedianCalculator.of(results, Result::workingSeconds))));
       return rows.toString();
     }
   }

@@ -142,11 +142,10 @@ public record HighLatencyBurstScenario(BenchmarkOptions options, PrintStream out
           "%n### %s%n%n| who | distinct keys after a rest, ms | 10 keys, ms | one key, ms"
               + " |%n|---|--:|--:|--:|%n",
           title);
-      senders.forEach(
-          one ->
-              out.printf(
-                  "| %s | %,.0f | %,.0f | %,.0f |%n",
-                  one.name, one.median(0), one.median(1), one.median(2)));
+      senders.forEach(one ->
+          out.printf(
+              "| %s | %,.0f | %,.0f | %,.0f |%n",
+              one.name, one.median(0), one.median(1), one.median(2)));
     }
   }
 }

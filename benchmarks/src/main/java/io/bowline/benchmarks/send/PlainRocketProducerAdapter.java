@@ -57,11 +57,10 @@ final class PlainRocketProducerAdapter implements ProducerUnderTest {
     window.acquire(body.length);
     CompletableFuture<?> sent = sendInGroupOrder(topic, key, body);
     var unused =
-        sent.whenComplete(
-            (receipt, failure) -> {
-              window.release(body.length);
-              outcomeCounter.recordOutcome(failure);
-            });
+        sent.whenComplete((receipt, failure) -> {
+          window.release(body.length);
+          outcomeCounter.recordOutcome(failure);
+        });
   }
 
   private CompletableFuture<?> sendInGroupOrder(String topic, String key, byte[] body) {

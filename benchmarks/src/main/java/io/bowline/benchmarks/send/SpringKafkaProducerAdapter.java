@@ -39,11 +39,10 @@ final class SpringKafkaProducerAdapter implements ProducerUnderTest {
     var unused =
         template
             .send(topic, key, body)
-            .whenComplete(
-                (sent, failure) -> {
-                  window.release(size);
-                  outcomeCounter.recordOutcome(failure);
-                });
+            .whenComplete((sent, failure) -> {
+              window.release(size);
+              outcomeCounter.recordOutcome(failure);
+            });
   }
 
   @Override

@@ -43,13 +43,12 @@ final class SpringRabbitProducerAdapter implements ProducerUnderTest {
     var unused =
         publish(topic, key, body)
             .getFuture()
-            .whenComplete(
-                (confirm, failure) -> {
-                  window.release(body.length);
-                  boolean stored = failure == null && confirm.ack();
-                  outcomeCounter.recordOutcome(
-                      stored ? null : new IllegalStateException("no ack", failure));
-                });
+            .whenComplete((confirm, failure) -> {
+              window.release(body.length);
+              boolean stored = failure == null && confirm.ack();
+              outcomeCounter.recordOutcome(
+                  stored ? null : new IllegalStateException("no ack", failure));
+            });
   }
 
   private CorrelationData publish(String topic, String key, byte[] body) {

@@ -65,11 +65,10 @@ final class ShopProcess {
     boolean printsThreadCosts = Boolean.parseBoolean(arguments[2]);
     // The service's threads would keep this JVM alive, and its parent waiting.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              failure.printStackTrace(System.err);
-              System.exit(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          failure.printStackTrace(System.err);
+          System.exit(1);
+        });
     ShopProcess process = new ShopProcess(arguments[3], Stream.of(arguments).skip(4).toList());
     BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     while (requests.readLine() != null) {

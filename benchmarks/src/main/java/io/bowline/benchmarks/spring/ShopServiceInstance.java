@@ -152,12 +152,11 @@ final class ShopServiceInstance implements AutoCloseable {
         .all()
         .toCompletionStage()
         .toCompletableFuture()
-        .thenApply(
-            groups ->
-                groups.values().stream()
-                    .flatMap(group -> group.members().stream())
-                    .filter(member -> !member.assignment().topicPartitions().isEmpty())
-                    .count())
+        .thenApply(groups ->
+            groups.values().stream()
+                .flatMap(group -> group.members().stream())
+                .filter(member -> !member.assignment().topicPartitions().isEmpty())
+                .count())
         .exceptionally(notYetThere -> 0L)
         .join();
   }

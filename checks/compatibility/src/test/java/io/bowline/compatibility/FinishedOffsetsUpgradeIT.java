@@ -72,13 +72,12 @@ final class FinishedOffsetsUpgradeIT {
     ReliableConsumer consumer =
         bowline
             .consumer(topic, topic)
-            .start(
-                message -> {
-                  if (message.text().equals("waits")) {
-                    throw new Postponed("the partner is away");
-                  }
-                  handled.add(message.text());
-                });
+            .start(message -> {
+              if (message.text().equals("waits")) {
+                throw new Postponed("the partner is away");
+              }
+              handled.add(message.text());
+            });
     try (consumer) {
       Patience.until(last + " is handled", () -> handled.contains(last));
     }
@@ -96,13 +95,12 @@ final class FinishedOffsetsUpgradeIT {
       try (Bowline bowline = Bowline.at(args[0]).connectTimeout(Duration.ofMinutes(1)).connect()) {
         bowline
             .consumer(args[1], args[1])
-            .start(
-                message -> {
-                  handled.add(message.text());
-                  if (List.of("waits", "later").contains(message.text())) {
-                    lastOfEachKey.countDown();
-                  }
-                });
+            .start(message -> {
+              handled.add(message.text());
+              if (List.of("waits", "later").contains(message.text())) {
+                lastOfEachKey.countDown();
+              }
+            });
         lastOfEachKey.await();
       }
       Files.write(Path.of(args[2]), handled.stream().sorted().toList());

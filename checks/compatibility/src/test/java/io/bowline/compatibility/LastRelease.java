@@ -25,10 +25,9 @@ final class LastRelease {
     assumeFalse(folder.isEmpty(), "Give Maven -Dbowline.released=$(scripts/released)");
     Stream<String> others =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(
-                entry ->
-                    !Path.of(entry).startsWith(ROOT)
-                        || Path.of(entry).startsWith(ROOT.resolve("checks/compatibility")));
+            .filter(entry ->
+                !Path.of(entry).startsWith(ROOT)
+                    || Path.of(entry).startsWith(ROOT.resolve("checks/compatibility")));
     return Stream.concat(Stream.of(Path.of(folder, "jars") + File.separator + "*"), others)
         .collect(Collectors.joining(File.pathSeparator));
   }

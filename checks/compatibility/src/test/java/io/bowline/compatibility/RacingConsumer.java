@@ -36,11 +36,10 @@ final class RacingConsumer {
       var unused =
           bowline
               .consumer(topic, "billing")
-              .start(
-                  message -> {
-                    once.handle(message);
-                    handled.release();
-                  });
+              .start(message -> {
+                once.handle(message);
+                handled.release();
+              });
       var producer = bowline.producer("shop").open();
       while (true) {
         long next = countEffects(database);

@@ -68,13 +68,12 @@ final class UpgradedService {
             bowline
                 .consumer(topic, group(topic))
                 .start(
-                    inbox.handler(
-                        (message, connection) ->
-                            insert(
-                                connection,
-                                "insert into effects (message_key, number, service)",
-                                message.key().orElseThrow(),
-                                Integer.parseInt(message.text()))))) {
+                    inbox.handler((message, connection) ->
+                        insert(
+                            connection,
+                            "insert into effects (message_key, number, service)",
+                            message.key().orElseThrow(),
+                            Integer.parseInt(message.text()))))) {
       String classes = String.valueOf(Bowline.class.getProtectionDomain().getCodeSource());
       System.out.printf("%s: %d lanes, on %s%n", consumer.group(), relay.lanes(), classes);
       Thread reader = new Thread(this::follow, "orders");
@@ -103,11 +102,10 @@ final class UpgradedService {
   }
 
   private void write(JdbcOutbox outbox, String key, int number) throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          insert(connection, "insert into sent (message_key, number, service)", key, number);
-          return outbox.append(connection, Message.to(topic).key(key).text("" + number));
-        });
+    outbox.inTransaction(connection -> {
+      insert(connection, "insert into sent (message_key, number, service)", key, number);
+      return outbox.append(connection, Message.to(topic).key(key).text("" + number));
+    });
   }
 
   private void insert(Connection connection, String into, String key, int number)

@@ -370,14 +370,12 @@ final class ArchitectureTest {
             Set.of(JSON, SERIALIZERS, JDBC, MONGODB, REDIS, ZOOKEEPER, SPRING, CLI))
         .flatMap(Set::stream)
         .map(name -> name.replace("..", ""))
-        .forEach(
-            name ->
-                assertTrue(
-                    ALL.stream()
-                        .anyMatch(
-                            type ->
-                                List.of(name, name + ".engine").contains(type.getPackageName())),
-                    () -> "No class of " + name + " is on the class path"));
+        .forEach(name ->
+            assertTrue(
+                ALL.stream()
+                    .anyMatch(
+                        type -> List.of(name, name + ".engine").contains(type.getPackageName())),
+                () -> "No class of " + name + " is on the class path"));
   }
 
   @Test

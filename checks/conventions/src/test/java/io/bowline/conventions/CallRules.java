@@ -68,12 +68,11 @@ final class CallRules {
             .map(Node.class::cast);
     return Stream.of(calls, references, creations)
         .flatMap(found -> found)
-        .map(
-            where ->
-                file.finding(
-                    where,
-                    "time or chance taken from the machine: " + where,
-                    "Let a Clock or a RandomGenerator be handed in"));
+        .map(where ->
+            file.finding(
+                where,
+                "time or chance taken from the machine: " + where,
+                "Let a Clock or a RandomGenerator be handed in"));
   }
 
   /** Leases and ages in stores are by the clock of their servers, which is one for all members. */
@@ -83,12 +82,11 @@ final class CallRules {
     }
     return file.all(MethodCallExpr.class)
         .filter(call -> CLOCKS.contains(qualified(call)))
-        .map(
-            call ->
-                file.finding(
-                    call,
-                    "this machine's clock in a store: " + call,
-                    "Ask the store's server for the time: clocks of members may differ"));
+        .map(call ->
+            file.finding(
+                call,
+                "this machine's clock in a store: " + call,
+                "Ask the store's server for the time: clocks of members may differ"));
   }
 
   private static String qualified(MethodCallExpr call) {
@@ -133,13 +131,12 @@ final class CallRules {
             .filter(one -> one.getNameAsString().equals("Timeout"))
             .map(Node.class::cast);
     return Stream.concat(waits, limits)
-        .map(
-            where ->
-                file.finding(
-                    where,
-                    "a time limit of its own: " + where,
-                    "Wait with Patience of the testkit, in core with Await; the build ends a test"
-                        + " that hangs"));
+        .map(where ->
+            file.finding(
+                where,
+                "a time limit of its own: " + where,
+                "Wait with Patience of the testkit, in core with Await; the build ends a test"
+                    + " that hangs"));
   }
 
   /** Whether its last arguments are a number and a unit, and together more than a second. */
@@ -151,9 +148,8 @@ final class CallRules {
     String unit = call.getArgument(count - 1).toString().replaceFirst(".*\\.", "");
     return Stream.of(TimeUnit.values())
         .filter(known -> known.name().equals(unit))
-        .anyMatch(
-            known ->
-                known.toMillis(Long.parseLong(number.getValue().replaceAll("\\D", ""))) > 1_000);
+        .anyMatch(known ->
+            known.toMillis(Long.parseLong(number.getValue().replaceAll("\\D", ""))) > 1_000);
   }
 
   private static boolean sleeps(Expression scope) {
@@ -175,12 +171,11 @@ final class CallRules {
     }
     return file.all(MethodCallExpr.class)
         .filter(call -> ENDINGS.contains(qualified(call)))
-        .map(
-            call ->
-                file.finding(
-                    call,
-                    "a library that ends the program",
-                    "Throw, or return; only what has a main may end it"));
+        .map(call ->
+            file.finding(
+                call,
+                "a library that ends the program",
+                "Throw, or return; only what has a main may end it"));
   }
 
   static Stream<Finding> printing(SourceFile file) {

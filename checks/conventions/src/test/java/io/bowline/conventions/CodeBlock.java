@@ -25,16 +25,15 @@ record CodeBlock(SourceFile page, int line, String language, String remark, Stri
     return BLOCK
         .matcher(page.text())
         .results()
-        .map(
-            found ->
-                found.group(1) != null
-                    ? new CodeBlock(page, line(page, found.start(1)), GIVEN, "", found.group(1))
-                    : new CodeBlock(
-                        page,
-                        line(page, found.start(5)),
-                        found.group(4),
-                        Objects.requireNonNullElse(found.group(2), ""),
-                        found.group(5)))
+        .map(found ->
+            found.group(1) != null
+                ? new CodeBlock(page, line(page, found.start(1)), GIVEN, "", found.group(1))
+                : new CodeBlock(
+                    page,
+                    line(page, found.start(5)),
+                    found.group(4),
+                    Objects.requireNonNullElse(found.group(2), ""),
+                    found.group(5)))
         .toList();
   }
 

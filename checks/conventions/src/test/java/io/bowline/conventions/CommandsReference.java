@@ -70,14 +70,13 @@ final class CommandsReference {
         List.of("Command", "Purpose"),
         commands.stream()
             .filter(command -> command.subcommands().isEmpty())
-            .map(
-                command ->
-                    List.of(
-                        "[`%s`](#%s)"
-                            .formatted(
-                                command.qualifiedName().replace("bowline ", ""),
-                                command.qualifiedName("-")),
-                        firstSentence(description(command)))));
+            .map(command ->
+                List.of(
+                    "[`%s`](#%s)"
+                        .formatted(
+                            command.qualifiedName().replace("bowline ", ""),
+                            command.qualifiedName("-")),
+                    firstSentence(description(command)))));
   }
 
   private static String firstSentence(String text) {

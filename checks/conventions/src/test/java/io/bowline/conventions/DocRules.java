@@ -36,16 +36,14 @@ final class DocRules {
   static Stream<Finding> references(SourceFile file) {
     return file.isJava()
         ? file.tree().getAllComments().stream()
-            .filter(
-                comment ->
-                    comment.isJavadocComment()
-                        && comment.getContent().matches("(?s)[\\s*]*The same\\b.*"))
-            .map(
-                comment ->
-                    file.finding(
-                        comment,
-                        "Javadoc that begins with \"The same\"",
-                        "Write a comment that stands alone"))
+            .filter(comment ->
+                comment.isJavadocComment()
+                    && comment.getContent().matches("(?s)[\\s*]*The same\\b.*"))
+            .map(comment ->
+                file.finding(
+                    comment,
+                    "Javadoc that begins with \"The same\"",
+                    "Write a comment that stands alone"))
         : Stream.empty();
   }
 
@@ -53,10 +51,8 @@ final class DocRules {
     return published(file)
         ? file.all(TypeDeclaration.class)
             .filter(type -> isVisible(type) && !isDocumented(type))
-            .map(
-                type ->
-                    file.finding(
-                        type, "public type " + type.getName() + " without Javadoc", ADVICE))
+            .map(type ->
+                file.finding(type, "public type " + type.getName() + " without Javadoc", ADVICE))
         : Stream.empty();
   }
 

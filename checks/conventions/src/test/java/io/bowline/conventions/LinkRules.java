@@ -42,29 +42,26 @@ final class LinkRules {
   Stream<Finding> broken(SourceFile page) {
     return links(page)
         .filter(link -> target(page, link).isEmpty())
-        .map(
-            link ->
-                page.finding(
-                    link.line,
-                    "a link to " + link.target + ", which is not there",
-                    "Fix it, or write what it promises"));
+        .map(link ->
+            page.finding(
+                link.line,
+                "a link to " + link.target + ", which is not there",
+                "Fix it, or write what it promises"));
   }
 
   Stream<Finding> missingHeadings(SourceFile page) {
     return links(page)
         .filter(link -> !link.anchor.isEmpty())
-        .filter(
-            link ->
-                target(page, link)
-                    .filter(file -> file.path().endsWith(".md"))
-                    .filter(file -> anchors(file).noneMatch(link.anchor::equals))
-                    .isPresent())
-        .map(
-            link ->
-                page.finding(
-                    link.line,
-                    "a link to " + link.target + "#" + link.anchor + ", which is no heading there",
-                    "Link to the heading that has this text now"));
+        .filter(link ->
+            target(page, link)
+                .filter(file -> file.path().endsWith(".md"))
+                .filter(file -> anchors(file).noneMatch(link.anchor::equals))
+                .isPresent())
+        .map(link ->
+            page.finding(
+                link.line,
+                "a link to " + link.target + "#" + link.anchor + ", which is no heading there",
+                "Link to the heading that has this text now"));
   }
 
   /** Paths of pages in Java, YAML, JSON and scripts begin at the root, and may have an anchor. */
@@ -128,10 +125,9 @@ final class LinkRules {
     return IntStream.range(0, lines.size())
         .filter(i -> lines.get(i).startsWith("- ") && heading.equals(headingAbove(lines, i)))
         .filter(i -> !item(lines, i).contains(".java)") && !item(lines, i).contains("No test yet"))
-        .mapToObj(
-            i ->
-                page.finding(
-                    i + 1, "a promise without a test", "Link to its test, or write: No test yet"));
+        .mapToObj(i ->
+            page.finding(
+                i + 1, "a promise without a test", "Link to its test, or write: No test yet"));
   }
 
   /** A promise is proven by at least one test that runs in the full check. */
@@ -141,13 +137,12 @@ final class LinkRules {
         .filter(i -> lines.get(i).startsWith("- ") && heading.equals(headingAbove(lines, i)))
         .filter(i -> item(lines, i).contains(".java)"))
         .filter(i -> tests(item(lines, i)).noneMatch(tiers::isInFullCheck))
-        .mapToObj(
-            i ->
-                page.finding(
-                    i + 1,
-                    "a promise that ./verify --full does not prove, since its tests have the tag"
-                        + " \"long\"",
-                    "Let one of them run without it, on one broker at least"));
+        .mapToObj(i ->
+            page.finding(
+                i + 1,
+                "a promise that ./verify --full does not prove, since its tests have the tag"
+                    + " \"long\"",
+                "Let one of them run without it, on one broker at least"));
   }
 
   private static Stream<String> tests(String item) {

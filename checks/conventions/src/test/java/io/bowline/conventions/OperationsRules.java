@@ -50,12 +50,11 @@ final class OperationsRules {
         files.stream()
             .filter(file -> file.isMain() && BROKERS.containsKey(file.module()))
             .filter(file -> CHECK.matcher(file.text()).find())
-            .flatMap(
-                file ->
-                    LITERAL
-                        .matcher(file.text())
-                        .results()
-                        .map(name -> BROKERS.get(file.module()) + ": " + name.group(1)))
+            .flatMap(file ->
+                LITERAL
+                    .matcher(file.text())
+                    .results()
+                    .map(name -> BROKERS.get(file.module()) + ": " + name.group(1)))
             .collect(toSet());
     return entries(audit).stream()
         .filter(entry -> !inCode.contains(entry))
@@ -98,12 +97,11 @@ final class OperationsRules {
             .collect(toSet());
     return names(alerts)
         .filter(name -> !whole.contains(name))
-        .map(
-            name ->
-                alerts.finding(
-                    1,
-                    name + " lacks a part, or its entry in " + page,
-                    "Give it severity, summary, description and runbook, in this order"));
+        .map(name ->
+            alerts.finding(
+                1,
+                name + " lacks a part, or its entry in " + page,
+                "Give it severity, summary, description and runbook, in this order"));
   }
 
   static Stream<String> names(SourceFile alerts) {

@@ -31,12 +31,11 @@ final class PackageRules {
     }
     return packages.entrySet().stream()
         .filter(found -> !reported.contains(found.getKey()))
-        .map(
-            found ->
-                new Finding(
-                    found.getValue().folder(),
-                    "a package without @NullMarked or without a sentence",
-                    "Give it a package-info.java with both"));
+        .map(found ->
+            new Finding(
+                found.getValue().folder(),
+                "a package without @NullMarked or without a sentence",
+                "Give it a package-info.java with both"));
   }
 
   private static boolean describes(CompilationUnit unit) {
@@ -56,19 +55,17 @@ final class PackageRules {
     Map<String, Set<String>> modules = new LinkedHashMap<>();
     files.stream()
         .filter(file -> file.isJava() && file.isMain())
-        .forEach(
-            file ->
-                modules
-                    .computeIfAbsent(packageOf(file), name -> new LinkedHashSet<>())
-                    .add(file.module()));
+        .forEach(file ->
+            modules
+                .computeIfAbsent(packageOf(file), name -> new LinkedHashSet<>())
+                .add(file.module()));
     return modules.entrySet().stream()
         .filter(found -> found.getValue().size() > 1)
-        .map(
-            found ->
-                new Finding(
-                    found.getKey(),
-                    "a package in several modules: " + found.getValue(),
-                    "Let each module have packages of its own"));
+        .map(found ->
+            new Finding(
+                found.getKey(),
+                "a package in several modules: " + found.getValue(),
+                "Let each module have packages of its own"));
   }
 
   private static String packageOf(SourceFile file) {

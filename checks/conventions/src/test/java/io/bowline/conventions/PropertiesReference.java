@@ -52,10 +52,9 @@ final class PropertiesReference {
   private static String prefix(RecordDeclaration root) {
     return root.getAnnotationByName("ConfigurationProperties")
         .flatMap(annotation -> annotation.findFirst(StringLiteralExpr.class))
-        .or(
-            () ->
-                root.getFieldByName("PREFIX")
-                    .flatMap(field -> field.findFirst(StringLiteralExpr.class)))
+        .or(() ->
+            root.getFieldByName("PREFIX")
+                .flatMap(field -> field.findFirst(StringLiteralExpr.class)))
         .orElseThrow()
         .asString();
   }
@@ -140,9 +139,8 @@ final class PropertiesReference {
     return Markdown.table(
         List.of("Property", "Type", "Default", "Meaning"),
         properties.stream()
-            .filter(
-                one ->
-                    one.name.startsWith(prefix) && longer.stream().noneMatch(one.name::startsWith))
+            .filter(one ->
+                one.name.startsWith(prefix) && longer.stream().noneMatch(one.name::startsWith))
             .map(one -> List.of(Markdown.code(one.name), one.type, one.byDefault, one.meaning)));
   }
 
@@ -152,12 +150,11 @@ final class PropertiesReference {
         files.stream()
             .filter(file -> file.name().equals(annotation + ".java"))
             .flatMap(file -> file.all(AnnotationMemberDeclaration.class))
-            .map(
-                member ->
-                    List.of(
-                        Markdown.code(member.getName()),
-                        Markdown.code(member.getType()),
-                        member.getDefaultValue().map(Markdown::code).orElse("required"),
-                        Markdown.of(member.getJavadoc().orElseThrow().getDescription()))));
+            .map(member ->
+                List.of(
+                    Markdown.code(member.getName()),
+                    Markdown.code(member.getType()),
+                    member.getDefaultValue().map(Markdown::code).orElse("required"),
+                    Markdown.of(member.getJavadoc().orElseThrow().getDescription()))));
   }
 }

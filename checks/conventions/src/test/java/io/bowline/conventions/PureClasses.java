@@ -52,12 +52,11 @@ final class PureClasses {
     files.stream()
         .filter(SourceFile::isMain)
         .flatMap(file -> file.all(TypeDeclaration.class))
-        .forEach(
-            type -> {
-              if (saysPure(type)) {
-                names.add(type.getFullyQualifiedName().orElseThrow().toString());
-              }
-            });
+        .forEach(type -> {
+          if (saysPure(type)) {
+            names.add(type.getFullyQualifiedName().orElseThrow().toString());
+          }
+        });
     return names;
   }
 

@@ -31,9 +31,8 @@ final class ReferenceTest {
         SETTINGS
             .builders()
             .filter(type -> !listed.contains(type))
-            .map(
-                type ->
-                    new Finding(type, "not in the reference", "Give it a part in settings.md")));
+            .map(type ->
+                new Finding(type, "not in the reference", "Give it a part in settings.md")));
   }
 
   @Test

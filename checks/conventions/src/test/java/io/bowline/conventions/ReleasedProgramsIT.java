@@ -139,13 +139,12 @@ final class ReleasedProgramsIT {
         readProperties(Repository.root().resolve("spring-boot/target/classes/" + METADATA));
     try (FileSystem jar = FileSystems.newFileSystem(release.resolve("jars/spring-boot.jar"))) {
       readProperties(jar.getPath(METADATA))
-          .forEach(
-              (name, before) -> {
-                String now = today.getOrDefault(name, "gone");
-                if (!now.equals(before)) {
-                  differences.add(new Finding(name, "was " + before + ", and is " + now, ADVICE));
-                }
-              });
+          .forEach((name, before) -> {
+            String now = today.getOrDefault(name, "gone");
+            if (!now.equals(before)) {
+              differences.add(new Finding(name, "was " + before + ", and is " + now, ADVICE));
+            }
+          });
     }
   }
 

@@ -39,12 +39,11 @@ final class SeedRules {
             .map(Node.class::cast);
     return Stream.of(calls, generators, seeds)
         .flatMap(found -> found)
-        .map(
-            where ->
-                file.finding(
-                    where,
-                    "a random choice that differs in each run: " + where,
-                    "Use a generator with Seed.value() or Seed.series(…), or with a number"));
+        .map(where ->
+            file.finding(
+                where,
+                "a random choice that differs in each run: " + where,
+                "Use a generator with Seed.value() or Seed.series(…), or with a number"));
   }
 
   /** The extension adds the seed to a failure. */
@@ -54,12 +53,11 @@ final class SeedRules {
     }
     return file.all(MethodCallExpr.class)
         .filter(call -> call.getScope().filter(of -> of.toString().equals("Seed")).isPresent())
-        .map(
-            call ->
-                file.finding(
-                    call,
-                    "a seed that a failure does not show",
-                    "Add @ExtendWith(Seed.class) to the test class, and pass the seed on from it"));
+        .map(call ->
+            file.finding(
+                call,
+                "a seed that a failure does not show",
+                "Add @ExtendWith(Seed.class) to the test class, and pass the seed on from it"));
   }
 
   /** Test servers are left out: processes that choose ports side by side must differ. */

@@ -111,12 +111,11 @@ final class SettingsReference {
   Stream<Finding> withoutDefault(String type) {
     return settings(type)
         .filter(method -> !statesDefault(method) && !description(method).startsWith("Selects "))
-        .map(
-            method ->
-                new Finding(
-                    type + "." + method.getName(),
-                    "a setting without a default",
-                    "Add \"The default is X.\" to its Javadoc"));
+        .map(method ->
+            new Finding(
+                type + "." + method.getName(),
+                "a setting without a default",
+                "Add \"The default is X.\" to its Javadoc"));
   }
 
   /** The public constants {@code DEFAULT_…} whose value no setting of their type states. */

@@ -21,11 +21,10 @@ final class SourceRulesTest {
             "examples",
             "checks/conventions",
             "testing/servers/kafka")
-        .forEach(
-            module ->
-                assertTrue(
-                    modules.contains(module),
-                    () -> "No sources of " + module + " in " + Repository.root()));
+        .forEach(module ->
+            assertTrue(
+                modules.contains(module),
+                () -> "No sources of " + module + " in " + Repository.root()));
   }
 
   @Test

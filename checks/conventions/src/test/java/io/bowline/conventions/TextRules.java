@@ -25,22 +25,20 @@ final class TextRules {
       return Stream.empty();
     }
     return file.linesWith(MACHINE_PATH)
-        .mapToObj(
-            line ->
-                file.finding(
-                    line,
-                    "a path of one machine",
-                    "Take the folder from a property, an argument or a temporary directory"));
+        .mapToObj(line ->
+            file.finding(
+                line,
+                "a path of one machine",
+                "Take the folder from a property, an argument or a temporary directory"));
   }
 
   static Stream<Finding> registries(SourceFile file) {
     return Stream.of(REGISTRY, PRIVATE_NETWORK)
         .flatMapToInt(file::linesWith)
-        .mapToObj(
-            line ->
-                file.finding(
-                    line,
-                    "the host of a registry, or of a private network",
-                    "Leave it to the settings of the build"));
+        .mapToObj(line ->
+            file.finding(
+                line,
+                "the host of a registry, or of a private network",
+                "Leave it to the settings of the build"));
   }
 }

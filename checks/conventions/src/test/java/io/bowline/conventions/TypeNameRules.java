@@ -29,16 +29,14 @@ final class TypeNameRules {
     List<String> lines = page.lines();
     return IntStream.range(0, lines.size())
         .boxed()
-        .flatMap(
-            at ->
-                findNames(NAMED_IN_PAGE, lines.get(at))
-                    .filter(name -> !knownTypes.contains(name))
-                    .map(
-                        name ->
-                            page.finding(
-                                at + 1,
-                                "the type " + name + ", which is not in the sources",
-                                "Name the type that has this job")));
+        .flatMap(at ->
+            findNames(NAMED_IN_PAGE, lines.get(at))
+                .filter(name -> !knownTypes.contains(name))
+                .map(name ->
+                    page.finding(
+                        at + 1,
+                        "the type " + name + ", which is not in the sources",
+                        "Name the type that has this job")));
   }
 
   private static Stream<String> findNames(Pattern pattern, String text) {

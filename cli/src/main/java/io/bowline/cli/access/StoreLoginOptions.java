@@ -29,10 +29,9 @@ public final class StoreLoginOptions {
     return new StoreConnector(
         address,
         Optional.ofNullable(user),
-        wrapIllegalArgument(
-            () ->
-                Password.readAndRegisterSecret(
-                    passwordFile, Terminal.STORE_PASSWORD_VARIABLE, terminal)),
+        wrapIllegalArgument(() ->
+            Password.readAndRegisterSecret(
+                passwordFile, Terminal.STORE_PASSWORD_VARIABLE, terminal)),
         timeout);
   }
 }

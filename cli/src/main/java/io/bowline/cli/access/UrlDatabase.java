@@ -68,14 +68,13 @@ public final class UrlDatabase implements DataSource {
     this.urlWithoutTls = mySql == null ? null : mySql.urlWithoutTls();
     this.driver =
         findDriver(url)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "Not the address of a store. Examples: jdbc:postgresql://host/database,"
-                            + " jdbc:mariadb://host/database, jdbc:mysql://host/database,"
-                            + " jdbc:h2:file, mongodb://host/database; only for gaps:"
-                            + " redis://host:6379. For another driver,"
-                            + " name its jar in BOWLINE_CLASSPATH"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "Not the address of a store. Examples: jdbc:postgresql://host/database,"
+                        + " jdbc:mariadb://host/database, jdbc:mysql://host/database,"
+                        + " jdbc:h2:file, mongodb://host/database; only for gaps:"
+                        + " redis://host:6379. For another driver,"
+                        + " name its jar in BOWLINE_CLASSPATH"));
     user.ifPresent(name -> connectionProperties.setProperty("user", name));
     password.ifPresent(secret -> connectionProperties.setProperty("password", secret.text()));
     int seconds = (int) Math.max(1, timeout.toSeconds());

@@ -40,12 +40,10 @@ final class AsyncQueryCache implements AutoCloseable {
     static <T> CompletableFuture<Answer<T>> computeAsync(
         Supplier<T> work, Executor threads, Semaphore permits) {
       return CompletableFuture.supplyAsync(work, threads)
-          .handle(
-              (value, failure) -> {
-                permits.release();
-                return new Answer<>(
-                    value, failure == null ? null : failure.getCause(), Instant.now());
-              });
+          .handle((value, failure) -> {
+            permits.release();
+            return new Answer<>(value, failure == null ? null : failure.getCause(), Instant.now());
+          });
     }
   }
 

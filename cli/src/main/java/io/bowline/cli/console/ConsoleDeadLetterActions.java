@@ -84,9 +84,8 @@ final class ConsoleDeadLetterActions {
     ReplayBuilder restrictToSelection(ReplayBuilder builder) {
       return builder
           .ids(selectedLetters.stream().map(LetterIdentity::id).collect(Collectors.toSet()))
-          .where(
-              letter ->
-                  selectedLetters.contains(new LetterIdentity(letter.id(), fingerprintOf(letter))));
+          .where(letter ->
+              selectedLetters.contains(new LetterIdentity(letter.id(), fingerprintOf(letter))));
     }
   }
 

@@ -206,15 +206,14 @@ final class ConsoleRouter implements AutoCloseable {
             changeWorkflow != null,
             "sections",
             NAVIGATION_LINKS.stream()
-                .map(
-                    one ->
-                        PageView.model(
-                            "path",
-                            one.getKey(),
-                            "name",
-                            one.getValue(),
-                            "current",
-                            (path + "/").startsWith(one.getKey() + "/")))
+                .map(one ->
+                    PageView.model(
+                        "path",
+                        one.getKey(),
+                        "name",
+                        one.getValue(),
+                        "current",
+                        (path + "/").startsWith(one.getKey() + "/")))
                 .toList()));
     model.putAll(view.model());
     return templates.render(view.template(), model);

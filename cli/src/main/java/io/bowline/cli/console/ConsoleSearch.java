@@ -273,15 +273,13 @@ final class ConsoleSearch implements SearchControl {
         topology.topics().stream().anyMatch(one -> topology.spellings().areSame(one, topic));
     Stream<String> byLetters =
         deadLetters.groups().stream()
-            .filter(
-                dead -> {
-                  DeadLetterGroupFinder.Contents read =
-                      deadLetters.contentsByTopic().get(dead.topic());
-                  return read == null
-                      ? !isListed || groups.contains(dead.groupName())
-                      : read.origins().contains(topic)
-                          || read.origins().size() > ConsoleTopology.MAX_ENTRIES;
-                })
+            .filter(dead -> {
+              DeadLetterGroupFinder.Contents read = deadLetters.contentsByTopic().get(dead.topic());
+              return read == null
+                  ? !isListed || groups.contains(dead.groupName())
+                  : read.origins().contains(topic)
+                      || read.origins().size() > ConsoleTopology.MAX_ENTRIES;
+            })
             .map(ConsoleTopicGroup::topic);
     Predicate<String> isNamedLikeItsLetters =
         MessageSearch.isNamedLikeDeadLettersOf(topology.spellings().usual(topic));
@@ -304,13 +302,12 @@ final class ConsoleSearch implements SearchControl {
     Map<String, TopicFingerprint> withoutLetters = new TreeMap<>();
     deadLetters
         .contentsByTopic()
-        .forEach(
-            (dead, read) -> {
-              if (isOther.test(dead)
-                  && (namedLikeDeadLetters.contains(dead) || groupsOf(dead).isEmpty())) {
-                withoutLetters.put(dead, read.fingerprint());
-              }
-            });
+        .forEach((dead, read) -> {
+          if (isOther.test(dead)
+              && (namedLikeDeadLetters.contains(dead) || groupsOf(dead).isEmpty())) {
+            withoutLetters.put(dead, read.fingerprint());
+          }
+        });
     List<String> others =
         namedLikeDeadLetters.stream()
             .filter(dead -> isOther.test(dead) && !withoutLetters.containsKey(dead))

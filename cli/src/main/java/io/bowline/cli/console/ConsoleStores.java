@@ -25,12 +25,11 @@ final class ConsoleStores implements AutoCloseable {
   ConsoleStores(List<Store> stores, PageFormatter shown) {
     all =
         IntStream.range(0, stores.size())
-            .mapToObj(
-                i ->
-                    new CachedStore(
-                        i,
-                        stores.get(i),
-                        new AsyncQueryCache(shown.formatAddress(stores.get(i).address()))))
+            .mapToObj(i ->
+                new CachedStore(
+                    i,
+                    stores.get(i),
+                    new AsyncQueryCache(shown.formatAddress(stores.get(i).address()))))
             .toList();
   }
 

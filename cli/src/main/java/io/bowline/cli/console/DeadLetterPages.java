@@ -248,10 +248,9 @@ final class DeadLetterPages {
           letters.read(
               new LetterFilter(typed.group(), typed.cause(), null, null),
               all ->
-                  all.where(
-                          letter ->
-                              looksLike(typed.key(), letter.key().orElse(""))
-                                  && looksLike(typed.id(), letter.id()))
+                  all.where(letter ->
+                          looksLike(typed.key(), letter.key().orElse(""))
+                              && looksLike(typed.id(), letter.id()))
                       .limit(1)
                       .read(
                           DeadLetterAccess.OPERATION_TIMEOUT,

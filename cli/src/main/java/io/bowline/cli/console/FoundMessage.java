@@ -109,10 +109,9 @@ record FoundMessage(
         && (hasVerdict(one, GroupVerdict.FAILED)
             || hasVerdict(one, GroupVerdict.APPLIED)
             || sightings.stream()
-                .anyMatch(
-                    other ->
-                        other.place() instanceof Place.Judged judged
-                            && judged.group().equals(one.place().group())));
+                .anyMatch(other ->
+                    other.place() instanceof Place.Judged judged
+                        && judged.group().equals(one.place().group())));
   }
 
   private static boolean isInStoreOfGroup(Sighting one) {
@@ -156,20 +155,19 @@ record FoundMessage(
         .filter(step -> step.content().body() != null)
         .forEach(step -> firstStepByContent.putIfAbsent(step.content().withoutHeaders(), step));
     List<Map<String, Object>> bodies = new ArrayList<>();
-    firstStepByContent.forEach(
-        (content, step) -> {
-          Map<String, Object> model =
-              formatter.markedBodyModel(Objects.requireNonNull(content.body()), content.excerpt());
-          model.put("from", firstStepByContent.size() > 1 ? describe(step).label : "");
-          String header = content.matchingHeader();
-          model.put(
-              "header",
-              formatter.formatLine(header == null ? null : CredentialHeaders.shownLine(header)));
-          List<String> headers =
-              step.content().headers().stream().map(CredentialHeaders::shownLine).toList();
-          model.put("headerLines", formatter.formatText(String.join("\n", headers)));
-          bodies.add(model);
-        });
+    firstStepByContent.forEach((content, step) -> {
+      Map<String, Object> model =
+          formatter.markedBodyModel(Objects.requireNonNull(content.body()), content.excerpt());
+      model.put("from", firstStepByContent.size() > 1 ? describe(step).label : "");
+      String header = content.matchingHeader();
+      model.put(
+          "header",
+          formatter.formatLine(header == null ? null : CredentialHeaders.shownLine(header)));
+      List<String> headers =
+          step.content().headers().stream().map(CredentialHeaders::shownLine).toList();
+      model.put("headerLines", formatter.formatText(String.join("\n", headers)));
+      bodies.add(model);
+    });
     return PageView.model(
         "id",
         PageFormatter.formatName(id),

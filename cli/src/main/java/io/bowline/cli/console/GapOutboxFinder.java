@@ -34,15 +34,14 @@ record GapOutboxFinder(ConsoleStores stores) {
   Function<Gap, List<Choice>> findForPage(PageContext page, List<Gap> gaps) {
     List<Map<Gap, Map<Choice, GapEvidence>>> answers =
         sqlStores().stream()
-            .flatMap(
-                store ->
-                    page
-                        .queryWithCache(
-                            store.queryCache(),
-                            List.of("outboxes of gaps", gaps),
-                            PageContext.DEFAULT_CACHE_TIME,
-                            () -> readEvidenceOfAll(store, gaps))
-                        .stream())
+            .flatMap(store ->
+                page
+                    .queryWithCache(
+                        store.queryCache(),
+                        List.of("outboxes of gaps", gaps),
+                        PageContext.DEFAULT_CACHE_TIME,
+                        () -> readEvidenceOfAll(store, gaps))
+                    .stream())
             .toList();
     return gap -> {
       Map<Choice, GapEvidence> evidence = new LinkedHashMap<>();

@@ -78,12 +78,9 @@ final class GapPages {
   private static List<GroupGaps> readGapsOfStore(
       ConsoleStores.CachedStore store, GapStore gapStore, List<ConsoleTopicGroup> groups) {
     return groups.stream()
-        .map(
-            group ->
-                new GroupGaps(
-                    store,
-                    group,
-                    GroupGapSnapshot.read(gapStore, group.topic(), group.groupName())))
+        .map(group ->
+            new GroupGaps(
+                store, group, GroupGapSnapshot.read(gapStore, group.topic(), group.groupName())))
         .filter(one -> one.facts.isGroupInStore())
         .toList();
   }
@@ -185,12 +182,11 @@ final class GapPages {
         !keepers.isEmpty(),
         "outboxes",
         all.stream()
-            .map(
-                one ->
-                    PageView.model(
-                        "value", one.formValue(),
-                        "label", one.label(),
-                        "selected", keepers.equals(List.of(one))))
+            .map(one ->
+                PageView.model(
+                    "value", one.formValue(),
+                    "label", one.label(),
+                    "selected", keepers.equals(List.of(one))))
             .toList());
   }
 
@@ -385,15 +381,14 @@ final class GapPages {
       requireNoOtherOutboxHas(gap, repair, outboxValue);
     }
     GroupCopies copies =
-        store.gaps(
-            saved ->
-                GroupCopies.open(
-                    broker.getOrConnect(),
-                    JdbcRepair.openSender(sender.database(), repair.name(), gap.topic()),
-                    gap.topic(),
-                    gap.group(),
-                    saved,
-                    store.kind() == Store.Kind.SQL ? store.database() : null));
+        store.gaps(saved ->
+            GroupCopies.open(
+                broker.getOrConnect(),
+                JdbcRepair.openSender(sender.database(), repair.name(), gap.topic()),
+                gap.topic(),
+                gap.group(),
+                saved,
+                store.kind() == Store.Kind.SQL ? store.database() : null));
     Supplier<Optional<Instant>> resent =
         () ->
             store.gaps(

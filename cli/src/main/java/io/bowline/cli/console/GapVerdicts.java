@@ -74,12 +74,11 @@ record GapVerdicts(Map<Gap, Summary> summaries, @Nullable String whyNone) {
       return judge
           .judge(gaps)
           .map(GapVerdicts::of)
-          .orElseGet(
-              () ->
-                  new GapVerdicts(
-                      Map.of(),
-                      "no store has an inbox of this group, so it is not known which messages have"
-                          + " taken effect"));
+          .orElseGet(() ->
+              new GapVerdicts(
+                  Map.of(),
+                  "no store has an inbox of this group, so it is not known which messages have"
+                      + " taken effect"));
     } catch (RuntimeException failed) {
       return new GapVerdicts(
           Map.of(), Objects.requireNonNullElse(failed.getMessage(), failed.toString()));

@@ -34,23 +34,21 @@ record GroupGapJudge(
   /** Judges the messages of some gaps; empty if no store has an inbox of the group. */
   Optional<List<CheckedGap>> judge(List<Gap> gaps) {
     return findInbox()
-        .map(
-            inbox ->
-                gapStore
-                    .store()
-                    .gaps(
-                        saved -> {
-                          Receiver beside = openReceiver(inbox);
-                          Receiver receiver =
-                              JdbcRepair.openReceiver(
-                                  inbox, saved, beside.retries(), group.topic(), group.groupName());
-                          return Reconciliation.begin(
-                                  GroupCopies.connectionOf(broker.getOrConnect()),
-                                  receiver,
-                                  findSenders(),
-                                  Reconciliation.Options.UNATTENDED)
-                              .judgeGaps(gaps, false);
-                        }));
+        .map(inbox ->
+            gapStore
+                .store()
+                .gaps(saved -> {
+                  Receiver beside = openReceiver(inbox);
+                  Receiver receiver =
+                      JdbcRepair.openReceiver(
+                          inbox, saved, beside.retries(), group.topic(), group.groupName());
+                  return Reconciliation.begin(
+                          GroupCopies.connectionOf(broker.getOrConnect()),
+                          receiver,
+                          findSenders(),
+                          Reconciliation.Options.UNATTENDED)
+                      .judgeGaps(gaps, false);
+                }));
   }
 
   /**

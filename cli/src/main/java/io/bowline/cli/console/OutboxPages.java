@@ -109,26 +109,24 @@ final class OutboxPages {
     return names.stream()
         .limit(MAX_OUTBOXES_SHOWN)
         .map(name -> outboxes.open(name, null))
-        .map(
-            one ->
-                new OutboxSnapshot(
-                    store,
-                    one.name(),
-                    one.pending(),
-                    one.parked(MAX_PARKED_KEYS_SHOWN),
-                    one instanceof JdbcOutbox sql ? readScheduled(sql.scheduling()) : null,
-                    OutboxRelays.read(outboxes, one.name()),
-                    one.lanes()))
+        .map(one ->
+            new OutboxSnapshot(
+                store,
+                one.name(),
+                one.pending(),
+                one.parked(MAX_PARKED_KEYS_SHOWN),
+                one instanceof JdbcOutbox sql ? readScheduled(sql.scheduling()) : null,
+                OutboxRelays.read(outboxes, one.name()),
+                one.lanes()))
         .toList();
   }
 
   private static @Nullable ScheduledSummary readScheduled(JdbcOutbox outbox) {
-    return unlessTableIsMissing(
-            () ->
-                new ScheduledSummary(
-                    outbox.countScheduled(MAX_SCHEDULED_COUNTED),
-                    outbox.overdue(),
-                    outbox.scheduled(MAX_SCHEDULED_SHOWN)))
+    return unlessTableIsMissing(() ->
+            new ScheduledSummary(
+                outbox.countScheduled(MAX_SCHEDULED_COUNTED),
+                outbox.overdue(),
+                outbox.scheduled(MAX_SCHEDULED_SHOWN)))
         .orElse(null);
   }
 
@@ -285,17 +283,16 @@ final class OutboxPages {
         scheduled.firstMessages.size() < scheduled.count ? scheduled.firstMessages.size() : null,
         "first",
         scheduled.firstMessages.stream()
-            .map(
-                one ->
-                    PageView.model(
-                        "due",
-                        PageFormatter.timeModel(one.due()),
-                        "id",
-                        PageFormatter.formatName(one.messageId()),
-                        "topic",
-                        PageFormatter.formatName(one.topic()),
-                        "key",
-                        PageFormatter.formatName(one.key())))
+            .map(one ->
+                PageView.model(
+                    "due",
+                    PageFormatter.timeModel(one.due()),
+                    "id",
+                    PageFormatter.formatName(one.messageId()),
+                    "topic",
+                    PageFormatter.formatName(one.topic()),
+                    "key",
+                    PageFormatter.formatName(one.key())))
             .toList());
   }
 
@@ -394,31 +391,30 @@ final class OutboxPages {
     String token = parameters.required("parked");
     String source = parameters.optional("source");
     ReleasedKeyWatch watch = watchOf(parameters);
-    return changeRequest(
-        who -> {
-          Parked key = repair.parked(token);
-          repair.retry(key, source, new Operator(who, true));
-          OutboxRepair.Messages messages = repair.messages(key);
-          Supplier<ChangePlan.Result> change =
-              () ->
-                  resultOrFail(
-                      isUnchangedSinceDryRun(repair, key)
-                          && repair.retry(key, source, new Operator(who, false)),
-                      watch,
-                      "The key is released.");
-          String effect =
-              "Key %s of topic %s is released: a relay sends its messages in their order."
-                  .formatted(
-                      PageFormatter.formatName(key.key()), PageFormatter.formatName(key.topic()));
-          // A key that was parked by hand may have no message, and must still be released.
-          String action =
-              "Retry "
-                  + (messages.complete() ? "" : "at least ")
-                  + PageFormatter.formatCount(messages.first().size(), "message");
-          List<String> warnings =
-              key.held() ? List.of("It was parked by hand: " + key.reason()) : List.of();
-          return new ChangePlan(action, effect, warnings, null, false, change);
-        });
+    return changeRequest(who -> {
+      Parked key = repair.parked(token);
+      repair.retry(key, source, new Operator(who, true));
+      OutboxRepair.Messages messages = repair.messages(key);
+      Supplier<ChangePlan.Result> change =
+          () ->
+              resultOrFail(
+                  isUnchangedSinceDryRun(repair, key)
+                      && repair.retry(key, source, new Operator(who, false)),
+                  watch,
+                  "The key is released.");
+      String effect =
+          "Key %s of topic %s is released: a relay sends its messages in their order."
+              .formatted(
+                  PageFormatter.formatName(key.key()), PageFormatter.formatName(key.topic()));
+      // A key that was parked by hand may have no message, and must still be released.
+      String action =
+          "Retry "
+              + (messages.complete() ? "" : "at least ")
+              + PageFormatter.formatCount(messages.first().size(), "message");
+      List<String> warnings =
+          key.held() ? List.of("It was parked by hand: " + key.reason()) : List.of();
+      return new ChangePlan(action, effect, warnings, null, false, change);
+    });
   }
 
   ChangePlan.Request dropRequest(HttpRequestParameters parameters) {
@@ -429,21 +425,20 @@ final class OutboxPages {
     String effect =
         "Message %s is deleted: no group receives it, although its change is committed. The later messages of its key are sent."
             .formatted(PageFormatter.formatName(id));
-    return changeRequest(
-        who -> {
-          Parked key = repair.refused(token, id);
-          OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
-          return ChangePlan.of(
-                  "Drop",
-                  1,
-                  effect,
-                  () ->
-                      resultOrFail(
-                          isUnchangedSinceDryRun(repair, key) && outbox.drop(token, id, who),
-                          watch,
-                          "1 message dropped."))
-              .asIrreversible();
-        });
+    return changeRequest(who -> {
+      Parked key = repair.refused(token, id);
+      OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
+      return ChangePlan.of(
+              "Drop",
+              1,
+              effect,
+              () ->
+                  resultOrFail(
+                      isUnchangedSinceDryRun(repair, key) && outbox.drop(token, id, who),
+                      watch,
+                      "1 message dropped."))
+          .asIrreversible();
+    });
   }
 
   ChangePlan.Request correctRequest(HttpRequestParameters parameters) {
@@ -455,23 +450,21 @@ final class OutboxPages {
     String effect =
         "Message %s is sent %s, and then the later messages of its key."
             .formatted(PageFormatter.formatName(id), correction.describe());
-    return changeRequest(
-        who -> {
-          Parked key = repair.refused(token, id);
-          OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
-          Message corrected = correction.applyTo(repair.messages(key).withId(id));
-          return ChangePlan.of(
-                  "Correct and send",
-                  1,
-                  effect,
-                  () ->
-                      resultOrFail(
-                          isUnchangedSinceDryRun(repair, key)
-                              && outbox.correct(token, corrected, who),
-                          watch,
-                          "1 message corrected."))
-              .withBody(correction.body);
-        });
+    return changeRequest(who -> {
+      Parked key = repair.refused(token, id);
+      OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
+      Message corrected = correction.applyTo(repair.messages(key).withId(id));
+      return ChangePlan.of(
+              "Correct and send",
+              1,
+              effect,
+              () ->
+                  resultOrFail(
+                      isUnchangedSinceDryRun(repair, key) && outbox.correct(token, corrected, who),
+                      watch,
+                      "1 message corrected."))
+          .withBody(correction.body);
+    });
   }
 
   /**

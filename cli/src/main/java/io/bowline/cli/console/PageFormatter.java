@@ -157,13 +157,12 @@ final class PageFormatter {
         new TreeMap<>(headers)
             .entrySet().stream()
                 .limit(MAX_HEADERS)
-                .map(
-                    one ->
-                        PageView.model(
-                            "name",
-                            formatLine(one.getKey()),
-                            "value",
-                            formatMultiline(CredentialHeaders.shownValue(one))))
+                .map(one ->
+                    PageView.model(
+                        "name",
+                        formatLine(one.getKey()),
+                        "value",
+                        formatMultiline(CredentialHeaders.shownValue(one))))
                 .toList(),
         "headerCount",
         headers.isEmpty()

@@ -49,18 +49,17 @@ final class RetryKeyPages {
   private List<List<GroupKeys>> readAllKeys(PageContext page) {
     return stores.all().stream()
         .filter(ConsoleStores.CachedStore::isSql)
-        .flatMap(
-            store -> {
-              ConsoleTopology topology = monitor.awaitTopology(page);
-              List<String> topics = topology.spellings().inStores(topology.topics());
-              return page
-                  .queryWithCache(
-                      store.queryCache(),
-                      List.of("keys", topics),
-                      PageContext.DEFAULT_CACHE_TIME,
-                      () -> readKeysOfStore(store, topics))
-                  .stream();
-            })
+        .flatMap(store -> {
+          ConsoleTopology topology = monitor.awaitTopology(page);
+          List<String> topics = topology.spellings().inStores(topology.topics());
+          return page
+              .queryWithCache(
+                  store.queryCache(),
+                  List.of("keys", topics),
+                  PageContext.DEFAULT_CACHE_TIME,
+                  () -> readKeysOfStore(store, topics))
+              .stream();
+        })
         .toList();
   }
 
@@ -166,11 +165,10 @@ final class RetryKeyPages {
         () ->
             Stream.concat(Stream.of(key), TypedSpellings.of(key.strip()))
                 .distinct()
-                .map(
-                    spelling ->
-                        openStoredKeys(store, group)
-                            .find(spelling)
-                            .map(found -> keyDetailsModel(page, store, group, spelling, found)))
+                .map(spelling ->
+                    openStoredKeys(store, group)
+                        .find(spelling)
+                        .map(found -> keyDetailsModel(page, store, group, spelling, found)))
                 .flatMap(Optional::stream)
                 .findFirst();
     Optional<Map<String, Object>> found =

@@ -164,14 +164,13 @@ final class SearchPages implements AutoCloseable {
     }
     CompletableFuture<Instant> endedAt =
         CompletableFuture.runAsync(search::run, threads)
-            .handle(
-                (none, failure) -> {
-                  if (failure != null) {
-                    log.warn("A search of the console failed", failure.getCause());
-                    search.skip("the rest of the search", String.valueOf(failure.getCause()));
-                  }
-                  return Instant.now();
-                });
+            .handle((none, failure) -> {
+              if (failure != null) {
+                log.warn("A search of the console failed", failure.getCause());
+                search.skip("the rest of the search", String.valueOf(failure.getCause()));
+              }
+              return Instant.now();
+            });
     String id = ConsoleAccessGuard.randomSecret();
     runsById.put(id, new Run(search, endedAt));
     return linkToRun("/search", id);
@@ -337,16 +336,15 @@ final class SearchPages implements AutoCloseable {
     }
     further.forEach(part -> topicsByPart.put(part, new ArrayList<>()));
     List<Map<String, Object>> rows = new ArrayList<>();
-    topicsByPart.forEach(
-        (part, topics) ->
-            rows.add(
-                PageView.model(
-                    "what", page.formatter.formatLine(part.what()),
-                    "topics",
-                        search.topicCount() > 1
-                            ? page.formatter.formatLine(String.join(", ", topics))
-                            : null,
-                    "why", page.formatter.formatLine(part.why()))));
+    topicsByPart.forEach((part, topics) ->
+        rows.add(
+            PageView.model(
+                "what", page.formatter.formatLine(part.what()),
+                "topics",
+                    search.topicCount() > 1
+                        ? page.formatter.formatLine(String.join(", ", topics))
+                        : null,
+                "why", page.formatter.formatLine(part.why()))));
     return rows;
   }
 

@@ -230,9 +230,8 @@ final class DeadLetterSearch {
     return findings.request.criteria().text() != null
         && findings
             .sightings()
-            .anyMatch(
-                one ->
-                    one.place() instanceof Place.Group at && at.acknowledged() && at.replays() > 0);
+            .anyMatch(one ->
+                one.place() instanceof Place.Group at && at.acknowledged() && at.replays() > 0);
   }
 
   /** A topic that cannot be compared is reported as not checked, and counts as unchanged. */

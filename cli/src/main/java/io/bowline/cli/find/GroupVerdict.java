@@ -77,10 +77,9 @@ public enum GroupVerdict {
   /** Whether this copy became a dead letter, and not one before or after a replay. */
   private static boolean hasLetter(Place.Group position, List<Sighting> ofGroup) {
     return ofGroup.stream()
-        .anyMatch(
-            one ->
-                one.place() instanceof Place.DeadLetter letter
-                    && letter.replays() == position.replays());
+        .anyMatch(one ->
+            one.place() instanceof Place.DeadLetter letter
+                && letter.replays() == position.replays());
   }
 
   /** Whether each message that was sent with the id reuses it, or is younger than the record. */
@@ -94,10 +93,9 @@ public enum GroupVerdict {
     List<Sighting> sent = sameId.stream().filter(GroupVerdict::isAsSent).toList();
     return !sent.isEmpty()
         && sent.stream()
-            .allMatch(
-                one ->
-                    (one.inTopic() != null && one.inTopic().reusesId())
-                        || (one.since() != null && one.since().isAfter(latest)));
+            .allMatch(one ->
+                (one.inTopic() != null && one.inTopic().reusesId())
+                    || (one.since() != null && one.since().isAfter(latest)));
   }
 
   /** Whether a sighting has the time of sending, and not that of a failure or a replay. */

@@ -43,12 +43,11 @@ final class KeptMessageVerdicts {
       for (StoreSearch store : stores) {
         store
             .database()
-            .flatMap(
-                database ->
-                    findings.attempt(
-                        "the groups in " + store.name.label(),
-                        Set.of(),
-                        () -> findInboxes(store.name, database)))
+            .flatMap(database ->
+                findings.attempt(
+                    "the groups in " + store.name.label(),
+                    Set.of(),
+                    () -> findInboxes(store.name, database)))
             .ifPresent(inboxes::addAll);
       }
     }
@@ -95,16 +94,15 @@ final class KeptMessageVerdicts {
             inbox.receiver,
             List.copyOf(senders.values()),
             Reconciliation.Options.UNATTENDED);
-    senders.forEach(
-        (outbox, sender) ->
-            run.judgeIds(
-                sender,
-                messages.stream()
-                    .filter(one -> one.place().equals(outbox))
-                    .map(Sighting::id)
-                    .distinct()
-                    .toList(),
-                judged -> addIfNews(inbox, judged)));
+    senders.forEach((outbox, sender) ->
+        run.judgeIds(
+            sender,
+            messages.stream()
+                .filter(one -> one.place().equals(outbox))
+                .map(Sighting::id)
+                .distinct()
+                .toList(),
+            judged -> addIfNews(inbox, judged)));
   }
 
   private void addIfNews(Inbox inbox, JudgedMessage judged) {

@@ -91,12 +91,11 @@ public final class MessageMatcher {
             .toList();
     this.texts =
         spellings.stream()
-            .map(
-                one ->
-                    new SearchText(
-                        one,
-                        leniency.contains(SearchRequest.Leniency.IGNORE_CASE),
-                        leniency.contains(SearchRequest.Leniency.JSON_ESCAPES)))
+            .map(one ->
+                new SearchText(
+                    one,
+                    leniency.contains(SearchRequest.Leniency.IGNORE_CASE),
+                    leniency.contains(SearchRequest.Leniency.JSON_ESCAPES)))
             .toList();
     this.hexDigits = text != null && criteria.anyOf() ? HexSearchText.of(text).orElse(null) : null;
   }

@@ -133,13 +133,12 @@ public final class MessageSearch {
     }
     topics
         .withoutLetters()
-        .forEach(
-            (topic, fingerprint) -> {
-              DeadLetterSearch search =
-                  new DeadLetterSearch(bowline, findings, scan, topic, false, messages);
-              search.markAsRead(fingerprint);
-              letters.add(search);
-            });
+        .forEach((topic, fingerprint) -> {
+          DeadLetterSearch search =
+              new DeadLetterSearch(bowline, findings, scan, topic, false, messages);
+          search.markAsRead(fingerprint);
+          letters.add(search);
+        });
     // The letters may go to a topic with an unusual name, whatever other topics are named like.
     if (request.deadLetterTopics() == null
         && letters.stream().noneMatch(DeadLetterSearch::isForSearchedTopic)) {

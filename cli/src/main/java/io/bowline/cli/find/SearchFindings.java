@@ -97,12 +97,11 @@ final class SearchFindings {
     }
     Place underOtherId =
         new Place.Processed(place.store(), place.inInbox(), place.group(), recordedId);
-    headerIdsByMessageId.forEach(
-        (id, recordedIds) -> {
-          if (recordedIds.contains(recordedId) && !isFoundProcessed(id, place)) {
-            sightings.add(new Sighting(underOtherId, id, keyOf(id), at, Sighting.Content.NONE));
-          }
-        });
+    headerIdsByMessageId.forEach((id, recordedIds) -> {
+      if (recordedIds.contains(recordedId) && !isFoundProcessed(id, place)) {
+        sightings.add(new Sighting(underOtherId, id, keyOf(id), at, Sighting.Content.NONE));
+      }
+    });
   }
 
   /** Inboxes do not record the keys. */
@@ -115,13 +114,12 @@ final class SearchFindings {
 
   private boolean isFoundProcessed(String id, Place.Processed place) {
     return sightings()
-        .anyMatch(
-            one ->
-                one.id().equals(id)
-                    && one.place() instanceof Place.Processed found
-                    && found.store().equals(place.store())
-                    && found.inInbox() == place.inInbox()
-                    && found.group().equals(place.group()));
+        .anyMatch(one ->
+            one.id().equals(id)
+                && one.place() instanceof Place.Processed found
+                && found.store().equals(place.store())
+                && found.inInbox() == place.inInbox()
+                && found.group().equals(place.group()));
   }
 
   /**

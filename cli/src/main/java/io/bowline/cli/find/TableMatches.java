@@ -159,15 +159,14 @@ final class TableMatches {
         };
     return JdbcMessageSearch.in(database, topic)
         .search(table.inDatabase, query, mapper)
-        .map(
-            all -> {
-              boolean more = all.size() == query.maxResults();
-              List<Sighting> kept = new ArrayList<>(all.subList(0, all.size() - (more ? 1 : 0)));
-              if (table.prefersNewest()) {
-                Collections.reverse(kept);
-              }
-              return new Rows(kept, more);
-            });
+        .map(all -> {
+          boolean more = all.size() == query.maxResults();
+          List<Sighting> kept = new ArrayList<>(all.subList(0, all.size() - (more ? 1 : 0)));
+          if (table.prefersNewest()) {
+            Collections.reverse(kept);
+          }
+          return new Rows(kept, more);
+        });
   }
 
   private Scan scanOnce(Table table) {

@@ -232,13 +232,12 @@ final class TopicSearch {
     }
     return admin
         .browse(topic)
-        .or(
-            () ->
-                findings
-                    .control
-                    .anyGroup()
-                    .filter(other -> groups.isEmpty())
-                    .flatMap(other -> admin.browse(topic, other)));
+        .or(() ->
+            findings
+                .control
+                .anyGroup()
+                .filter(other -> groups.isEmpty())
+                .flatMap(other -> admin.browse(topic, other)));
   }
 
   /**
@@ -312,12 +311,11 @@ final class TopicSearch {
     if (unacknowledgedByGroup.isEmpty()) {
       findings.add(stored);
     }
-    unacknowledgedByGroup.forEach(
-        (group, waits) -> {
-          if (isReplayOf(group, copy) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
-            findings.add(stored.in(new Place.Group(place, group, !waits.test(copy.origin))));
-          }
-        });
+    unacknowledgedByGroup.forEach((group, waits) -> {
+      if (isReplayOf(group, copy) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
+        findings.add(stored.in(new Place.Group(place, group, !waits.test(copy.origin))));
+      }
+    });
   }
 
   private boolean isReplayOf(String group, MatchedMessage copy) {

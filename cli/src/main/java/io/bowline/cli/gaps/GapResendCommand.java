@@ -138,30 +138,27 @@ public final class GapResendCommand extends GapCommand {
         WrongUsage.wrapIllegalArgument(() -> outboxes.open(repair.name(), keySequenceSource));
     repair.store();
     if (broker.isForAllGroups()) {
-      return applyToSelectedGaps(
-          (gaps, gap) ->
-              resendUnlessAlreadyResent(
-                  outboxes, repair, gaps, gap, database, (ids, sent) -> sent));
+      return applyToSelectedGaps((gaps, gap) ->
+          resendUnlessAlreadyResent(outboxes, repair, gaps, gap, database, (ids, sent) -> sent));
     }
     try (Bowline bowline = store.connect(broker)) {
-      return applyToSelectedGaps(
-          (gaps, gap) -> {
-            GroupCopies copies =
-                GroupCopies.open(
-                    bowline,
-                    JdbcRepair.openSender(database, repair.name(), gap.topic()),
-                    gap.topic(),
-                    gap.group(),
-                    gaps,
-                    isStoreSql() ? store.connector().database() : null);
-            return resendUnlessAlreadyResent(
-                outboxes,
-                repair,
+      return applyToSelectedGaps((gaps, gap) -> {
+        GroupCopies copies =
+            GroupCopies.open(
+                bowline,
+                JdbcRepair.openSender(database, repair.name(), gap.topic()),
+                gap.topic(),
+                gap.group(),
                 gaps,
-                gap,
-                database,
-                (ids, sent) -> sendCopies(copies, gap, ids, sent));
-          });
+                isStoreSql() ? store.connector().database() : null);
+        return resendUnlessAlreadyResent(
+            outboxes,
+            repair,
+            gaps,
+            gap,
+            database,
+            (ids, sent) -> sendCopies(copies, gap, ids, sent));
+      });
     }
   }
 
@@ -184,12 +181,11 @@ public final class GapResendCommand extends GapCommand {
     Resender.Result result = copies.resend(ids, source, changeOptions.operator());
     return GroupCopies.describeFailure(result, changeOptions.isDryRun())
         .map(failure -> new Outcome(false, failure))
-        .orElseGet(
-            () ->
-                new Outcome(
-                    ifSent.done(),
-                    ifSent.detail() + ". " + GroupCopies.describeOrder(result),
-                    result.keysWithNewerMessages()));
+        .orElseGet(() ->
+            new Outcome(
+                ifSent.done(),
+                ifSent.detail() + ". " + GroupCopies.describeOrder(result),
+                result.keysWithNewerMessages()));
   }
 
   private Outcome resendUnlessAlreadyResent(
@@ -212,10 +208,8 @@ public final class GapResendCommand extends GapCommand {
       return outcome;
     }
     return GroupGapSnapshot.recordResendOrReturnWarning(gaps, gap)
-        .map(
-            warning ->
-                new Outcome(
-                    true, outcome.detail() + ". " + warning, outcome.keysWithNewerMessages()))
+        .map(warning ->
+            new Outcome(true, outcome.detail() + ". " + warning, outcome.keysWithNewerMessages()))
         .orElse(outcome);
   }
 

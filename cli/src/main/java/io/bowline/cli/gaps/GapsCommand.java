@@ -99,11 +99,10 @@ public final class GapsCommand extends Subcommand.StoreCommand {
         facts
             .resentGaps()
             .lastResentAt(one)
-            .ifPresent(
-                at ->
-                    output.print(
-                        "Gap %s was resent at %s: dismiss it once its messages are processed"
-                            .formatted(ReportedGaps.id(one), at)));
+            .ifPresent(at ->
+                output.print(
+                    "Gap %s was resent at %s: dismiss it once its messages are processed"
+                        .formatted(ReportedGaps.id(one), at)));
       }
       if (missed.stream().anyMatch(one -> one.cause() == Gap.Cause.TRUNCATION)) {
         output.printToStderr("The gaps of a truncated lane may include messages that were handled");

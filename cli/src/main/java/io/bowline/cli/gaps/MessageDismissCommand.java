@@ -94,10 +94,9 @@ public final class MessageDismissCommand extends Subcommand.StoreCommand {
         CommandOutput.fields(
             "topic", topic, "group", group, "dryRun", changeOptions.isDryRun(), "ids", ids),
         () -> {
-          ids.forEach(
-              id ->
-                  output.print(
-                      "Message %s %s dismissed".formatted(id, changeOptions.verbIsOrWouldBe())));
+          ids.forEach(id ->
+              output.print(
+                  "Message %s %s dismissed".formatted(id, changeOptions.verbIsOrWouldBe())));
           output.print(Plural.of(ids.size(), "message"));
         });
     return ExitStatus.OK;

@@ -188,13 +188,12 @@ final class DeadLetterCommandOptions {
   /** The losses as JSON. */
   static List<Map<String, @Nullable Object>> lossesToJson(List<Loss> losses) {
     return losses.stream()
-        .map(
-            loss ->
-                CommandOutput.fields(
-                    "lane", loss.lane(),
-                    "cause", loss.cause().name(),
-                    "messages", loss.messages() == 0 ? null : Long.valueOf(loss.messages()),
-                    "detail", loss.detail()))
+        .map(loss ->
+            CommandOutput.fields(
+                "lane", loss.lane(),
+                "cause", loss.cause().name(),
+                "messages", loss.messages() == 0 ? null : Long.valueOf(loss.messages()),
+                "detail", loss.detail()))
         .toList();
   }
 

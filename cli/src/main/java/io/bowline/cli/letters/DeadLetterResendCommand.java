@@ -124,12 +124,11 @@ abstract class DeadLetterResendCommand extends DeadLetterChangeCommand<ReplayRep
         output.hideSecrets(report.trouble()),
         "letters",
         report.entries().stream()
-            .map(
-                entry ->
-                    CommandOutput.fields(
-                        "id", entry.id(),
-                        "topic", entry.topic().orElse(null),
-                        "fate", entry.fate().name()))
+            .map(entry ->
+                CommandOutput.fields(
+                    "id", entry.id(),
+                    "topic", entry.topic().orElse(null),
+                    "fate", entry.fate().name()))
             .toList());
   }
 }

@@ -30,11 +30,10 @@ record BrokerMoveEndpoint(Bowline bowline, Transport transport, BrokerIdentity i
     Connected connected = bowline.producer(MOVE_PRODUCER_SOURCE).broker();
     BrokerIdentity identity =
         BrokerIdentity.fetchFrom(connected)
-            .orElseThrow(
-                () ->
-                    new WrongUsage(
-                        "The transport for %s does not identify its cluster, so services would not notice a move"
-                            .formatted(connected.system())));
+            .orElseThrow(() ->
+                new WrongUsage(
+                    "The transport for %s does not identify its cluster, so services would not notice a move"
+                        .formatted(connected.system())));
     return new BrokerMoveEndpoint(bowline, connected.transport(), identity);
   }
 
@@ -54,10 +53,9 @@ record BrokerMoveEndpoint(Bowline bowline, Transport transport, BrokerIdentity i
   void setInitialGroupPosition(String topic, String group, Optional<Instant> time) {
     transport
         .capability(GroupStarting.class)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "A move needs to choose where a group starts, which " + this + " cannot"))
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "A move needs to choose where a group starts, which " + this + " cannot"))
         .start(new SubscriptionSpec(topic, group, 1), time);
   }
 

@@ -48,10 +48,9 @@ final class BrokerMovePlacements {
    */
   List<TopicBrokerPlacement> placementsOfMovingTopics() {
     return readAllPlacements()
-        .filter(
-            placement ->
-                movingTopics.contains(placement.topic())
-                    && (isOnOldBroker(placement) || isOnNewBroker(placement)))
+        .filter(placement ->
+            movingTopics.contains(placement.topic())
+                && (isOnOldBroker(placement) || isOnNewBroker(placement)))
         .toList();
   }
 
@@ -74,14 +73,13 @@ final class BrokerMovePlacements {
    */
   List<Integer> unaffectedStoreNumbers(Set<String> namedOutboxes) {
     return IntStream.rangeClosed(1, stores.size())
-        .filter(
-            number -> {
-              BrokerMovePlacements ofStore =
-                  new BrokerMovePlacements(
-                      stores.subList(number - 1, number), movingTopics, oldBroker, newBroker);
-              return ofStore.placementsOfMovingTopics().isEmpty()
-                  && ofStore.affectedOutboxes(namedOutboxes).isEmpty();
-            })
+        .filter(number -> {
+          BrokerMovePlacements ofStore =
+              new BrokerMovePlacements(
+                  stores.subList(number - 1, number), movingTopics, oldBroker, newBroker);
+          return ofStore.placementsOfMovingTopics().isEmpty()
+              && ofStore.affectedOutboxes(namedOutboxes).isEmpty();
+        })
         .boxed()
         .toList();
   }
@@ -194,18 +192,17 @@ final class BrokerMovePlacements {
         GroupOrOutbox outbox = GroupOrOutbox.outbox(name);
         if (store.read(outbox).stream()
             .noneMatch(placement -> movingTopics.contains(placement.topic()))) {
-          movingTopics.forEach(
-              topic ->
-                  store.compareAndSet(
+          movingTopics.forEach(topic ->
+              store.compareAndSet(
+                  null,
+                  new TopicBrokerPlacement(
+                      outbox,
+                      topic,
+                      MoveState.SETTLED,
+                      oldBroker,
+                      lanes.applyAsInt(topic),
                       null,
-                      new TopicBrokerPlacement(
-                          outbox,
-                          topic,
-                          MoveState.SETTLED,
-                          oldBroker,
-                          lanes.applyAsInt(topic),
-                          null,
-                          Set.of())));
+                      Set.of())));
         }
       }
     }
@@ -222,10 +219,9 @@ final class BrokerMovePlacements {
             .filter(
                 placement -> isOnOldBroker(placement) && !movingTopics.contains(placement.topic()))
             .filter(placement -> placement.state() == MoveState.SETTLED)
-            .forEach(
-                placement ->
-                    store.compareAndSet(
-                        placement, placement.movedTo(newBroker, placement.laneCount())));
+            .forEach(placement ->
+                store.compareAndSet(
+                    placement, placement.movedTo(newBroker, placement.laneCount())));
       }
     }
   }
@@ -265,11 +261,10 @@ final class BrokerMovePlacements {
 
   /** Asks the relays to pause. */
   void holdRelays() {
-    changePlacements(
-        placement ->
-            placement.state() == MoveState.MOVING
-                ? placement
-                : placement.withState(MoveState.MOVING, newBroker));
+    changePlacements(placement ->
+        placement.state() == MoveState.MOVING
+            ? placement
+            : placement.withState(MoveState.MOVING, newBroker));
   }
 
   /** Returns the outboxes that were asked to pause, but still have a running relay. */
@@ -279,13 +274,12 @@ final class BrokerMovePlacements {
       store
           .inspector()
           .countRelaysByOutbox()
-          .forEach(
-              (name, relays) -> {
-                if (relays > 0
-                    && store.read(GroupOrOutbox.outbox(name)).stream().anyMatch(this::isToMove)) {
-                  names.add(name);
-                }
-              });
+          .forEach((name, relays) -> {
+            if (relays > 0
+                && store.read(GroupOrOutbox.outbox(name)).stream().anyMatch(this::isToMove)) {
+              names.add(name);
+            }
+          });
     }
     return names;
   }
@@ -296,13 +290,11 @@ final class BrokerMovePlacements {
    */
   Optional<String> findMessageLargerThan(String topic, long bytes) {
     return stores.stream()
-        .flatMap(
-            store ->
-                affectedOutboxes(store, Set.of()).stream()
-                    .flatMap(
-                        name ->
-                            store.inspector().findMessageLargerThan(name, topic, bytes).stream()
-                                .map(id -> "Message " + id + " in outbox " + name)))
+        .flatMap(store ->
+            affectedOutboxes(store, Set.of()).stream()
+                .flatMap(name ->
+                    store.inspector().findMessageLargerThan(name, topic, bytes).stream()
+                        .map(id -> "Message " + id + " in outbox " + name)))
         .findFirst();
   }
 

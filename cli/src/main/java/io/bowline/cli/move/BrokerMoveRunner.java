@@ -50,13 +50,10 @@ final class BrokerMoveRunner {
     findings.addAll(plan.findings());
     this.progress = progress;
     plan.groupsByLetterTopic()
-        .forEach(
-            (topic, groups) ->
-                groups.forEach(
-                    group ->
-                        deadLetterTransfers.add(
-                            new DeadLetterTransfer(
-                                oldBroker, newBroker, topic, group, request.topics()))));
+        .forEach((topic, groups) ->
+            groups.forEach(group ->
+                deadLetterTransfers.add(
+                    new DeadLetterTransfer(oldBroker, newBroker, topic, group, request.topics()))));
   }
 
   MovePlan plan() {
@@ -171,15 +168,14 @@ final class BrokerMoveRunner {
 
   private DeadLetterSummary readLettersAndCheckSizes(DeadLetterTransfer transfer) {
     long limit = newBrokerMaxMessageBytes(transfer.deadLetterTopic());
-    return transfer.readFromOldBroker(
-        letter -> {
-          if (letter.body().length > limit) {
-            throw tooLargeFailure(
-                "Dead letter " + letter.id() + " in " + transfer.deadLetterTopic(),
-                limit,
-                "replay or discard it");
-          }
-        });
+    return transfer.readFromOldBroker(letter -> {
+      if (letter.body().length > limit) {
+        throw tooLargeFailure(
+            "Dead letter " + letter.id() + " in " + transfer.deadLetterTopic(),
+            limit,
+            "replay or discard it");
+      }
+    });
   }
 
   private void reportLetters(DeadLetterTransfer transfer, DeadLetterSummary found) {
@@ -212,11 +208,10 @@ final class BrokerMoveRunner {
   private void reportStayingTopics(List<TopicBrokerPlacement> recorded) {
     movePlacements.placementsOnOldBroker().stream()
         .filter(one -> !recorded.contains(one))
-        .forEach(
-            one ->
-                progress.accept(
-                    "Topic %s stays on the old broker, where %s uses it"
-                        .formatted(one.topic(), one.owner())));
+        .forEach(one ->
+            progress.accept(
+                "Topic %s stays on the old broker, where %s uses it"
+                    .formatted(one.topic(), one.owner())));
   }
 
   private long newBrokerMaxMessageBytes(String topic) {

@@ -148,17 +148,16 @@ final class DeadLetterTransfer {
             stamped.add(fingerprintWithStamp(letter));
           }
         });
-    readFromOldBroker(
-        letter -> {
-          if (mayBeOne
-              && (stamped.contains(fingerprintWithStamp(letter))
-                  || wasWrittenBackSince(idBeforeLooks, letter))) {
-            throw new IllegalStateException(
-                "%s and %s seem to be the same broker, since both have dead letter %s, and neither has a copy of it. A new host name needs no move"
-                    .formatted(oldBroker, newBroker, letter.id()));
-          }
-          copyLetter(letter, producer);
-        });
+    readFromOldBroker(letter -> {
+      if (mayBeOne
+          && (stamped.contains(fingerprintWithStamp(letter))
+              || wasWrittenBackSince(idBeforeLooks, letter))) {
+        throw new IllegalStateException(
+            "%s and %s seem to be the same broker, since both have dead letter %s, and neither has a copy of it. A new host name needs no move"
+                .formatted(oldBroker, newBroker, letter.id()));
+      }
+      copyLetter(letter, producer);
+    });
   }
 
   /**
@@ -193,14 +192,13 @@ final class DeadLetterTransfer {
         replayBuilderOn(oldBroker)
             .by(operatorName)
             .recordedIn(new UnchangedRecords())
-            .where(
-                letter -> {
-                  if (!selectOrRecordUnmovedTopic(letter)) {
-                    return false;
-                  }
-                  copyLetter(letter, producer);
-                  return true;
-                })
+            .where(letter -> {
+              if (!selectOrRecordUnmovedTopic(letter)) {
+                return false;
+              }
+              copyLetter(letter, producer);
+              return true;
+            })
             .discard(NO_TIMEOUT);
     if (!report.complete()) {
       throw new IllegalStateException(

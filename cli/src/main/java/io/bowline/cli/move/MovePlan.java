@@ -162,13 +162,12 @@ record MovePlan(
               .formatted(request.topics));
     }
     return unconcerned.stream()
-        .map(
-            number ->
-                Check.notice("store", "--store number " + number)
-                    .fail(
-                        "no record of " + request.topics + " on these brokers",
-                        "No service is held through it.",
-                        "Check its address, or leave it out"))
+        .map(number ->
+            Check.notice("store", "--store number " + number)
+                .fail(
+                    "no record of " + request.topics + " on these brokers",
+                    "No service is held through it.",
+                    "Check its address, or leave it out"))
         .toList();
   }
 
@@ -195,9 +194,8 @@ record MovePlan(
     request.deadLetterTopics.forEach(dead -> letters.put(dead, new TreeSet<>(groupsOfNamedTopics)));
     for (TopicBrokerPlacement one : readers) {
       one.deadLetterAndShedTopics()
-          .forEach(
-              dead ->
-                  letters.computeIfAbsent(dead, first -> new TreeSet<>()).add(one.owner().name()));
+          .forEach(dead ->
+              letters.computeIfAbsent(dead, first -> new TreeSet<>()).add(one.owner().name()));
     }
     return letters;
   }
@@ -298,16 +296,15 @@ record MovePlan(
       Request request, BrokerMoveEndpoint from, BrokerMovePlacements services) {
     services
         .unmovedTopicsByOutbox(request.outboxes)
-        .forEach(
-            (outbox, others) -> {
-              List<String> left =
-                  others.stream().filter(topic -> hasTopic(from, outbox, topic)).toList();
-              if (!left.isEmpty()) {
-                throw new IllegalStateException(
-                    "Outbox %s also sends to topic %s, and its relay has only one broker: name all its topics"
-                        .formatted(outbox, String.join(" and topic ", left)));
-              }
-            });
+        .forEach((outbox, others) -> {
+          List<String> left =
+              others.stream().filter(topic -> hasTopic(from, outbox, topic)).toList();
+          if (!left.isEmpty()) {
+            throw new IllegalStateException(
+                "Outbox %s also sends to topic %s, and its relay has only one broker: name all its topics"
+                    .formatted(outbox, String.join(" and topic ", left)));
+          }
+        });
   }
 
   /**
@@ -336,13 +333,12 @@ record MovePlan(
   List<TopicSpec> requiredTopicSpecs() {
     List<TopicSpec> specs = new ArrayList<>(topics);
     for (TopicSpec topic : topics) {
-      groupsByLetterTopic.forEach(
-          (dead, groups) -> {
-            String[] own = topic.groups().stream().filter(groups::contains).toArray(String[]::new);
-            if (own.length > 0 && !dead.equals(topic.topic())) {
-              specs.add(topic.groups(own).deadLetters(dead));
-            }
-          });
+      groupsByLetterTopic.forEach((dead, groups) -> {
+        String[] own = topic.groups().stream().filter(groups::contains).toArray(String[]::new);
+        if (own.length > 0 && !dead.equals(topic.topic())) {
+          specs.add(topic.groups(own).deadLetters(dead));
+        }
+      });
     }
     return specs;
   }

@@ -68,11 +68,8 @@ final class OldBrokerDrainer {
    * @throws IllegalStateException as {@link #awaitDrained}
    */
   void awaitConsumers() throws InterruptedException {
-    awaitNoObstacles(
-        () ->
-            topicDrainChecks.stream()
-                .flatMap(proof -> proof.findStoppedGroups().stream())
-                .toList());
+    awaitNoObstacles(() ->
+        topicDrainChecks.stream().flatMap(proof -> proof.findStoppedGroups().stream()).toList());
   }
 
   /**
@@ -84,11 +81,10 @@ final class OldBrokerDrainer {
   void awaitDrained(Duration quietPeriod, Set<GroupOrOutbox> groupsToLeave)
       throws InterruptedException {
     groupsThatMustLeave.addAll(groupsToLeave);
-    awaitNoObstacles(
-        () -> {
-          List<Obstacle> found = holdRelaysAndFindObstacles();
-          return found.isEmpty() ? watchQuietPeriod(quietPeriod) : found;
-        });
+    awaitNoObstacles(() -> {
+      List<Obstacle> found = holdRelaysAndFindObstacles();
+      return found.isEmpty() ? watchQuietPeriod(quietPeriod) : found;
+    });
   }
 
   private interface ObstacleCheck {
@@ -122,32 +118,29 @@ final class OldBrokerDrainer {
     services.holdRelays();
     List<Obstacle> relays =
         services.outboxesStillSending().stream()
-            .map(
-                name ->
-                    new Obstacle(
-                        "the relays of outbox %s to pause. If that takes more than 30 s, upgrade or stop them"
-                            .formatted(name),
-                        0))
+            .map(name ->
+                new Obstacle(
+                    "the relays of outbox %s to pause. If that takes more than 30 s, upgrade or stop them"
+                        .formatted(name),
+                    0))
             .toList();
     if (!relays.isEmpty()) {
       return relays;
     }
-    groupsThatMustLeave.removeIf(
-        group ->
-            !oldBroker
-                .admin()
-                .hasMembers(group.topic().orElseThrow(), group.name())
-                .value()
-                .orElse(true));
+    groupsThatMustLeave.removeIf(group ->
+        !oldBroker
+            .admin()
+            .hasMembers(group.topic().orElseThrow(), group.name())
+            .value()
+            .orElse(true));
     List<Obstacle> unfinished = findUnfinishedGroups(false);
     return unfinished.isEmpty()
         ? groupsThatMustLeave.stream()
-            .map(
-                group ->
-                    new Obstacle(
-                        "the consumers of %s to leave, as those that use the --store do. If they stay, that store may be a copy, as in staging: run the command with --cancel, and then with --old-is-gone"
-                            .formatted(group),
-                        0))
+            .map(group ->
+                new Obstacle(
+                    "the consumers of %s to leave, as those that use the --store do. If they stay, that store may be a copy, as in staging: run the command with --cancel, and then with --old-is-gone"
+                        .formatted(group),
+                    0))
             .toList()
         : unfinished;
   }

@@ -71,10 +71,9 @@ final class StoreInUseCheck {
    * that they use the store by leaving the group once the move has paused them and they are idle.
    */
   Set<GroupOrOutbox> groupsThatMustLeave() {
-    return groupsMatching(
-        one ->
-            one.rollCall() == RollCallState.UNSUPPORTED
-                && hadMembersAtStart(one).value().orElse(false));
+    return groupsMatching(one ->
+        one.rollCall() == RollCallState.UNSUPPORTED
+            && hadMembersAtStart(one).value().orElse(false));
   }
 
   /**
@@ -98,10 +97,9 @@ final class StoreInUseCheck {
       Set<String> groupsWithDeadLetters, Duration timeout, Consumer<String> progress)
       throws InterruptedException {
     Set<GroupOrOutbox> asked =
-        groupsMatching(
-            one ->
-                one.rollCall() != RollCallState.UNSUPPORTED
-                    && hadMembersAtStart(one).value().orElse(true));
+        groupsMatching(one ->
+            one.rollCall() != RollCallState.UNSUPPORTED
+                && hadMembersAtStart(one).value().orElse(true));
     Set<GroupOrOutbox> unproven = groupsMatching(one -> true);
     unproven.removeAll(groupsThatMustLeave());
     if (!asked.isEmpty()) {

@@ -79,21 +79,20 @@ final class StrandedMessageCheck {
   /** Reports the messages that have arrived on the old broker since the move was finished. */
   static List<Finding> checkAfterMove(BrokerMoveEndpoint oldBroker, MovePlan plan) {
     return findStrandedBacklogs(oldBroker, plan.topics()).stream()
-        .map(
-            left ->
-                oldBroker.hasSharedLog()
-                    ? left.toCheck(oldBroker)
-                        .fail(
-                            left.describeCount(),
-                            "They have arrived since the move.",
-                            "Find their sender with bowline tail. To have them processed, move"
-                                + " back, and then move again")
-                    : new Finding(
-                        left.toCheck(oldBroker),
-                        Status.UNVERIFIABLE,
-                        left.describeCount() + ", which may be watermarks",
-                        "A dry run does not read queues.",
-                        "Repeat the command without --dry-run"))
+        .map(left ->
+            oldBroker.hasSharedLog()
+                ? left.toCheck(oldBroker)
+                    .fail(
+                        left.describeCount(),
+                        "They have arrived since the move.",
+                        "Find their sender with bowline tail. To have them processed, move"
+                            + " back, and then move again")
+                : new Finding(
+                    left.toCheck(oldBroker),
+                    Status.UNVERIFIABLE,
+                    left.describeCount() + ", which may be watermarks",
+                    "A dry run does not read queues.",
+                    "Repeat the command without --dry-run"))
         .toList();
   }
 
@@ -103,15 +102,14 @@ final class StrandedMessageCheck {
    */
   static List<Finding> checkAfterCancel(BrokerMoveEndpoint newBroker, List<TopicSpec> topics) {
     return findStrandedBacklogs(newBroker, topics).stream()
-        .map(
-            left ->
-                left.toCheck(newBroker)
-                    .fail(
-                        left.describeCount(),
-                        "They were sent to the new broker, where no consumer reads them.",
-                        "Give their senders the old address again, and keep the new broker's"
-                            + " topics: the messages are processed once you have repeated and"
-                            + " finished the move"))
+        .map(left ->
+            left.toCheck(newBroker)
+                .fail(
+                    left.describeCount(),
+                    "They were sent to the new broker, where no consumer reads them.",
+                    "Give their senders the old address again, and keep the new broker's"
+                        + " topics: the messages are processed once you have repeated and"
+                        + " finished the move"))
         .toList();
   }
 

@@ -89,15 +89,13 @@ final class TopicDrainCheck {
   List<Obstacle> findStoppedGroups() {
     return spec.groups().stream()
         .filter(group -> !broker.admin().hasMembers(topic, group).value().orElse(true))
-        .flatMap(
-            group ->
-                findObstacleOfGroup(group, false).filter(left -> left.messages() > 0).stream()
-                    .map(
-                        left ->
-                            new Obstacle(
-                                "group %s of %s to finish, which has no consumer. Start one with the old address, or give the group up with --skip-group"
-                                    .formatted(group, topic),
-                                left.messages())))
+        .flatMap(group ->
+            findObstacleOfGroup(group, false).filter(left -> left.messages() > 0).stream()
+                .map(left ->
+                    new Obstacle(
+                        "group %s of %s to finish, which has no consumer. Start one with the old address, or give the group up with --skip-group"
+                            .formatted(group, topic),
+                        left.messages())))
         .toList();
   }
 
@@ -224,11 +222,10 @@ final class TopicDrainCheck {
     return broker
         .admin()
         .browse(topic, group)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "What group %s has left of topic %s cannot be read on %s"
-                        .formatted(group, topic, broker)));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "What group %s has left of topic %s cannot be read on %s"
+                    .formatted(group, topic, broker)));
   }
 
   private static List<Delivery> readNextMessages(BacklogCursor cursor) {

@@ -77,15 +77,14 @@ public final class OutboxListCommand extends OutboxCommand {
   private void printOutbox(Pending pending, List<Parked> parked, OutboxRelays relays) {
     if (!parked.isEmpty()) {
       TextTable table = new TextTable("TOKEN", "TOPIC", "KEY", "MESSAGE", "SINCE", "REASON");
-      parked.forEach(
-          one ->
-              table.addRow(
-                  one.token(),
-                  one.topic(),
-                  Optional.of(one.key()).filter(key -> !key.isEmpty()),
-                  one.held() ? "(held)" : one.messageId(),
-                  one.since(),
-                  one.reason()));
+      parked.forEach(one ->
+          table.addRow(
+              one.token(),
+              one.topic(),
+              Optional.of(one.key()).filter(key -> !key.isEmpty()),
+              one.held() ? "(held)" : one.messageId(),
+              one.since(),
+              one.reason()));
       output.print(table);
     }
     String line =

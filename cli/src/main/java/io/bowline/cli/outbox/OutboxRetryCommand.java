@@ -116,10 +116,8 @@ public final class OutboxRetryCommand extends OutboxCommand {
 
   private void printResults(Map<String, Boolean> releasedByToken) {
     String not = keySelection.all ? " is not retried" : ": nothing is parked under it";
-    releasedByToken.forEach(
-        (token, was) ->
-            output.print(
-                token + (was ? " " + changeOptions.verbIsOrWouldBe() + " sent again" : not)));
+    releasedByToken.forEach((token, was) ->
+        output.print(token + (was ? " " + changeOptions.verbIsOrWouldBe() + " sent again" : not)));
     output.print(
         releasedByToken.values().stream().filter(was -> was).count()
             + " of "

@@ -97,13 +97,12 @@ public final class ScheduledListCommand extends OutboxCommand {
       List<Scheduled> earliestMessages, String summary, CommandOutput.Colour colour) {
     if (!earliestMessages.isEmpty()) {
       TextTable table = new TextTable("DUE", "MESSAGE", "TOPIC", "KEY");
-      earliestMessages.forEach(
-          one ->
-              table.addRow(
-                  one.due(),
-                  one.messageId(),
-                  one.topic(),
-                  Optional.of(one.key()).filter(key -> !key.isEmpty())));
+      earliestMessages.forEach(one ->
+          table.addRow(
+              one.due(),
+              one.messageId(),
+              one.topic(),
+              Optional.of(one.key()).filter(key -> !key.isEmpty())));
       output.print(table);
     }
     output.print(colour, summary);

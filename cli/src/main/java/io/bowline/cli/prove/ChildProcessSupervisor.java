@@ -64,10 +64,9 @@ final class ChildProcessSupervisor {
     // secret and are left out; the children inherit them anyway.
     String inherited = System.getenv("JDK_JAVA_OPTIONS") + System.getenv("JAVA_TOOL_OPTIONS");
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-        .filter(
-            option ->
-                option.matches("-D.*|-XX:(Tiered.*|\\+Use.*GC)")
-                    && !inherited.contains(option.replaceFirst("=.*", "=")))
+        .filter(option ->
+            option.matches("-D.*|-XX:(Tiered.*|\\+Use.*GC)")
+                && !inherited.contains(option.replaceFirst("=.*", "=")))
         .forEach(builder.command()::add);
     builder
         .command()

@@ -85,29 +85,23 @@ final class ProofEnvironment implements AutoCloseable {
                 stores.map(own -> ", and " + own.description()).orElse("")));
     Optional<String> failure =
         stores
-            .flatMap(
-                own ->
-                    runWithRetries(() -> createStores(own))
-                        .map(
-                            why ->
-                                "The %s could not be created: %s"
-                                    .formatted(own.description(), why)))
-            .or(
-                () ->
-                    runWithRetries(() -> createTopics(bowline))
-                        .map(
-                            why ->
-                                "The topics could not be created. The user must be allowed to create topics and groups that begin with '%s' (see --prefix). %s"
-                                    .formatted(workload.prefix(), why)));
+            .flatMap(own ->
+                runWithRetries(() -> createStores(own))
+                    .map(
+                        why -> "The %s could not be created: %s".formatted(own.description(), why)))
+            .or(() ->
+                runWithRetries(() -> createTopics(bowline))
+                    .map(why ->
+                        "The topics could not be created. The user must be allowed to create topics and groups that begin with '%s' (see --prefix). %s"
+                            .formatted(workload.prefix(), why)));
     failure.ifPresent(report::markIncomplete);
     if (failure.isEmpty()) {
       auditTopic(bowline);
       runWithRetries(() -> bowline.admin().versions().forEach(report::addVersion))
-          .ifPresent(
-              why -> {
-                report.addVersion("broker", "not readable");
-                report.addUnreadableSetting("the broker's version", why);
-              });
+          .ifPresent(why -> {
+            report.addVersion("broker", "not readable");
+            report.addUnreadableSetting("the broker's version", why);
+          });
     }
     return failure.isEmpty();
   }
@@ -119,14 +113,12 @@ final class ProofEnvironment implements AutoCloseable {
               report.setAudit(found);
               found.topics().forEach(limits::add);
             })
-        .ifPresent(
-            why -> {
-              report.addUnreadableSetting(
-                  "the broker's settings at "
-                      + ProofReport.formatElapsed(report.elapsed().toMillis()),
-                  why);
-              limits.onAuditFailed(why);
-            });
+        .ifPresent(why -> {
+          report.addUnreadableSetting(
+              "the broker's settings at " + ProofReport.formatElapsed(report.elapsed().toMillis()),
+              why);
+          limits.onAuditFailed(why);
+        });
   }
 
   private void createStores(ProofStores runStores) throws SQLException {
@@ -148,10 +140,9 @@ final class ProofEnvironment implements AutoCloseable {
           () ->
               transport
                   .capability(TopicDeleting.class)
-                  .orElseThrow(
-                      () ->
-                          new TransportException(
-                              Verdict.REFUSED, "This transport cannot delete topics"))
+                  .orElseThrow(() ->
+                      new TransportException(
+                          Verdict.REFUSED, "This transport cannot delete topics"))
                   .delete(topic));
     }
     cleanupSteps.putAll(deletions);
@@ -190,27 +181,23 @@ final class ProofEnvironment implements AutoCloseable {
     ProofTopicReader reader = new ProofTopicReader(bowline, transportOf(bowline), timeout);
     AtomicLong row = new AtomicLong();
     stores
-        .flatMap(
-            own ->
-                runWithRetries(
-                    () -> {
-                      own.readEffects(row, checker::recordEffect);
-                      own.readOutbox(
-                          message -> {
-                            checker.recordWaiting(message);
-                            checker.recordStored(message);
-                          });
-                      own.readRetries(checker::recordWaiting);
-                    }))
-        .ifPresent(
-            why ->
-                checker.recordMissingEvidence(
-                    "The database could not be read: " + why,
-                    CheckedGuarantee.NOT_LOST,
-                    CheckedGuarantee.REJECTED_ABSENT,
-                    CheckedGuarantee.IN_ORDER,
-                    CheckedGuarantee.ONCE,
-                    CheckedGuarantee.STORED));
+        .flatMap(own ->
+            runWithRetries(() -> {
+              own.readEffects(row, checker::recordEffect);
+              own.readOutbox(message -> {
+                checker.recordWaiting(message);
+                checker.recordStored(message);
+              });
+              own.readRetries(checker::recordWaiting);
+            }))
+        .ifPresent(why ->
+            checker.recordMissingEvidence(
+                "The database could not be read: " + why,
+                CheckedGuarantee.NOT_LOST,
+                CheckedGuarantee.REJECTED_ABSENT,
+                CheckedGuarantee.IN_ORDER,
+                CheckedGuarantee.ONCE,
+                CheckedGuarantee.STORED));
     runWithRetries(
             () -> {
               reader.read(workload.topic(), workload.group(), checker::recordWaiting);
@@ -219,32 +206,28 @@ final class ProofEnvironment implements AutoCloseable {
                   TopicSpec.replayGroup(workload.group()),
                   checker::recordDeadLetter);
             })
-        .ifPresent(
-            why ->
-                checker.recordMissingEvidence(
-                    "The broker could not be read: " + why,
-                    CheckedGuarantee.NOT_LOST,
-                    CheckedGuarantee.REJECTED_ABSENT));
-    runWithRetries(
-            () ->
-                reader.read(workload.topic(), workload.groupReadingAtEnd(), checker::recordStored))
-        .ifPresent(
-            why ->
-                checker.recordMissingEvidence(
-                    "The late group could not read the topic: " + why,
-                    CheckedGuarantee.STORED,
-                    CheckedGuarantee.REJECTED_ABSENT));
+        .ifPresent(why ->
+            checker.recordMissingEvidence(
+                "The broker could not be read: " + why,
+                CheckedGuarantee.NOT_LOST,
+                CheckedGuarantee.REJECTED_ABSENT));
+    runWithRetries(() ->
+            reader.read(workload.topic(), workload.groupReadingAtEnd(), checker::recordStored))
+        .ifPresent(why ->
+            checker.recordMissingEvidence(
+                "The late group could not read the topic: " + why,
+                CheckedGuarantee.STORED,
+                CheckedGuarantee.REJECTED_ABSENT));
     Duration readAt = report.elapsed();
     auditTopic(bowline); // audits again, since settings may have changed
     limits.reportRemovableMessages(checker, readAt);
   }
 
   void removeResources() {
-    cleanupSteps.forEach(
-        (what, step) ->
-            runWithRetries(step)
-                .ifPresent(
-                    why -> report.addCleanupFailure("Remove %s by hand. %s".formatted(what, why))));
+    cleanupSteps.forEach((what, step) ->
+        runWithRetries(step)
+            .ifPresent(
+                why -> report.addCleanupFailure("Remove %s by hand. %s".formatted(what, why))));
   }
 
   /**

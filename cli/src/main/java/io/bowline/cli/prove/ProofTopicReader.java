@@ -80,11 +80,10 @@ final class ProofTopicReader {
       ReliableConsumer member =
           bowline
               .consumer(topic, group)
-              .start(
-                  message -> {
-                    onMessage(message.headers(), onMessageNumber);
-                    unread.remove(message.headers().getOrDefault(END_OF_LANE_HEADER, ""));
-                  });
+              .start(message -> {
+                onMessage(message.headers(), onMessageNumber);
+                unread.remove(message.headers().getOrDefault(END_OF_LANE_HEADER, ""));
+              });
       try (member) {
         awaitUnlessStalled(topic, empty);
       }

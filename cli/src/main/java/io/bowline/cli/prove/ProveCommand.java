@@ -172,11 +172,10 @@ public final class ProveCommand extends Subcommand.BrokerCommand {
     }
     return logins.stream()
         .findFirst()
-        .map(
-            login ->
-                login.kind() == Store.Kind.MONGODB
-                    ? new MongoProofStores(login.mongoClient(), runId)
-                    : new SqlProofStores(login.database(), runId));
+        .map(login ->
+            login.kind() == Store.Kind.MONGODB
+                ? new MongoProofStores(login.mongoClient(), runId)
+                : new SqlProofStores(login.database(), runId));
   }
 
   private void requireRegularFiles() {

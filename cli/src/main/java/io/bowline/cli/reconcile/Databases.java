@@ -103,10 +103,9 @@ final class Databases implements AutoCloseable {
   /** Two outboxes are one if they have the same name, and their oldest message the same time. */
   static void addUnlessKnown(List<Sender> senders, Sender next) {
     if (senders.stream()
-        .noneMatch(
-            known ->
-                known.outbox().equals(next.outbox())
-                    && known.kept().findOldestSentAt().equals(next.kept().findOldestSentAt()))) {
+        .noneMatch(known ->
+            known.outbox().equals(next.outbox())
+                && known.kept().findOldestSentAt().equals(next.kept().findOldestSentAt()))) {
       senders.add(next);
     }
   }

@@ -118,10 +118,8 @@ final class FindingsPrinter {
     for (MessageVerdict verdict : mostUrgentFirst()) {
       findings.listed(verdict).stream()
           .limit(MESSAGES_SHOWN)
-          .forEach(
-              one ->
-                  table.addRow(
-                      verdict.label(), one.id(), keyOf(one), Instant.ofEpochMilli(one.at())));
+          .forEach(one ->
+              table.addRow(verdict.label(), one.id(), keyOf(one), Instant.ofEpochMilli(one.at())));
     }
     if (table.lineCount() > 1) {
       output.print("");
@@ -173,9 +171,8 @@ final class FindingsPrinter {
   private void printJson(List<Step> steps) {
     output.printVerbatim("{");
     summaryToJson(steps)
-        .forEach(
-            (name, value) ->
-                output.printVerbatim("  \"%s\": %s,".formatted(name, output.toJsonLine(value))));
+        .forEach((name, value) ->
+            output.printVerbatim("  \"%s\": %s,".formatted(name, output.toJsonLine(value))));
     output.printVerbatim("  \"messages\": [");
     List<JudgedMessage> all =
         mostUrgentFirst().stream().flatMap(verdict -> findings.listed(verdict).stream()).toList();

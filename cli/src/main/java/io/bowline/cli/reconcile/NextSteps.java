@@ -73,12 +73,11 @@ final class NextSteps {
   private void adviseOnUnsentMessages(Resender.Result result) {
     result
         .failure()
-        .ifPresent(
-            failure ->
-                add(
-                    "The resend has stopped: %s. A second run doubles no effect:"
-                        .formatted(commands.hideSecrets(failure)),
-                    resendCommand()));
+        .ifPresent(failure ->
+            add(
+                "The resend has stopped: %s. A second run doubles no effect:"
+                    .formatted(commands.hideSecrets(failure)),
+                resendCommand()));
     if (result.purged() > 0) {
       add(Plural.of(result.purged(), "message was", "messages were") + " no longer kept.", "");
     }

@@ -275,15 +275,13 @@ public final class ReconcileCommand extends Subcommand.BrokerCommand {
 
   private void printNotChecked(Map<GroupOfTopic, String> reasons, boolean beginsDocument) {
     List<Map<String, @Nullable Object>> all = new ArrayList<>();
-    reasons.forEach(
-        (reader, why) -> {
-          all.add(
-              CommandOutput.fields("topic", reader.topic(), "group", reader.group(), "why", why));
-          if (!output.isJson()) {
-            output.print(
-                "Not checked: group %s of %s: %s.".formatted(reader.group(), reader.topic(), why));
-          }
-        });
+    reasons.forEach((reader, why) -> {
+      all.add(CommandOutput.fields("topic", reader.topic(), "group", reader.group(), "why", why));
+      if (!output.isJson()) {
+        output.print(
+            "Not checked: group %s of %s: %s.".formatted(reader.group(), reader.topic(), why));
+      }
+    });
     printIfJson(
         "%s\"notChecked\": %s}".formatted(beginsDocument ? "{" : "", output.toJsonLine(all)));
   }

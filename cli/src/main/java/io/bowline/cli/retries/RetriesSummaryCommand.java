@@ -57,15 +57,14 @@ public final class RetriesSummaryCommand extends RetriesCommand {
 
   private void printSummaries(Map<String, Summary> summariesByGroup) {
     TextTable table = new TextTable("GROUP", "KEYS", "PARKED", "MESSAGES", "OLDEST", "OVERDUE");
-    summariesByGroup.forEach(
-        (group, one) ->
-            table.addRow(
-                group,
-                one.keys(),
-                one.parked(),
-                one.messages(),
-                one.keys() == 0 ? "-" : Spans.shown(one.oldest()),
-                one.overdue().isZero() ? "-" : Spans.shown(one.overdue())));
+    summariesByGroup.forEach((group, one) ->
+        table.addRow(
+            group,
+            one.keys(),
+            one.parked(),
+            one.messages(),
+            one.keys() == 0 ? "-" : Spans.shown(one.oldest()),
+            one.overdue().isZero() ? "-" : Spans.shown(one.overdue())));
     output.print(table);
   }
 

@@ -31,9 +31,8 @@ public final class BidiControls {
   public static String unescape(String shown) {
     return ESCAPE
         .matcher(shown)
-        .replaceAll(
-            found ->
-                Matcher.quoteReplacement(
-                    Character.toString(HexFormat.fromHexDigits(found.group().substring(2)))));
+        .replaceAll(found ->
+            Matcher.quoteReplacement(
+                Character.toString(HexFormat.fromHexDigits(found.group().substring(2)))));
   }
 }

@@ -86,11 +86,10 @@ public final class SearchText {
     // Parsing costs the most, so only a body with a match is parsed.
     return locate(JsonText.unescape(body))
         .filter(match -> JsonText.isValid(body))
-        .map(
-            match ->
-                new Range(
-                    JsonText.toStoredIndex(body, match.start),
-                    JsonText.toStoredIndex(body, match.end)));
+        .map(match ->
+            new Range(
+                JsonText.toStoredIndex(body, match.start),
+                JsonText.toStoredIndex(body, match.end)));
   }
 
   private Optional<Range> locate(String value) {

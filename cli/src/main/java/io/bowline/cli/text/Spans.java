@@ -46,10 +46,9 @@ public final class Spans {
   public static Duration parse(String text) {
     return read(text.strip().replaceFirst("^[0-9]+$", "$0s"))
         .map(span -> Durations.min(span, LONGEST))
-        .orElseThrow(
-            () ->
-                new TypeConversionException(
-                    "'" + text + "' is not a duration: write it like 500ms, 10s, 5m or 2h"));
+        .orElseThrow(() ->
+            new TypeConversionException(
+                "'" + text + "' is not a duration: write it like 500ms, 10s, 5m or 2h"));
   }
 
   /** Formats a duration in its two largest units: {@code 2h 5m}. */

@@ -98,17 +98,16 @@ public final class AuditCommand extends Subcommand.BrokerCommand {
         report.isFine(),
         "topics",
         report.topics().stream()
-            .map(
-                topic ->
-                    CommandOutput.fields(
-                        "topic",
-                        topic.topic(),
-                        "durability",
-                        topic.durability().name(),
-                        "fine",
-                        topic.isFine(),
-                        "findings",
-                        findingsToShow(topic).stream().map(FindingFormatter::toJson).toList()))
+            .map(topic ->
+                CommandOutput.fields(
+                    "topic",
+                    topic.topic(),
+                    "durability",
+                    topic.durability().name(),
+                    "fine",
+                    topic.isFine(),
+                    "findings",
+                    findingsToShow(topic).stream().map(FindingFormatter::toJson).toList()))
             .toList());
   }
 }

@@ -128,13 +128,12 @@ public final class EnsureCommand extends Subcommand.BrokerCommand {
         provisioning.isAsAsked(),
         "parts",
         provisioning.parts().stream()
-            .map(
-                part ->
-                    CommandOutput.fields(
-                        "what", part.what(),
-                        "state", part.state().name(),
-                        "wanted", part.wanted(),
-                        "found", part.found()))
+            .map(part ->
+                CommandOutput.fields(
+                    "what", part.what(),
+                    "state", part.state().name(),
+                    "wanted", part.wanted(),
+                    "found", part.found()))
             .toList());
   }
 }

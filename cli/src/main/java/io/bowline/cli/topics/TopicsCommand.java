@@ -132,9 +132,8 @@ public final class TopicsCommand extends Subcommand.BrokerCommand {
         throw failure;
       }
       CommandExceptionHandler.logStackTrace(failure);
-      inOrder.execute(
-          () ->
-              refusedQueries.add(new SkippedCheck(subject, String.valueOf(failure.getMessage()))));
+      inOrder.execute(() ->
+          refusedQueries.add(new SkippedCheck(subject, String.valueOf(failure.getMessage()))));
       return null;
     }
   }

@@ -139,10 +139,9 @@ final class TypedSettingsTest {
 
   @Test
   void anAddressOfMySqlHasADriver() {
-    assertDoesNotThrow(
-        () ->
-            new UrlDatabase(
-                "jdbc:mysql://127.0.0.1/shop", Optional.empty(), Optional.empty(), Duration.ZERO));
+    assertDoesNotThrow(() ->
+        new UrlDatabase(
+            "jdbc:mysql://127.0.0.1/shop", Optional.empty(), Optional.empty(), Duration.ZERO));
   }
 
   @ParameterizedTest

@@ -82,11 +82,10 @@ final class ConsoleDrillIT {
               "late", "in the retry store",
               "bad-kept", "dead letter",
               "paid", "applied")
-          .forEach(
-              (id, place) ->
-                  browser.await(
-                      "//section[.//h2/span='%s'][.//pre='%s']//li//span[.='%s']"
-                          .formatted(id, TravellingOrders.body(id), place)));
+          .forEach((id, place) ->
+              browser.await(
+                  "//section[.//h2/span='%s'][.//pre='%s']//li//span[.='%s']"
+                      .formatted(id, TravellingOrders.body(id), place)));
       assertEquals(0, browser.count("//pre//b | //*[.='Not checked']"), browser::text);
       assertEquals(groups, orders.bowline.admin().groups(orders.topic));
       browser.screenshot(SCREENSHOTS.resolve("search.png"));

@@ -78,11 +78,10 @@ final class ConsoleSearchTest {
             "bad-replayed",
                 List.of("at the broker", "failed, then replayed", "at the broker", "waiting"),
             "paid", List.of("at the broker", "applied"))
-        .forEach(
-            (id, expected) -> {
-              assertEquals(expected, way(console.search(id)), id);
-              assertEquals(expected, way(console.search("Größe " + id + "<")), id);
-            });
+        .forEach((id, expected) -> {
+          assertEquals(expected, way(console.search(id)), id);
+          assertEquals(expected, way(console.search("Größe " + id + "<")), id);
+        });
     Answer byKey = console.search(" anna ").says("9 messages found", TravellingOrders.body("late"));
     assertFalse(byKey.body().contains("<b>") || byKey.text().contains("Not checked"), byKey::text);
     assertEquals(groups, orders.bowline.admin().groups(orders.topic));
@@ -247,10 +246,9 @@ final class ConsoleSearchTest {
             .bowline
             .consumer(orders.topic, orders.billing)
             .deadLetters(orders.dead)
-            .start(
-                order -> {
-                  throw new Unprocessable("no such user");
-                })) {
+            .start(order -> {
+              throw new Unprocessable("no such user");
+            })) {
       awaitAcknowledged(orders.billing);
     }
   }

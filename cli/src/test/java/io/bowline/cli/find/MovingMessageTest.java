@@ -68,10 +68,9 @@ final class MovingMessageTest {
             .consumer(orders.topic, orders.billing)
             .retryStore(retries, Duration.ofSeconds(5))
             .deadLetters(orders.dead)
-            .start(
-                order -> {
-                  throw new Unprocessable("no such user");
-                })) {
+            .start(order -> {
+              throw new Unprocessable("no such user");
+            })) {
       Patience.until("it has left the store", () -> keys.summary().messages() == 0);
     }
   }
@@ -123,11 +122,10 @@ final class MovingMessageTest {
     SearchResult found = MessageSearch.run(request, control, List.of(store), () -> orders.bowline);
     assertEquals(List.of(), found.unchecked());
     return found.sightings().stream()
-        .map(
-            one ->
-                one.place().state()
-                    + " "
-                    + GroupVerdict.of(one, found.sightings(), found.searched()).orElseThrow())
+        .map(one ->
+            one.place().state()
+                + " "
+                + GroupVerdict.of(one, found.sightings(), found.searched()).orElseThrow())
         .toList();
   }
 }

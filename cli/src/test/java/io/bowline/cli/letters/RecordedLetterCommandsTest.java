@@ -44,10 +44,9 @@ final class RecordedLetterCommandsTest {
       bowline
           .consumer(orders, "billing")
           .start(
-              inbox.handler(
-                  (order, connection) -> {
-                    throw new Unprocessable("no account");
-                  }));
+              inbox.handler((order, connection) -> {
+                throw new Unprocessable("no account");
+              }));
       Patience.until("it is a dead letter", () -> broker.unaccepted("orders", "billing") == 0);
     }
   }

@@ -111,10 +111,9 @@ final class ChangedServiceTest {
             real.consumer("orders", "billing")
                 .retry(Retry.forever())
                 .retryStore(store, Duration.ZERO)
-                .start(
-                    order -> {
-                      throw new IllegalStateException("the partner is down");
-                    })) {
+                .start(order -> {
+                  throw new IllegalStateException("the partner is down");
+                })) {
       producer.send(ORDER).join();
       Patience.until("it is stored", () -> countStored(store) == 1, failing::health);
     }

@@ -948,11 +948,10 @@ final class MoveCommandTest {
     old.admin().ensure(TopicSpec.of("reminders"));
     JdbcOutbox scheduling = outbox.scheduling();
     Message reminder = Message.to("reminders").key("anna").text("2");
-    scheduling.inTransaction(
-        connection ->
-            scheduled
-                ? scheduling.schedule(connection, reminder, Instant.now().plusSeconds(3_600))
-                : scheduling.append(connection, reminder));
+    scheduling.inTransaction(connection ->
+        scheduled
+            ? scheduling.schedule(connection, reminder, Instant.now().plusSeconds(3_600))
+            : scheduling.append(connection, reminder));
 
     assertSays(ExitStatus.PROBLEMS_FOUND, "also sends to topic reminders", move());
     assertSays(

@@ -106,14 +106,13 @@ final class MoveServersIT {
           fresh
               .consumer(spec, "billing")
               .gapStore(gaps)
-              .start(
-                  order ->
-                      handled.add(
-                          order.id()
-                              + " "
-                              + order.key().orElse("")
-                              + " "
-                              + order.headers().get("city")));
+              .start(order ->
+                  handled.add(
+                      order.id()
+                          + " "
+                          + order.key().orElse("")
+                          + " "
+                          + order.headers().get("city")));
       Patience.until("it waits", () -> early.health().status() == Health.Status.DEGRADED);
 
       assertSays(ExitStatus.OK, "with 1 dead letter\n", move(from, to, topic, "--store", store));

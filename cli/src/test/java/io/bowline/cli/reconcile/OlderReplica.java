@@ -31,11 +31,10 @@ public final class OlderReplica {
         JdbcOutbox outbox = JdbcOutbox.in(pool, "shop").keepSent(Duration.ofDays(7));
         OutboxRelay.of(outbox, bowline.producer("shop")).start();
         Handler billing =
-            inbox.handler(
-                (order, connection) -> {
-                  Shop.writeInvoice(order, connection);
-                  TestDatabase.run(connection, "insert into older_invoice values (?)", order.id());
-                });
+            inbox.handler((order, connection) -> {
+              Shop.writeInvoice(order, connection);
+              TestDatabase.run(connection, "insert into older_invoice values (?)", order.id());
+            });
         bowline
             .consumer(arguments[2], arguments[3])
             .deadLetters(arguments[4])

@@ -225,9 +225,8 @@ final class ReconcileHealthyServiceIT {
 
   private Set<Double> readGauges(String group) {
     return registries.stream()
-        .flatMap(
-            registry ->
-                registry.find("bowline.consumer.missing").tag("group", group).gauges().stream())
+        .flatMap(registry ->
+            registry.find("bowline.consumer.missing").tag("group", group).gauges().stream())
         .map(Gauge::value)
         .collect(Collectors.toSet());
   }

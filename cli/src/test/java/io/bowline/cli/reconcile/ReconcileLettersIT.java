@@ -37,9 +37,8 @@ final class ReconcileLettersIT {
   private static void startRepairedBilling(Shop shop) {
     shop.start(
         shop.billing().deadLetters(shop.deadLetters()),
-        shop.inbox.handler(
-            (order, connection) ->
-                TestDatabase.run(connection, "insert into invoice values (?)", order.text())));
+        shop.inbox.handler((order, connection) ->
+            TestDatabase.run(connection, "insert into invoice values (?)", order.text())));
   }
 
   static void lostLetterIsResentFromItsCopy(Shop shop) {

@@ -212,12 +212,11 @@ final class ReconcileRefusalsIT {
               List.of("--since", "yesterday"), "is not a time",
               List.of("--resend", "--since", "2020-01-01 10:00"), "needs a zone",
               List.of("--outbox-password-file", "file"), "needs --outbox-store")
-          .forEach(
-              (options, cause) -> {
-                Result result = shop.reconcile(options.toArray(String[]::new));
-                assertEquals(WRONG_USAGE, result.status(), result::toString);
-                assertHas(result.err(), cause);
-              });
+          .forEach((options, cause) -> {
+            Result result = shop.reconcile(options.toArray(String[]::new));
+            assertEquals(WRONG_USAGE, result.status(), result::toString);
+            assertHas(result.err(), cause);
+          });
       assertHas(runWith(shop, "now", "2h", "--since", "1h").err(), "later than --since");
     }
   }

@@ -79,11 +79,10 @@ final class ReconcileVerdictsIT {
   @EnumSource
   void waitingOrdersAndDeadLettersAreAccountedFor(TestDatabase.Kind kind) {
     try (Shop shop = Shop.inMemory(kind)) {
-      shop.startBilling(
-          member ->
-              member
-                  .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
-                  .retryStore(JdbcRetryStore.in(shop.receiver.pool), Duration.ZERO));
+      shop.startBilling(member ->
+          member
+              .retry(Retry.attempts(5).backoff(Duration.ofHours(1), Duration.ofHours(1)))
+              .retryStore(JdbcRetryStore.in(shop.receiver.pool), Duration.ZERO));
       shop.bill("a").send("bad", "late");
       Patience.until("a stored retry", () -> shop.receiver.count("bowline_retry_message") == 1);
       shop.stopBilling().send("waiting");
@@ -96,11 +95,10 @@ final class ReconcileVerdictsIT {
   @Test
   void aDeadLetterFromTheRetryStoreIsSetAside() {
     try (Shop shop = Shop.inMemory(POSTGRESQL)) {
-      shop.startBilling(
-          member ->
-              member
-                  .retry(Retry.attempts(2).backoff(Duration.ofMillis(50), Duration.ofMillis(50)))
-                  .retryStore(JdbcRetryStore.in(shop.receiver.pool), Duration.ZERO));
+      shop.startBilling(member ->
+          member
+              .retry(Retry.attempts(2).backoff(Duration.ofMillis(50), Duration.ofMillis(50)))
+              .retryStore(JdbcRetryStore.in(shop.receiver.pool), Duration.ZERO));
       shop.bill("a").send("late");
       shop.expect(OK, Map.of("applied", 1, "setAside", 1));
     }

@@ -367,10 +367,9 @@ final class BrokerCommandsTest {
         bowline
             .consumer("beans", "service")
             .deadLetters("dead")
-            .start(
-                message -> {
-                  throw new Unprocessable("no such bean");
-                })) {
+            .start(message -> {
+              throw new Unprocessable("no such bean");
+            })) {
       // A consumer that is closed earlier leaves the message to the next one.
       Patience.until(
           consumer + " sent the dead letter",

@@ -175,10 +175,9 @@ final class CommandLineHeapIT {
             run("send", address, topic),
             run("send", address, topic, "--max-mib=1024"),
             run("dead-letters", "correct", address, dead, group, "order-1", "-"))
-        .forEach(
-            refused ->
-                assertTrue(
-                    refused.status() == ExitStatus.WRONG_USAGE && refused.err().contains("MiB"),
-                    refused::toString));
+        .forEach(refused ->
+            assertTrue(
+                refused.status() == ExitStatus.WRONG_USAGE && refused.err().contains("MiB"),
+                refused::toString));
   }
 }

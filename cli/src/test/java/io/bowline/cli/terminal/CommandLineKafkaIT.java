@@ -59,10 +59,9 @@ final class CommandLineKafkaIT {
     JsonNode findings = audit.json().get("topics").get(0).get("findings");
     assertTrue(
         StreamSupport.stream(findings.spliterator(), false)
-            .anyMatch(
-                finding ->
-                    finding.get("check").asText().equals("replication-factor")
-                        && finding.get("status").asText().equals("FAIL")),
+            .anyMatch(finding ->
+                finding.get("check").asText().equals("replication-factor")
+                    && finding.get("status").asText().equals("FAIL")),
         audit.out());
   }
 
@@ -281,10 +280,9 @@ final class CommandLineKafkaIT {
             bowline
                 .consumer(topic, "service")
                 .deadLetters(dead)
-                .start(
-                    message -> {
-                      throw new Unprocessable("no such bean");
-                    })) {
+                .start(message -> {
+                  throw new Unprocessable("no such bean");
+                })) {
       // A consumer that is closed earlier leaves the message to the next one.
       Patience.until(
           consumer + " sent the dead letter",

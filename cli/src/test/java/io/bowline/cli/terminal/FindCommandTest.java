@@ -266,12 +266,11 @@ final class FindCommandTest {
       shop.send(order.text("{\"name\":\"Müller\",\"city\":\"K\\u00f6ln\",\"sum\":1.10}")).join();
     }
     Map.of("müller", "--ignore-case", "Köln", "--json-escapes", "t-17", "--headers")
-        .forEach(
-            (text, option) -> {
-              assertEquals(List.of(), places(orders.find("--text=" + text, "--json")));
-              assertEquals(
-                  List.of("a WAITING"), places(orders.find("--text=" + text, option, "--json")));
-            });
+        .forEach((text, option) -> {
+          assertEquals(List.of(), places(orders.find("--text=" + text, "--json")));
+          assertEquals(
+              List.of("a WAITING"), places(orders.find("--text=" + text, option, "--json")));
+        });
     String out = orders.find("--text=t-17", "--headers", "--bodies", "--pretty").out();
     Stream.of("order.placed", "header trace: t-17", "\n    \"sum\": 1.10\n")
         .forEach(part -> assertTrue(out.contains(part), out));

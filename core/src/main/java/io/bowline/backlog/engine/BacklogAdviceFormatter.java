@@ -69,14 +69,13 @@ final class BacklogAdviceFormatter {
       OptionalInt workers, OptionalInt members, OptionalInt lanes) {
     List<String> ways = new ArrayList<>();
     workers.ifPresent(more -> ways.add(describeMoreWorkers(more)));
-    members.ifPresent(
-        more -> {
-          if (more > 0
-              && lanes.isEmpty()
-              && more + 1 < constraints.maxBusyMembers().orElse(Integer.MAX_VALUE)) {
-            ways.add(describeMoreMembers(more));
-          }
-        });
+    members.ifPresent(more -> {
+      if (more > 0
+          && lanes.isEmpty()
+          && more + 1 < constraints.maxBusyMembers().orElse(Integer.MAX_VALUE)) {
+        ways.add(describeMoreMembers(more));
+      }
+    });
     String now =
         ways.isEmpty()
             ? "Members alone cannot drain it within " + Durations.format(drainWithin) + "."

@@ -321,13 +321,12 @@ final class KeyQueueRunner {
     @Override
     public void accept(@Nullable Object value, @Nullable Throwable failure) {
       if (completionReceived.compareAndSet(false, true)) {
-        threads.execute(
-            () -> {
-              boolean usesFailingKeySlot = call.queue.usesFailingKeySlot;
-              queueOperations.runStep(call.queue, () -> resumeQueue(failure));
-              readyKeys.onQueueRunEnded(usesFailingKeySlot);
-              runReadyQueues(false);
-            });
+        threads.execute(() -> {
+          boolean usesFailingKeySlot = call.queue.usesFailingKeySlot;
+          queueOperations.runStep(call.queue, () -> resumeQueue(failure));
+          readyKeys.onQueueRunEnded(usesFailingKeySlot);
+          runReadyQueues(false);
+        });
       }
     }
 

@@ -52,15 +52,14 @@ final class RetryingThreadStarter {
    */
   ThreadFactory withStartRetry(ThreadFactory factory) {
     return worker ->
-        factory.newThread(
-            () -> {
-              try {
-                worker.run();
-              } catch (OutOfMemoryError noThread) {
-                retryLater();
-                throw noThread;
-              }
-            });
+        factory.newThread(() -> {
+          try {
+            worker.run();
+          } catch (OutOfMemoryError noThread) {
+            retryLater();
+            throw noThread;
+          }
+        });
   }
 
   /** Starts one more thread, unless the pool has its full size. */

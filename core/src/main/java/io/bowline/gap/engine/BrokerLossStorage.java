@@ -33,13 +33,12 @@ public final class BrokerLossStorage {
     List<Gap> open = new ArrayList<>();
     store
         .read(topic, GROUP_PREFIX + group)
-        .forEach(
-            (lane, chains) -> {
-              for (ChainState saved : chains) {
-                Gap.Chain chain = new Gap.Chain(topic, group, saved.source(), saved.epoch(), lane);
-                saved.missing().forEach(absent -> open.add(toGap(chain, absent)));
-              }
-            });
+        .forEach((lane, chains) -> {
+          for (ChainState saved : chains) {
+            Gap.Chain chain = new Gap.Chain(topic, group, saved.source(), saved.epoch(), lane);
+            saved.missing().forEach(absent -> open.add(toGap(chain, absent)));
+          }
+        });
     open.sort(Comparator.comparing(Gap::since).thenComparingInt(Gap::lane));
     return open;
   }

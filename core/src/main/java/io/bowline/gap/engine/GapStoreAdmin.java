@@ -44,13 +44,12 @@ public final class GapStoreAdmin {
     List<Gap> open = new ArrayList<>();
     store
         .read(topic, group)
-        .forEach(
-            (lane, chains) -> {
-              for (ChainState saved : chains) {
-                Gap.Chain chain = new Gap.Chain(topic, group, saved.source(), saved.epoch(), lane);
-                saved.missing().forEach(absent -> open.add(toGap(chain, absent)));
-              }
-            });
+        .forEach((lane, chains) -> {
+          for (ChainState saved : chains) {
+            Gap.Chain chain = new Gap.Chain(topic, group, saved.source(), saved.epoch(), lane);
+            saved.missing().forEach(absent -> open.add(toGap(chain, absent)));
+          }
+        });
     open.removeIf(readDismissals(store, topic, group));
     open.addAll(store.losses(topic, group));
     open.sort(

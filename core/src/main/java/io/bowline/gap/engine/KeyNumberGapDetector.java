@@ -80,9 +80,8 @@ final class KeyNumberGapDetector {
 
   /** Reports numbers missing since before this time, each once. */
   void reportOverdue(long cutoffMillis, BiConsumer<KeyId, MissingRange> report) {
-    keysWithSuspectedGaps.forEach(
-        (id, chain) ->
-            chain.takeDueRanges(cutoffMillis).forEach(range -> report.accept(id, range)));
+    keysWithSuspectedGaps.forEach((id, chain) ->
+        chain.takeDueRanges(cutoffMillis).forEach(range -> report.accept(id, range)));
     keysWithSuspectedGaps.values().removeIf(chain -> !chain.hasSuspectedRanges());
   }
 

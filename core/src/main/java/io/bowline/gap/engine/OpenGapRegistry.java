@@ -82,9 +82,8 @@ final class OpenGapRegistry implements ChainSequenceTracker.MissingRangeListener
   void onChainEvicted(ChainSequenceTracker chain, boolean isStillInStore) {
     chain
         .missingRanges()
-        .forEach(
-            range ->
-                pendingEvents.add(new GapEvent.GapEvicted(toGap(chain, range), isStillInStore)));
+        .forEach(range ->
+            pendingEvents.add(new GapEvent.GapEvicted(toGap(chain, range), isStillInStore)));
     chainsWithUnreportedGaps.remove(chain);
     changeCount += chainsWithMissingNumbers.remove(chain) ? 1 : 0;
   }

@@ -33,9 +33,8 @@ public record CloudEventId(Received message, String headerPrefix) {
     }
     return HEADER_PREFIXES.stream()
         .map(prefix -> new CloudEventId(message, prefix))
-        .filter(
-            event ->
-                REQUIRED_ATTRIBUTES.stream().noneMatch(name -> event.readAttribute(name).isBlank()))
+        .filter(event ->
+            REQUIRED_ATTRIBUTES.stream().noneMatch(name -> event.readAttribute(name).isBlank()))
         .findFirst()
         .filter(event -> isFromOtherClient(message) || event.matchesMessageId());
   }

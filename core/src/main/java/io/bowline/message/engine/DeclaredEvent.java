@@ -95,16 +95,15 @@ public final class DeclaredEvent {
    */
   public static DeclaredEvent require(Object event) {
     return ofValue(event)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "A value of %s is not sent, since its topic is not known. %s"
-                        .formatted(
-                            event.getClass().getName(),
-                            event instanceof Iterable<?>
-                                ? "Pass each event by itself"
-                                : "Declare it with @BowlineEvent on that class, or pass the"
-                                    + " topic")));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "A value of %s is not sent, since its topic is not known. %s"
+                    .formatted(
+                        event.getClass().getName(),
+                        event instanceof Iterable<?>
+                            ? "Pass each event by itself"
+                            : "Declare it with @BowlineEvent on that class, or pass the"
+                                + " topic")));
   }
 
   /** As {@link #of}, but empty for a wrong declaration too, whose class can never be sent. */
@@ -264,16 +263,15 @@ public final class DeclaredEvent {
    * @throws IllegalArgumentException if two classes then have one name
    */
   public void addClassesTo(Map<String, Class<?>> target) {
-    classesByTypeName.forEach(
-        (typeName, one) -> {
-          Class<?> other = target.putIfAbsent(typeName, one);
-          if (other != null && other != one) {
-            throw declarationError(
-                one,
-                "%s has the type name %s too: give each class its own"
-                    .formatted(other.getName(), typeName));
-          }
-        });
+    classesByTypeName.forEach((typeName, one) -> {
+      Class<?> other = target.putIfAbsent(typeName, one);
+      if (other != null && other != one) {
+        throw declarationError(
+            one,
+            "%s has the type name %s too: give each class its own"
+                .formatted(other.getName(), typeName));
+      }
+    });
   }
 
   public Class<?> eventClass() {
@@ -375,12 +373,11 @@ public final class DeclaredEvent {
     return message
         .type()
         .filter(given -> !classesByTypeName.containsKey(given))
-        .map(
-            given ->
-                "it has the type '%s', but %s takes only %s"
-                    .formatted(
-                        LogSafeText.truncateAndEscape(given, MAX_SHOWN_TYPE_LENGTH),
-                        eventClass.getName(),
-                        classesByTypeName.keySet()));
+        .map(given ->
+            "it has the type '%s', but %s takes only %s"
+                .formatted(
+                    LogSafeText.truncateAndEscape(given, MAX_SHOWN_TYPE_LENGTH),
+                    eventClass.getName(),
+                    classesByTypeName.keySet()));
   }
 }

@@ -72,11 +72,10 @@ public record DerivedMessageId(String baseId, long brokerTimestampMillis) {
     updateDigest(digest, key == null ? "" : "=" + key);
     updateDigest(digest, body);
     new TreeMap<>(headers)
-        .forEach(
-            (name, value) -> {
-              updateDigest(digest, name);
-              updateDigest(digest, value);
-            });
+        .forEach((name, value) -> {
+          updateDigest(digest, name);
+          updateDigest(digest, value);
+        });
     String fingerprint = HexFormat.of().formatHex(digest.digest(), 0, FINGERPRINT_BYTES);
     return base + "~" + Math.max(0, Math.min(timestamp, MAX_TIMESTAMP)) + "." + fingerprint;
   }

@@ -44,15 +44,14 @@ public final class EarlierLetterHeaders {
   /** The dead-letter headers of a failed message, under the names that its own letter uses. */
   public static Map<String, String> setAside(Map<String, String> ofMessage) {
     Map<String, String> renamed = new LinkedHashMap<>();
-    ofMessage.forEach(
-        (name, value) -> {
-          if (name.startsWith(PREFIX)
-              && !name.startsWith(OLDEST_PREFIX)
-              && !name.equals(RETURNED_BY)
-              && name.length() <= MAX_NAME_CHARS) {
-            renamed.put(earlierName(name), value);
-          }
-        });
+    ofMessage.forEach((name, value) -> {
+      if (name.startsWith(PREFIX)
+          && !name.startsWith(OLDEST_PREFIX)
+          && !name.equals(RETURNED_BY)
+          && name.length() <= MAX_NAME_CHARS) {
+        renamed.put(earlierName(name), value);
+      }
+    });
     if (ofMessage.containsKey(TOPIC)) {
       renamed.put(earlierName(DEATHS), Integer.toString(deathCount(ofMessage)));
     }
@@ -63,12 +62,11 @@ public final class EarlierLetterHeaders {
   public static Map<String, String> restore(Map<String, String> ofLetter, String topic) {
     Map<String, String> restored = new LinkedHashMap<>();
     if (namesTopicOfFailure(ofLetter)) {
-      ofLetter.forEach(
-          (name, value) -> {
-            if (name.startsWith(EARLIER_PREFIX)) {
-              restored.put(PREFIX + name.substring(EARLIER_PREFIX.length()), value);
-            }
-          });
+      ofLetter.forEach((name, value) -> {
+        if (name.startsWith(EARLIER_PREFIX)) {
+          restored.put(PREFIX + name.substring(EARLIER_PREFIX.length()), value);
+        }
+      });
     } else if (!topic.equals(ofLetter.get(TOPIC))) {
       // The second failure has overwritten all other headers of the first.
       restored.putAll(ofLetter);

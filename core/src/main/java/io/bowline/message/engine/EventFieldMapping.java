@@ -136,9 +136,8 @@ public record EventFieldMapping(
   static Stream<Field> fieldsOf(Class<?> type) {
     return EventKeyReader.withSuperclasses(type)
         .flatMap(one -> Stream.of(one.getDeclaredFields()))
-        .filter(
-            one ->
-                !one.isSynthetic()
-                    && (one.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0);
+        .filter(one ->
+            !one.isSynthetic()
+                && (one.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0);
   }
 }

@@ -40,12 +40,11 @@ record EventKeyReader(Class<?> eventClass, String property, AccessibleObject met
         findMethod(type, property)
             .or(() -> findMethod(type, getter))
             .or(() -> findField(type, property))
-            .orElseThrow(
-                () ->
-                    DeclaredEvent.declarationError(
-                        type,
-                        "it has no component, getter, field or method '%s' for its key: name one of its own, without dots or brackets"
-                            .formatted(property)));
+            .orElseThrow(() ->
+                DeclaredEvent.declarationError(
+                    type,
+                    "it has no component, getter, field or method '%s' for its key: name one of its own, without dots or brackets"
+                        .formatted(property)));
     Class<?> result =
         member instanceof Method method ? method.getReturnType() : ((Field) member).getType();
     if (!ALLOWED_KEY_TYPES.contains(result) && !result.isEnum()) {

@@ -26,10 +26,9 @@ public record LetterRecordReference(String key, String database) {
         .map(FORM::matcher)
         .filter(Matcher::matches)
         .filter(parts -> parts.group(2).equals(letter.headers().get(DeadLetterHeaders.AT)))
-        .map(
-            parts ->
-                new LetterRecordReference(
-                    parts.group(1), parts.group(3) == null ? "" : parts.group(3)));
+        .map(parts ->
+            new LetterRecordReference(
+                parts.group(1), parts.group(3) == null ? "" : parts.group(3)));
   }
 
   /** The header of a letter whose {@link DeadLetterHeaders#AT} is this time. */

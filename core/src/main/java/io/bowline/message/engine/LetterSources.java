@@ -27,9 +27,8 @@ public final class LetterSources {
         && message
             .stamp()
             .map(Stamp::source)
-            .filter(
-                source ->
-                    source.equals(ofDeadLetters(group)) || source.equals(ofShedMessages(group)))
+            .filter(source ->
+                source.equals(ofDeadLetters(group)) || source.equals(ofShedMessages(group)))
             .isPresent();
   }
 }

@@ -86,9 +86,8 @@ public final class MisnamedFieldCheck {
         compare(message, values.get(i), elements.get(i), checksPrimitives);
       }
     } else if (value instanceof Map<?, ?> map) {
-      map.forEach(
-          (key, one) ->
-              compare(message, one, ((Map<?, ?>) json).get(String.valueOf(key)), checksPrimitives));
+      map.forEach((key, one) ->
+          compare(message, one, ((Map<?, ?>) json).get(String.valueOf(key)), checksPrimitives));
     } else {
       compareFields(message, value, (Map<?, ?>) json, checksPrimitives);
     }
@@ -164,11 +163,10 @@ public final class MisnamedFieldCheck {
     return json.entrySet().stream()
         .filter(one -> one.getValue() != null && isEmpty(one.getValue()))
         .map(one -> one.getKey().toString())
-        .anyMatch(
-            name ->
-                name.equalsIgnoreCase(missing.jsonName)
-                    || missing.writtenNames.contains(name)
-                    || type.aliases.contains(name));
+        .anyMatch(name ->
+            name.equalsIgnoreCase(missing.jsonName)
+                || missing.writtenNames.contains(name)
+                || type.aliases.contains(name));
   }
 
   private static boolean hasUnknownProperty(
@@ -231,9 +229,8 @@ public final class MisnamedFieldCheck {
       Stream.concat(written.stream(), Stream.of(field.getName()))
           .filter(names::contains)
           .findFirst()
-          .map(
-              name ->
-                  new ReadField(field, name, written, mapping.customProperties().contains(name)))
+          .map(name ->
+              new ReadField(field, name, written, mapping.customProperties().contains(name)))
           .ifPresent(fields::add);
     }
     Set<String> aliases = new HashSet<>(names);

@@ -148,10 +148,9 @@ final class RelayPlacementHold implements RelayBrokerChangeHold {
 
   private Stream<TopicBrokerPlacement> blockingPlacements(List<TopicBrokerPlacement> placements) {
     return placements.stream()
-        .filter(
-            one ->
-                one.state() == TopicBrokerPlacement.MoveState.MOVING
-                    || (encounteredTopics.contains(one.topic()) && check.isOnOtherBroker(one)));
+        .filter(one ->
+            one.state() == TopicBrokerPlacement.MoveState.MOVING
+                || (encounteredTopics.contains(one.topic()) && check.isOnOtherBroker(one)));
   }
 
   private Optional<String> describeFirstObstacle(Stream<TopicBrokerPlacement> obstacles) {

@@ -42,9 +42,8 @@ public final class TopicBrokerPlacementCodec {
       out.valuesOf(ROLL_CALL_FIELD).add(placement.rollCall().name());
     }
     StringJoiner text = new StringJoiner(";").add(VERSION);
-    out.valuesByField.forEach(
-        (name, values) ->
-            values.forEach(value -> text.add(name + "=" + URLEncoder.encode(value, UTF_8))));
+    out.valuesByField.forEach((name, values) ->
+        values.forEach(value -> text.add(name + "=" + URLEncoder.encode(value, UTF_8))));
     return text.toString().getBytes(UTF_8);
   }
 
@@ -101,9 +100,7 @@ public final class TopicBrokerPlacementCodec {
   private String requireValue(String name) {
     return valuesOf(name).stream()
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "The stored record of a topic's broker lacks its " + name));
+        .orElseThrow(() ->
+            new IllegalStateException("The stored record of a topic's broker lacks its " + name));
   }
 }

@@ -444,11 +444,9 @@ public final class RelayEngine implements AutoCloseable {
       return List.of();
     }
     return busy.stream()
-        .map(
-            key ->
-                "Key '%s' of topic %s has many waiting messages, which this broker takes one at a time. More relays or threads do not send them sooner: wait, or use finer keys"
-                    .formatted(
-                        LogSafeText.formatName(key.key()), LogSafeText.formatName(key.topic())))
+        .map(key ->
+            "Key '%s' of topic %s has many waiting messages, which this broker takes one at a time. More relays or threads do not send them sooner: wait, or use finer keys"
+                .formatted(LogSafeText.formatName(key.key()), LogSafeText.formatName(key.topic())))
         .toList();
   }
 
@@ -464,12 +462,11 @@ public final class RelayEngine implements AutoCloseable {
       reasons.add(
           "The store does not renew the leases of this relay, which sends nothing meanwhile");
     }
-    failure.ifPresent(
-        what ->
-            reasons.add(
-                "Messages could not be read, or deleted after they were sent, within the last"
-                    + " minute: "
-                    + what));
+    failure.ifPresent(what ->
+        reasons.add(
+            "Messages could not be read, or deleted after they were sent, within the last"
+                + " minute: "
+                + what));
     if (pending.oldest().compareTo(warnAfter) > 0) {
       reasons.add(
           Plural.of(pending.rows(), "message waits", "messages wait")

@@ -258,10 +258,9 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private Optional<TransportException> lostConnectionFailure() {
     return broker.state().away().stream()
         .findFirst()
-        .map(
-            lost ->
-                "a connection to the broker is lost (%s). Check that the broker is available and accepts the login"
-                    .formatted(lost.why()))
+        .map(lost ->
+            "a connection to the broker is lost (%s). Check that the broker is available and accepts the login"
+                .formatted(lost.why()))
         .map(why -> new TransportException(Verdict.UNKNOWN, why));
   }
 

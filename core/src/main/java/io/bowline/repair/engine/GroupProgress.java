@@ -52,13 +52,12 @@ final class GroupProgress {
     this.mayHaveForgottenChains =
         lanes.values().stream()
             .anyMatch(states -> states.size() >= ChainRetentionPolicy.MAX_CHAINS_WITHOUT_GAPS);
-    lanes.forEach(
-        (lane, states) -> {
-          for (ChainState state : states) {
-            SentChain id = new SentChain(receiver.topic(), lane, state.source(), state.epoch());
-            chains.add(new KnownChain(id, state));
-          }
-        });
+    lanes.forEach((lane, states) -> {
+      for (ChainState state : states) {
+        SentChain id = new SentChain(receiver.topic(), lane, state.source(), state.epoch());
+        chains.add(new KnownChain(id, state));
+      }
+    });
   }
 
   static GroupProgress read(Receiver receiver) {

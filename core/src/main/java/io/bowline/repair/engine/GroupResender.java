@@ -46,12 +46,11 @@ public final class GroupResender implements AutoCloseable {
   /** Sends a copy. The caller bounds how many are in flight. */
   public CompletableFuture<ConfirmedCopy> send(Message kept) {
     CompletableFuture<Receipt> sent = producer.send(ResentCopies.addressTo(group, kept));
-    return sent.thenApply(
-        receipt -> {
-          LaneNumber number = ((SendFuture) sent).laneNumber();
-          SentChain chain = ((RelayProducer) producer).chainIdOf(kept.topic(), number.lane());
-          return new ConfirmedCopy(receipt.messageId(), chain, number.sequence());
-        });
+    return sent.thenApply(receipt -> {
+      LaneNumber number = ((SendFuture) sent).laneNumber();
+      SentChain chain = ((RelayProducer) producer).chainIdOf(kept.topic(), number.lane());
+      return new ConfirmedCopy(receipt.messageId(), chain, number.sequence());
+    });
   }
 
   @Override

@@ -102,12 +102,11 @@ final class GroupSnapshot {
     }
     return waiting
         .countOf(lane)
-        .map(
-            count ->
-                MessageJudge.judgeCount(
-                    count,
-                    () -> countUnfinished(lane),
-                    sentAt <= beganAt(sender) - REPORT_DELAY_MILLIS))
+        .map(count ->
+            MessageJudge.judgeCount(
+                count,
+                () -> countUnfinished(lane),
+                sentAt <= beganAt(sender) - REPORT_DELAY_MILLIS))
         .orElse(waiting.isIncomplete() ? Presence.UNKNOWN : Presence.ABSENT);
   }
 

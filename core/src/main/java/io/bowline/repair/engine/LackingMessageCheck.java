@@ -167,12 +167,11 @@ final class LackingMessageCheck {
 
   private List<MessageVerdict> judgeSends(Kept message, List<SentNumber> sends) {
     return sends.stream()
-        .map(
-            sent ->
-                MessageJudge.judgeNumber(
-                    snapshot.progress.stateOf(sender, sent),
-                    () -> snapshot.presenceOf(sender, message, sent),
-                    message.appendedAt() < bounds.olderMembersUntil ? ifUnexplained : null))
+        .map(sent ->
+            MessageJudge.judgeNumber(
+                snapshot.progress.stateOf(sender, sent),
+                () -> snapshot.presenceOf(sender, message, sent),
+                message.appendedAt() < bounds.olderMembersUntil ? ifUnexplained : null))
         .toList();
   }
 }

@@ -95,16 +95,15 @@ final class OpenGapCheck {
     for (FollowedGap one : gaps) {
       List<JudgedMessage> messages = new ArrayList<>();
       Set<CheckedGap.State> states = EnumSet.of(CheckedGap.State.SETTLED);
-      one.wasAppliedById.forEach(
-          (id, wasApplied) -> {
-            JudgedMessage judged = judgedById.get(id);
-            if (judged != null) {
-              messages.add(judged);
-              states.add(stateOf(judged.verdict(), groupFilters));
-            } else if (!wasApplied) {
-              states.add(CheckedGap.State.UNEXPLAINED);
-            }
-          });
+      one.wasAppliedById.forEach((id, wasApplied) -> {
+        JudgedMessage judged = judgedById.get(id);
+        if (judged != null) {
+          messages.add(judged);
+          states.add(stateOf(judged.verdict(), groupFilters));
+        } else if (!wasApplied) {
+          states.add(CheckedGap.State.UNEXPLAINED);
+        }
+      });
       if (one.isCut || states.contains(CheckedGap.State.LACKING)) {
         checked.add(new CheckedGap(one.gap, CheckedGap.State.LACKING, messages));
       } else if (one.numbersFound <= one.gap.to() - one.gap.from()) {

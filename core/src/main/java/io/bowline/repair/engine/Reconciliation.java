@@ -202,16 +202,15 @@ public final class Reconciliation {
     List<Letter> letters = new ArrayList<>();
     receiver
         .letters()
-        .forEachPage(
-            page -> {
-              page.stream()
-                  .filter(one -> one.fate() == Fate.OPEN && !judgedLetters.contains(one.inboxId()))
-                  .forEach(letters::add);
-              if (letters.size() >= BATCH_MESSAGES) {
-                judgeLetters(letters, visitor);
-                letters.clear();
-              }
-            });
+        .forEachPage(page -> {
+          page.stream()
+              .filter(one -> one.fate() == Fate.OPEN && !judgedLetters.contains(one.inboxId()))
+              .forEach(letters::add);
+          if (letters.size() >= BATCH_MESSAGES) {
+            judgeLetters(letters, visitor);
+            letters.clear();
+          }
+        });
     judgeLetters(letters, visitor);
   }
 

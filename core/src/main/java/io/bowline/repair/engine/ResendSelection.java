@@ -124,19 +124,15 @@ public final class ResendSelection {
   /** Of the first 20,000 keys of each outbox, those whose copies would follow newer messages. */
   List<String> findKeysWithNewerMessages() {
     Set<String> found = new LinkedHashSet<>();
-    kept.forEach(
-        (sender, some) -> {
-          Map<Long, Long> counts =
-              sender
-                  .kept()
-                  .countOfKeysFrom(some.keys.values().stream().map(OfKey::firstRow).toList());
-          some.keys.forEach(
-              (key, selected) -> {
-                if (counts.getOrDefault(selected.firstRow, 0L) > selected.messages) {
-                  found.add(key);
-                }
-              });
-        });
+    kept.forEach((sender, some) -> {
+      Map<Long, Long> counts =
+          sender.kept().countOfKeysFrom(some.keys.values().stream().map(OfKey::firstRow).toList());
+      some.keys.forEach((key, selected) -> {
+        if (counts.getOrDefault(selected.firstRow, 0L) > selected.messages) {
+          found.add(key);
+        }
+      });
+    });
     return List.copyOf(found);
   }
 }

@@ -125,12 +125,11 @@ public final class SelfCheckRun {
             sender -> run.judgeIds(sender, before.unsettled().keySet(), this::recordJudgedAgain));
     keepLossesOfPurgedMessages(before.unsettled());
     Map<String, Long> checkedUntil = new HashMap<>(before.checkedUntil());
-    senders.forEach(
-        (name, sender) -> {
-          long until = run.beganAt(sender) - settleTime.toMillis();
-          long since = checkedUntil.getOrDefault(name, until - SLICE_MILLIS);
-          checkedUntil.put(name, judgeSlices(run, sender, since, until, deadline));
-        });
+    senders.forEach((name, sender) -> {
+      long until = run.beganAt(sender) - settleTime.toMillis();
+      long since = checkedUntil.getOrDefault(name, until - SLICE_MILLIS);
+      checkedUntil.put(name, judgeSlices(run, sender, since, until, deadline));
+    });
     run.judgeOtherLetters(judged -> losses.add(store.toStoredId(judged.id()), judged.verdict()));
     run.judgeOpenGaps(false).forEach(gap -> gap.closeIfSettled(receiver.gaps()));
     store.saveRun(

@@ -68,10 +68,9 @@ final class UnknownRowFinder {
       long wholeSince = sender.findWholeSince();
       suspects
           .values()
-          .removeIf(
-              row ->
-                  row.appendedAt() < wholeSince
-                      || known.contains(new Append(row.idColumn(), row.appendedAt())));
+          .removeIf(row ->
+              row.appendedAt() < wholeSince
+                  || known.contains(new Append(row.idColumn(), row.appendedAt())));
     }
     removeThoseSentBefore(suspects);
     return suspects.keySet();

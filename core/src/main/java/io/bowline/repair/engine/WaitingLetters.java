@@ -91,15 +91,14 @@ final class WaitingLetters {
     AtomicLong count = new AtomicLong();
     receiver
         .letters()
-        .forEachPage(
-            page -> {
-              List<String> open =
-                  page.stream()
-                      .filter(one -> one.fate() == Fate.OPEN && one.topic().equals(topic))
-                      .map(Letter::inboxId)
-                      .toList();
-              count.addAndGet(open.size() - receiver.effects().find(open).size());
-            });
+        .forEachPage(page -> {
+          List<String> open =
+              page.stream()
+                  .filter(one -> one.fate() == Fate.OPEN && one.topic().equals(topic))
+                  .map(Letter::inboxId)
+                  .toList();
+          count.addAndGet(open.size() - receiver.effects().find(open).size());
+        });
     return count.get();
   }
 
@@ -133,14 +132,13 @@ final class WaitingLetters {
                 limits,
                 new LetterRecordUpdater(null, broker.state().letterRecords()),
                 step -> {})
-            .read(
-                letter -> {
-                  if (origins.contains(
-                      letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, receiver.topic()))) {
-                    ids.add(letter.id());
-                    letter.formerId().ifPresent(ids::add);
-                  }
-                });
+            .read(letter -> {
+              if (origins.contains(
+                  letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, receiver.topic()))) {
+                ids.add(letter.id());
+                letter.formerId().ifPresent(ids::add);
+              }
+            });
     Presence ifUnseen =
         summary.complete() && !ids.hasOverflowed() ? Presence.ABSENT : Presence.UNKNOWN;
     return letter ->
@@ -159,13 +157,11 @@ final class WaitingLetters {
     try {
       return admin.groups(topic).stream()
           .map(admin::spellings)
-          .anyMatch(
-              names ->
-                  names.stream()
-                      .noneMatch(
-                          name ->
-                              ReplayGroups.isReplayGroup(name)
-                                  || receiver.effects().hasInbox(topic, name)));
+          .anyMatch(names ->
+              names.stream()
+                  .noneMatch(name ->
+                      ReplayGroups.isReplayGroup(name)
+                          || receiver.effects().hasInbox(topic, name)));
     } catch (TransportException failure) {
       if (failure.verdict() != Verdict.REFUSED) {
         throw failure;

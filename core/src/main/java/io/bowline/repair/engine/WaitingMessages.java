@@ -137,12 +137,11 @@ final class WaitingMessages {
 
   private @Nullable QueueReport sumOfReports() {
     return reports.stream()
-        .reduce(
-            (one, other) ->
-                new QueueReport(
-                    one.isInService() && other.isInService(),
-                    sumIfKnown(one.messages(), other.messages()),
-                    sumIfKnown(one.held(), other.held())))
+        .reduce((one, other) ->
+            new QueueReport(
+                one.isInService() && other.isInService(),
+                sumIfKnown(one.messages(), other.messages()),
+                sumIfKnown(one.held(), other.held())))
         .orElse(null);
   }
 

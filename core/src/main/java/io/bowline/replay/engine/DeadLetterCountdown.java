@@ -85,12 +85,10 @@ final class DeadLetterCountdown {
   /** The lanes, of this many, that are not known to be processed to their ends. */
   List<Integer> lanesThatMayHaveMore(int lanes) {
     return IntStream.range(0, lanes)
-        .filter(
-            lane ->
-                !isKnown()
-                    || remainingByLane.getOrDefault(
-                            lane, remainingByLane.getOrDefault(ALL_LANES, 0L))
-                        > 0)
+        .filter(lane ->
+            !isKnown()
+                || remainingByLane.getOrDefault(lane, remainingByLane.getOrDefault(ALL_LANES, 0L))
+                    > 0)
         .boxed()
         .toList();
   }

@@ -179,25 +179,24 @@ public final class DeadLetterOperation {
     CorrectionTargetCheck targets = new CorrectionTargetCheck();
     List<String> refusals = new ArrayList<>();
     DeadLetterPassResult read =
-        scan.read(
-            letter -> {
-              Fate fate = request.decideFate(letter);
-              if (fate == Fate.REPLAYED) {
-                records.check(request, letter).ifPresent(refusals::add);
-              }
-              if (!refusals.isEmpty()) {
-                return false;
-              }
-              if (fate == Fate.REPLAYED && request.isCorrection()) {
-                targets.add(letter);
-              }
-              if (targets.foundDifferentMessage()) {
-                tally.forgetLetters();
-                return false;
-              }
-              tally.add(letter, fate);
-              return tally.count(Fate.REPLAYED) < limits.maxLetters();
-            });
+        scan.read(letter -> {
+          Fate fate = request.decideFate(letter);
+          if (fate == Fate.REPLAYED) {
+            records.check(request, letter).ifPresent(refusals::add);
+          }
+          if (!refusals.isEmpty()) {
+            return false;
+          }
+          if (fate == Fate.REPLAYED && request.isCorrection()) {
+            targets.add(letter);
+          }
+          if (targets.foundDifferentMessage()) {
+            tally.forgetLetters();
+            return false;
+          }
+          tally.add(letter, fate);
+          return tally.count(Fate.REPLAYED) < limits.maxLetters();
+        });
     return refusals.isEmpty()
         ? failIfGroupUnknown(targets.failIfLettersDiffer(read))
         : read.withFailure(refusals.get(0));

@@ -69,15 +69,14 @@ final class DeadLetterScanner {
   /** Passes all records to a visitor; empty if the broker cannot do that without a member. */
   Optional<DeadLetterPassResult> browseAllRecords(Consumer<Delivery> visitor) {
     return openCursor()
-        .map(
-            cursor ->
-                readAndCloseCursor(
-                    cursor,
-                    Step.SEARCHING,
-                    record -> {
-                      visitor.accept(record);
-                      return true;
-                    }));
+        .map(cursor ->
+            readAndCloseCursor(
+                cursor,
+                Step.SEARCHING,
+                record -> {
+                  visitor.accept(record);
+                  return true;
+                }));
   }
 
   /** Passes the letters of all groups to a visitor, as long as it returns true. */
@@ -104,13 +103,12 @@ final class DeadLetterScanner {
     Predicate<Delivery> letters = toLetterVisitor(marks, visitor);
     AtomicBoolean wanted = new AtomicBoolean(true);
     Optional<DeadLetterPassResult> searched =
-        browseAllRecords(
-            record -> {
-              marks.recordIfMark(record);
-              if (!marks.mayHaveSeenSettledLetters() && wanted.get() && !letters.test(record)) {
-                wanted.set(false);
-              }
-            });
+        browseAllRecords(record -> {
+          marks.recordIfMark(record);
+          if (!marks.mayHaveSeenSettledLetters() && wanted.get() && !letters.test(record)) {
+            wanted.set(false);
+          }
+        });
     if (searched.isEmpty()) {
       return readAsMember(marks, visitor);
     }
@@ -155,12 +153,11 @@ final class DeadLetterScanner {
     groupIsKnown |= !marks.isEmpty();
     BacklogCursor cursor =
         openCursor()
-            .orElseThrow(
-                () ->
-                    new TransportException(
-                        Verdict.REFUSED,
-                        "Group %s was deleted or changed while it was read: try again"
-                            .formatted(request.readingGroup())));
+            .orElseThrow(() ->
+                new TransportException(
+                    Verdict.REFUSED,
+                    "Group %s was deleted or changed while it was read: try again"
+                        .formatted(request.readingGroup())));
     return readAndCloseCursor(cursor, step, toLetterVisitor(marks, visitor));
   }
 

@@ -146,13 +146,11 @@ final class ReplayPositionBackup {
       throws ExecutionException, TimeoutException {
     Instant now = broker.machine().clock().instant();
     Map<CompletableFuture<Receipt>, Long> sends = new HashMap<>();
-    acknowledgedUpToByLane.forEach(
-        (lane, position) -> {
-          if (positionToSaveByLane.getOrDefault(lane, 0L) > marks.settledBeforePosition(lane)) {
-            sends.put(
-                broker.transport().send(marks.createPositionMark(lane, position, now)), position);
-          }
-        });
+    acknowledgedUpToByLane.forEach((lane, position) -> {
+      if (positionToSaveByLane.getOrDefault(lane, 0L) > marks.settledBeforePosition(lane)) {
+        sends.put(broker.transport().send(marks.createPositionMark(lane, position, now)), position);
+      }
+    });
     Map<Integer, Long> passed = new HashMap<>();
     for (Map.Entry<CompletableFuture<Receipt>, Long> send : sends.entrySet()) {
       time.awaitSend(send.getKey());

@@ -72,11 +72,10 @@ public record ReplayRequest(
   /** Another run, which shows each letter of the group to a visitor and keeps all of them. */
   ReplayRequest selectingNothing(String otherRunId, Consumer<Received> visitor) {
     DeadLetterCriteria none = new DeadLetterCriteria();
-    none.selectWhere(
-        letter -> {
-          visitor.accept(letter);
-          return false;
-        });
+    none.selectWhere(letter -> {
+      visitor.accept(letter);
+      return false;
+    });
     // Unlike a replay, a discard does not report letters that have no original topic.
     return new ReplayRequest(
         otherRunId, topic, group, spellings, none, maxReplays, ReplayAction.DISCARD);
@@ -108,11 +107,8 @@ public record ReplayRequest(
   Optional<String> idOfReplayThatWroteBack(Received letter) {
     return letter
         .stamp()
-        .filter(
-            stamp ->
-                spellings.ofGroup.stream()
-                    .map(TopicSpec::replayGroup)
-                    .anyMatch(stamp.source()::equals))
+        .filter(stamp ->
+            spellings.ofGroup.stream().map(TopicSpec::replayGroup).anyMatch(stamp.source()::equals))
         .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 

@@ -133,11 +133,10 @@ final class ReplayResultCollector {
   void recordLoss(Loss loss) {
     boolean known =
         losses.stream()
-            .anyMatch(
-                earlier ->
-                    earlier.lane() == loss.lane()
-                        && earlier.cause() == loss.cause()
-                        && earlier.incident() == loss.incident());
+            .anyMatch(earlier ->
+                earlier.lane() == loss.lane()
+                    && earlier.cause() == loss.cause()
+                    && earlier.incident() == loss.incident());
     if (known) {
       return;
     }

@@ -168,12 +168,11 @@ final class SubscriptionBacklogCursor implements BacklogCursor, LaneListener {
 
   @Override
   public void lost(Set<Integer> lostLanes) {
-    readCountByLetter.forEach(
-        (letter, times) -> {
-          if (lostLanes.contains(letter.lane)) {
-            expectedRedeliveries.put(letter, times);
-          }
-        });
+    readCountByLetter.forEach((letter, times) -> {
+      if (lostLanes.contains(letter.lane)) {
+        expectedRedeliveries.put(letter, times);
+      }
+    });
   }
 
   @Override

@@ -401,9 +401,8 @@ final class WriteBackReplayPass implements LaneListener {
         (toOrigin
                 ? sender.sendToOriginalTopic(letter.received)
                 : sender.sendBackToDeadLetters(letter.received))
-            .whenComplete(
-                (receipt, failure) ->
-                    sendResults.add(new LetterSendResult(letter, toOrigin, receipt, failure)));
+            .whenComplete((receipt, failure) ->
+                sendResults.add(new LetterSendResult(letter, toOrigin, receipt, failure)));
   }
 
   private void settleSecondCopy(InFlightDeadLetter letter) {

@@ -204,11 +204,10 @@ public final class RetryEnvelopeCodec {
 
     void writeTextMap(Map<String, String> texts) {
       writeInt(texts.size());
-      texts.forEach(
-          (name, text) -> {
-            writeValue(name);
-            writeValue(text);
-          });
+      texts.forEach((name, text) -> {
+        writeValue(name);
+        writeValue(text);
+      });
     }
   }
 

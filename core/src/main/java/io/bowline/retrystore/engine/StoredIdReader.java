@@ -23,12 +23,11 @@ public interface StoredIdReader {
     // A key that is parked or released meanwhile is in one of the three lists.
     Stream.of(keys.waiting(MAX_LISTED), keys.parked(MAX_LISTED), keys.waiting(MAX_LISTED))
         .flatMap(List::stream)
-        .forEach(
-            stored -> {
-              visitor.accept(stored.messageId());
-              stored.key().filter(key -> stored.messages() > 1).stream()
-                  .flatMap(key -> keys.messages(key, MAX_LISTED).stream())
-                  .forEach(message -> visitor.accept(message.content().id()));
-            });
+        .forEach(stored -> {
+          visitor.accept(stored.messageId());
+          stored.key().filter(key -> stored.messages() > 1).stream()
+              .flatMap(key -> keys.messages(key, MAX_LISTED).stream())
+              .forEach(message -> visitor.accept(message.content().id()));
+        });
   }
 }

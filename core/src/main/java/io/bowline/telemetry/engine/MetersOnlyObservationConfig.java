@@ -146,12 +146,11 @@ final class MetersOnlyObservationConfig {
   /** Unwraps the composite handlers into which Spring Boot groups the observation handlers. */
   private static Stream<Object> flattenHandlers(Collection<?> handlers) {
     return handlers.stream()
-        .flatMap(
-            one ->
-                one.getClass() == FirstMatchingCompositeObservationHandler.class
-                        || one.getClass() == AllMatchingCompositeObservationHandler.class
-                    ? flattenHandlers(((CompositeObservationHandler) one).getHandlers())
-                    : Stream.of(one));
+        .flatMap(one ->
+            one.getClass() == FirstMatchingCompositeObservationHandler.class
+                    || one.getClass() == AllMatchingCompositeObservationHandler.class
+                ? flattenHandlers(((CompositeObservationHandler) one).getHandlers())
+                : Stream.of(one));
   }
 
   /** Whether nothing was added to the registry since it was read. */

@@ -199,12 +199,11 @@ public final class ObservationTimers {
 
     /** Counts an event of the operation. */
     public void countEvent(String event) {
-      Watched.runLoggingFailure(
-          () ->
-              metersOnlyConfig
-                  .meters
-                  .counter(topicTimers.owner.name + "." + event, toTags(topicTimers.attributes))
-                  .increment());
+      Watched.runLoggingFailure(() ->
+          metersOnlyConfig
+              .meters
+              .counter(topicTimers.owner.name + "." + event, toTags(topicTimers.attributes))
+              .increment());
     }
 
     /** Ends the operation. */

@@ -40,12 +40,11 @@ class ConsumerBacklogTest {
   }
 
   private ScriptedSubscription start() throws InterruptedException {
-    fixture.broker.backlog(
-        () -> {
-          questions.incrementAndGet();
-          Map<Integer, Long> lanes = Map.of(0, left.get(), 1, 0L);
-          return Backlog.ofLanes("orders", "billing", lanes, Quality.AT_LEAST);
-        });
+    fixture.broker.backlog(() -> {
+      questions.incrementAndGet();
+      Map<Integer, Long> lanes = Map.of(0, left.get(), 1, 0L);
+      return Backlog.ofLanes("orders", "billing", lanes, Quality.AT_LEAST);
+    });
     fixture.builder.lagEvery(Duration.ofMillis(1)).stuckAfter(Duration.ofMillis(20));
     return fixture.start();
   }

@@ -59,14 +59,13 @@ class ConsumerShedTest {
 
   private void prepare(Predicate<Received> choice) {
     fixture.broker.topic("parked", 1);
-    fixture.broker.backlog(
-        () -> {
-          questions.incrementAndGet();
-          if (!answers) {
-            throw new TransportException(Verdict.UNKNOWN, "no answer");
-          }
-          return Backlog.ofAll("orders", "billing", left.get(), Quality.AT_MOST);
-        });
+    fixture.broker.backlog(() -> {
+      questions.incrementAndGet();
+      if (!answers) {
+        throw new TransportException(Verdict.UNKNOWN, "no answer");
+      }
+      return Backlog.ofAll("orders", "billing", left.get(), Quality.AT_MOST);
+    });
     fixture.builder.lagEvery(Duration.ofMillis(1)).shed(POLICY, choice, "parked");
   }
 
@@ -203,11 +202,10 @@ class ConsumerShedTest {
   void aChoiceThatThrowsShedsNothingAndIsAskedOnce() throws InterruptedException {
     List<String> asked = new CopyOnWriteArrayList<>();
     ScriptedSubscription member =
-        start(
-            message -> {
-              asked.add(message.text());
-              throw new IllegalStateException("cannot decide");
-            });
+        start(message -> {
+          asked.add(message.text());
+          throw new IllegalStateException("cannot decide");
+        });
     fixture.fail("w1", new IllegalStateException("once"));
     member.deliver("low-1", "w1");
     awaitAccepted(member, "w1");
@@ -252,11 +250,10 @@ class ConsumerShedTest {
     try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       awaitMoreLooks();
-      fixture.broker.sending(
-          sent -> {
-            sent.confirm();
-            return sent.answer();
-          });
+      fixture.broker.sending(sent -> {
+        sent.confirm();
+        return sent.answer();
+      });
       for (String text : List.of("a1", "w1", "a2", "w2", "a3")) {
         member.deliver("a", text);
       }

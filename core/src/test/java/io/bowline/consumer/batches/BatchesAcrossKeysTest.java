@@ -111,11 +111,10 @@ class BatchesAcrossKeysTest {
   }
 
   private void confirmCopies() {
-    fixture.broker.sending(
-        sent -> {
-          sent.confirm();
-          return sent.answer();
-        });
+    fixture.broker.sending(sent -> {
+      sent.confirm();
+      return sent.answer();
+    });
   }
 
   private static void awaitCount(ScriptedSubscription member, int count) {
@@ -134,10 +133,8 @@ class BatchesAcrossKeysTest {
   void lanesAreNotMixed() throws InterruptedException {
     ScriptedSubscription member = start(10);
     member
-        .inPoll(
-            () ->
-                IntStream.range(0, 4)
-                    .forEach(i -> member.deliver(i % 2, "k" + i, "" + i, Map.of())))
+        .inPoll(() ->
+            IntStream.range(0, 4).forEach(i -> member.deliver(i % 2, "k" + i, "" + i, Map.of())))
         .join();
     awaitCount(member, 4);
     assertEquals(List.of("0 2", "1 3"), calls);

@@ -73,11 +73,10 @@ class ConsumerParkingTest {
     CompletableFuture<Thread> handler = new CompletableFuture<>();
     ConsumerBuilder builder = fixture.builder.deadLetters("dead").parkKey().concurrency(1);
     try (ReliableConsumer consumer =
-        builder.start(
-            message -> {
-              handler.complete(Thread.currentThread());
-              throw new Unprocessable("no such bean");
-            })) {
+        builder.start(message -> {
+          handler.complete(Thread.currentThread());
+          throw new Unprocessable("no such bean");
+        })) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       List.of("a1", "a2").forEach(text -> member.deliver("a", text));
       Sent copy = fixture.broker.nextSend();
@@ -129,11 +128,10 @@ class ConsumerParkingTest {
     confirmNext("a1");
     Sent copy = fixture.broker.nextSend();
     assertTrue(fixture.consumer().unpark("a"));
-    fixture.broker.sending(
-        sent -> {
-          sent.fail(Verdict.REFUSED);
-          return sent.answer();
-        });
+    fixture.broker.sending(sent -> {
+      sent.fail(Verdict.REFUSED);
+      return sent.answer();
+    });
     copy.fail(Verdict.REFUSED);
     awaitAccepted(member, "a1", "a2");
     assertEquals(List.of("a1", "a2"), fixture.begun);

@@ -103,12 +103,11 @@ class RefusedDeadLetterTest {
     fixture.builder.deadLetters("dead");
     fixture.fail("a", new Unprocessable("no such bean"));
     AtomicInteger refusals = new AtomicInteger();
-    fixture.broker.sending(
-        sent -> {
-          refusals.incrementAndGet();
-          sent.fail(Verdict.REFUSED);
-          return sent.answer();
-        });
+    fixture.broker.sending(sent -> {
+      refusals.incrementAndGet();
+      sent.fail(Verdict.REFUSED);
+      return sent.answer();
+    });
     ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
     member.deliver("k", "b");
@@ -117,11 +116,10 @@ class RefusedDeadLetterTest {
     Await.until("the other key went on", () -> member.accepted().equals(List.of("c")));
     Await.until("health names it", () -> health().reason().contains("dead letter of 1 message"));
     assertEquals(Health.Status.DEGRADED, health().status());
-    fixture.broker.sending(
-        sent -> {
-          sent.confirm();
-          return sent.answer();
-        });
+    fixture.broker.sending(sent -> {
+      sent.confirm();
+      return sent.answer();
+    });
     Await.until("the key goes on", () -> member.accepted().equals(List.of("c", "a", "b")));
     Await.until("it is healthy again", () -> health().status() == Health.Status.UP);
     log.detachAppender(reported);

@@ -211,14 +211,13 @@ class ConsumerDedupeTest {
     CompletableFuture<Void> returned = new CompletableFuture<>();
     fixture.builder.dedupe(store);
     ReliableConsumer consumer =
-        fixture.builder.start(
-            message -> {
-              try {
-                new CompletableFuture<Void>().get();
-              } catch (InterruptedException swallowed) {
-                returned.complete(null);
-              }
-            });
+        fixture.builder.start(message -> {
+          try {
+            new CompletableFuture<Void>().get();
+          } catch (InterruptedException swallowed) {
+            returned.complete(null);
+          }
+        });
     fixture.broker.nextSubscription().deliver("a", "a1");
     Await.until("it is claimed", () -> store.states.containsKey(FIRST));
     assertEquals(1, consumer.close(Duration.ofMillis(20)).stillRunning());
@@ -232,11 +231,10 @@ class ConsumerDedupeTest {
     CompletableFuture<Void> stage = new CompletableFuture<>();
     fixture.builder.dedupe(store).deadLetters("dead");
     try (ReliableConsumer consumer =
-        fixture.builder.startAsync(
-            message ->
-                message.text().equals("a1")
-                    ? stage
-                    : CompletableFuture.failedFuture(new Unprocessable("never")))) {
+        fixture.builder.startAsync(message ->
+            message.text().equals("a1")
+                ? stage
+                : CompletableFuture.failedFuture(new Unprocessable("never")))) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");
       member.deliver("a", "a2");

@@ -121,14 +121,13 @@ class ConsumerGapStoreTest {
   void progressIsSavedBeforeItIsAcknowledged() throws InterruptedException {
     List<String> acknowledgedUnsaved = new CopyOnWriteArrayList<>();
     ScriptedSubscription member = fixture.start();
-    member.ours(
-        delivery -> {
-          long number = Long.parseLong(delivery.position()) + 1;
-          if (number > store.watermark) {
-            acknowledgedUnsaved.add(delivery.position());
-          }
-          return true;
-        });
+    member.ours(delivery -> {
+      long number = Long.parseLong(delivery.position()) + 1;
+      if (number > store.watermark) {
+        acknowledgedUnsaved.add(delivery.position());
+      }
+      return true;
+    });
     for (int number = 1; number <= 5; number++) {
       deliver(member, number);
       int done = number;
@@ -184,14 +183,13 @@ class ConsumerGapStoreTest {
     CompletableFuture<Thread> revoking = new CompletableFuture<>();
     List<String> acknowledged = new CopyOnWriteArrayList<>();
     CompletableFuture<Void> revoked =
-        member.inPoll(
-            () -> {
-              fixture.release("2");
-              fixture.awaitBegun("1200");
-              revoking.complete(Thread.currentThread());
-              member.listener().revoking(Set.of(0, 1));
-              acknowledged.addAll(member.accepted());
-            });
+        member.inPoll(() -> {
+          fixture.release("2");
+          fixture.awaitBegun("1200");
+          revoking.complete(Thread.currentThread());
+          member.listener().revoking(Set.of(0, 1));
+          acknowledged.addAll(member.accepted());
+        });
     try {
       Await.until(
           "the revocation waits",

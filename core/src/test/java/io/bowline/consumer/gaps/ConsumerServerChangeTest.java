@@ -139,12 +139,11 @@ class ConsumerServerChangeTest {
   void aHandlerThatPassesOnlySomeMessagesToItsInboxIsProtectedToo() throws InterruptedException {
     Handler inbox = new FakeDatabase().inbox(this::handle);
     consumer =
-        fixture.builder.start(
-            message -> {
-              if (!message.text().equals("other")) {
-                inbox.handle(message);
-              }
-            });
+        fixture.builder.start(message -> {
+          if (!message.text().equals("other")) {
+            inbox.handle(message);
+          }
+        });
     ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "other");
     awaitAccepted(member, "other");

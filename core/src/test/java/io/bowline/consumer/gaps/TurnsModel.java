@@ -193,10 +193,9 @@ final class TurnsModel {
     Extent one = new Extent(1, 1, true);
     List<ChainState> runs =
         LongStream.range(0, 120)
-            .mapToObj(
-                epoch ->
-                    new ChainState(
-                        "job", epoch, one, List.of(), List.of(), List.of(), List.of(), Counts.NONE))
+            .mapToObj(epoch ->
+                new ChainState(
+                    "job", epoch, one, List.of(), List.of(), List.of(), List.of(), Counts.NONE))
             .toList();
     assertTrue(store.save(store.claim(new GapStore.GroupLane("orders", "billing", 0)), runs));
   }

@@ -110,11 +110,10 @@ class AsyncBoundsTest {
     member.deliver("k", "a");
     CompletableFuture<String> first = fixture.stage("a");
     member
-        .inPoll(
-            () -> {
-              member.listener().lost(Set.of(0, 1));
-              member.ours(delivery -> delivery.position().equals("1"));
-            })
+        .inPoll(() -> {
+          member.listener().lost(Set.of(0, 1));
+          member.ours(delivery -> delivery.position().equals("1"));
+        })
         .join();
     member.deliver("k", "a");
     ConsumerFixture.turns(member, 3);

@@ -29,13 +29,12 @@ final class AsyncConsumerFixture implements AutoCloseable {
   private @Nullable ReliableConsumer consumer;
 
   ScriptedSubscription start() throws InterruptedException {
-    return start(
-        message -> {
-          CompletableFuture<String> stage = new CompletableFuture<>();
-          stages.put(message.text(), stage);
-          begun.add(message.text());
-          return stage;
-        });
+    return start(message -> {
+      CompletableFuture<String> stage = new CompletableFuture<>();
+      stages.put(message.text(), stage);
+      begun.add(message.text());
+      return stage;
+    });
   }
 
   ScriptedSubscription start(AsyncHandler handler) throws InterruptedException {

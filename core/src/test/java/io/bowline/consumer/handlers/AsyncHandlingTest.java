@@ -79,15 +79,14 @@ class AsyncHandlingTest {
   void aStageWithAFatalFailureIsNotRetried() throws InterruptedException {
     fixture.builder.deadLetters("dead");
     ScriptedSubscription member =
-        fixture.start(
-            message -> {
-              fixture.begun.add(message.text());
-              return CompletableFuture.runAsync(
-                      () -> {
-                        throw new Unprocessable("no such bean");
-                      })
-                  .thenRun(() -> {});
-            });
+        fixture.start(message -> {
+          fixture.begun.add(message.text());
+          return CompletableFuture.runAsync(
+                  () -> {
+                    throw new Unprocessable("no such bean");
+                  })
+              .thenRun(() -> {});
+        });
     member.deliver("k", "a");
     var copy = fixture.broker.nextSend();
     copy.confirm();
@@ -99,15 +98,14 @@ class AsyncHandlingTest {
   @Test
   void aNullStageAndACallThatThrowsAreFailures() throws InterruptedException {
     ScriptedSubscription member =
-        fixture.start(
-            message -> {
-              fixture.begun.add(message.text());
-              return switch (message.attempt()) {
-                case 1 -> nothing();
-                case 2 -> throw new StackOverflowError();
-                default -> CompletableFuture.completedFuture("");
-              };
-            });
+        fixture.start(message -> {
+          fixture.begun.add(message.text());
+          return switch (message.attempt()) {
+            case 1 -> nothing();
+            case 2 -> throw new StackOverflowError();
+            default -> CompletableFuture.completedFuture("");
+          };
+        });
     member.deliver("k", "a");
     member.deliver("k", "b");
     awaitAccepted(member, "a", "b");
@@ -122,11 +120,10 @@ class AsyncHandlingTest {
   @Test
   void stagesThatAreDoneAtOnceKeepTheOrderOfTheKey() throws InterruptedException {
     ScriptedSubscription member =
-        fixture.start(
-            message -> {
-              fixture.begun.add(message.text());
-              return CompletableFuture.completedFuture(message);
-            });
+        fixture.start(message -> {
+          fixture.begun.add(message.text());
+          return CompletableFuture.completedFuture(message);
+        });
     for (int i = 0; i < 300; i++) {
       member.deliver("k", "m" + i);
     }

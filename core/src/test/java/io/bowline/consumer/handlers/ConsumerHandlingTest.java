@@ -181,11 +181,10 @@ class ConsumerHandlingTest {
         fixture
             .builder
             .concurrency(1)
-            .start(
-                message -> {
-                  flags.add(Thread.currentThread().isInterrupted());
-                  Thread.currentThread().interrupt();
-                })) {
+            .start(message -> {
+              flags.add(Thread.currentThread().isInterrupted());
+              Thread.currentThread().interrupt();
+            })) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("k", "a");
       member.deliver("k", "b");

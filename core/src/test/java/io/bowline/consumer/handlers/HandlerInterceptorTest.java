@@ -96,10 +96,9 @@ class HandlerInterceptorTest {
     fixture.fail("a", new IOException("refused"));
     assertEquals(
         "translated",
-        reasonOfDeadLetter(
-            call -> {
-              throw new Unprocessable("translated", assertThrows(IOException.class, call::proceed));
-            }));
+        reasonOfDeadLetter(call -> {
+          throw new Unprocessable("translated", assertThrows(IOException.class, call::proceed));
+        }));
   }
 
   @Test
@@ -108,22 +107,20 @@ class HandlerInterceptorTest {
         .builder
         .deadLetters("dead")
         .retry(Retry.attempts(1))
-        .intercept(
-            call -> {
-              try {
-                call.proceed();
-              } catch (Exception failure) {
-                throw new IllegalStateException(failure);
-              }
-            });
+        .intercept(call -> {
+          try {
+            call.proceed();
+          } catch (Exception failure) {
+            throw new IllegalStateException(failure);
+          }
+        });
     consumer =
-        fixture.builder.start(
-            message -> {
-              events.add("call");
-              if (events.size() == 1) {
-                throw new Postponed("on purpose");
-              }
-            });
+        fixture.builder.start(message -> {
+          events.add("call");
+          if (events.size() == 1) {
+            throw new Postponed("on purpose");
+          }
+        });
     fixture.broker.nextSubscription().deliver("k", "a");
     Await.until("it is decided", () -> events.size() == 2 || fixture.broker.sendsWaiting() > 0);
     assertEquals(0, fixture.broker.sendsWaiting());
@@ -149,11 +146,10 @@ class HandlerInterceptorTest {
   @Test
   void theHandlerCannotBeCalledTwice() throws InterruptedException {
     String reason =
-        reasonOfDeadLetter(
-            call -> {
-              call.proceed();
-              call.proceed();
-            });
+        reasonOfDeadLetter(call -> {
+          call.proceed();
+          call.proceed();
+        });
     assertTrue(reason.contains("only once"), reason);
     assertEquals(List.of("a"), fixture.begun);
   }
@@ -161,19 +157,17 @@ class HandlerInterceptorTest {
   @Test
   void aRetryWaitsForTheStageThatAFailedInterceptorLeftRunning() throws InterruptedException {
     CompletableFuture<Boolean> stage = new CompletableFuture<>();
-    fixture.builder.intercept(
-        call -> {
-          call.proceed();
-          if (events.size() == 1) {
-            throw new IOException("made by the test");
-          }
-        });
+    fixture.builder.intercept(call -> {
+      call.proceed();
+      if (events.size() == 1) {
+        throw new IOException("made by the test");
+      }
+    });
     consumer =
-        fixture.builder.startAsync(
-            message -> {
-              events.add("done: " + stage.isDone());
-              return stage;
-            });
+        fixture.builder.startAsync(message -> {
+          events.add("done: " + stage.isDone());
+          return stage;
+        });
     ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "a");
     Await.until("it has begun", () -> !events.isEmpty());
@@ -186,21 +180,19 @@ class HandlerInterceptorTest {
   @Test
   void theMdcDescribesTheMessageAndIsRestored() throws InterruptedException {
     List<Map<String, String>> contexts = new CopyOnWriteArrayList<>();
-    fixture.builder.intercept(
-        call -> {
-          MDC.put("topic", "before");
-          call.proceed();
-          contexts.add(MDC.getCopyOfContextMap());
-        });
+    fixture.builder.intercept(call -> {
+      MDC.put("topic", "before");
+      call.proceed();
+      contexts.add(MDC.getCopyOfContextMap());
+    });
     consumer =
         fixture
             .builder
             .intercept(HandlerInterceptor.mdc("tenant", "absent"))
-            .start(
-                message -> {
-                  events.add(message.id());
-                  contexts.add(MDC.getCopyOfContextMap());
-                });
+            .start(message -> {
+              events.add(message.id());
+              contexts.add(MDC.getCopyOfContextMap());
+            });
     ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver(1, "k", "a", Map.of("tenant", "north\n"));
     awaitAccepted(member, "a");

@@ -46,14 +46,13 @@ class ConsumerCircuitTest {
             // fewer than attempts: so no message can die before it opens
             CircuitBreaker.after(4).backoff(Duration.ofMillis(1), Duration.ofMillis(4)));
     try (ReliableConsumer consumer =
-        fixture.builder.start(
-            message -> {
-              calls.incrementAndGet();
-              highest.accumulateAndGet(message.attempt(), Math::max);
-              if (down.get()) {
-                throw new IllegalStateException("the database is down");
-              }
-            })) {
+        fixture.builder.start(message -> {
+          calls.incrementAndGet();
+          highest.accumulateAndGet(message.attempt(), Math::max);
+          if (down.get()) {
+            throw new IllegalStateException("the database is down");
+          }
+        })) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       for (int i = 0; i < 20; i++) {
         member.deliver(i % 4 == 0 ? null : "k" + i % 4, "" + i);
@@ -81,12 +80,11 @@ class ConsumerCircuitTest {
         new ConsumerBuilder(measured, "orders", "billing")
             .retry(Retry.forever().backoff(pause, pause))
             .circuitBreaker(CircuitBreaker.after(2).backoff(pause, pause))
-            .start(
-                message -> {
-                  if (down.get()) {
-                    throw new IOException("the tax service is down");
-                  }
-                })) {
+            .start(message -> {
+              if (down.get()) {
+                throw new IOException("the tax service is down");
+              }
+            })) {
       Gauge open = registry.get("bowline.consumer.circuit.open").gauge();
       assertEquals(0, open.value());
       ScriptedSubscription member = fixture.broker.nextSubscription();

@@ -75,10 +75,9 @@ class ConsumerFlowTest {
     ScriptedSubscription member = fixture.start();
     fixture.consumer().pause();
     var broken =
-        member.inPoll(
-            () -> {
-              throw new IllegalStateException("fenced");
-            });
+        member.inPoll(() -> {
+          throw new IllegalStateException("fenced");
+        });
     assertThrows(RuntimeException.class, broken::join);
     ScriptedSubscription next = fixture.broker.nextSubscription();
     next.deliver("k", "a");

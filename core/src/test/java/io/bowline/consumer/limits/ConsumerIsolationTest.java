@@ -177,11 +177,10 @@ class ConsumerIsolationTest {
     Await.until("the later ones are handled", () -> member.accepted().size() == 2_000);
     CompletableFuture<Thread> poller = new CompletableFuture<>();
     var revoked =
-        member.inPoll(
-            () -> {
-              poller.complete(Thread.currentThread());
-              member.listener().revoking(Set.of(0));
-            });
+        member.inPoll(() -> {
+          poller.complete(Thread.currentThread());
+          member.listener().revoking(Set.of(0));
+        });
     Await.until(
         "the hand-over waits", () -> poller.join().getState() == Thread.State.TIMED_WAITING);
     fixture.release("first0");

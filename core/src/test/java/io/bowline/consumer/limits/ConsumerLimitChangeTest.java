@@ -158,11 +158,10 @@ final class ConsumerLimitChangeTest {
         fixture
             .builder
             .concurrency(1)
-            .start(
-                message -> {
-                  logins.add(String.valueOf(LOGIN.get()));
-                  openCall().get();
-                })) {
+            .start(message -> {
+              logins.add(String.valueOf(LOGIN.get()));
+              openCall().get();
+            })) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       List.of("a", "b", "c", "d").forEach(key -> member.deliver(key, key + 1));
       Await.until("one call runs", () -> openCalls.size() == 1 && member.handedOut() == 4);

@@ -105,16 +105,15 @@ class ConsumerCloseTest {
   @Test
   void aMessageThatIsAcknowledgedWhileTheGroupIsLeftIsNotListed() throws InterruptedException {
     ScriptedSubscription member = fixture.startWithOneBehind();
-    member.whileClosing(
-        () -> {
-          fixture.release("a1");
-          Await.until(
-              "a1 is acknowledged",
-              () -> {
-                member.listener().revoking(Set.of(0));
-                return !member.accepted().isEmpty();
-              });
-        });
+    member.whileClosing(() -> {
+      fixture.release("a1");
+      Await.until(
+          "a1 is acknowledged",
+          () -> {
+            member.listener().revoking(Set.of(0));
+            return !member.accepted().isEmpty();
+          });
+    });
     DrainReport report = fixture.consumer().close(Duration.ZERO);
     assertEquals(1, report.settled());
     assertEquals(1, report.returned());
@@ -142,11 +141,10 @@ class ConsumerCloseTest {
     AtomicReference<ReliableConsumer> own = new AtomicReference<>();
     AtomicReference<DrainReport> seen = new AtomicReference<>();
     ReliableConsumer consumer =
-        fixture.builder.start(
-            message -> {
-              Await.until("it is known", () -> own.get() != null);
-              seen.set(Objects.requireNonNull(own.get()).close(Await.limit()));
-            });
+        fixture.builder.start(message -> {
+          Await.until("it is known", () -> own.get() != null);
+          seen.set(Objects.requireNonNull(own.get()).close(Await.limit()));
+        });
     own.set(consumer);
     ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "a");
@@ -168,10 +166,9 @@ class ConsumerCloseTest {
     Await.until("it drains", member::isFetchingSuspended);
     ConsumerFixture.turns(member, 3);
     var unused =
-        member.inPoll(
-            () -> {
-              throw new TransportException(Verdict.UNKNOWN, "fenced");
-            });
+        member.inPoll(() -> {
+          throw new TransportException(Verdict.UNKNOWN, "fenced");
+        });
     ConsumerFixture.assertLeft(1, 1, 1, report.join());
     assertTrue(member.isClosed());
   }
@@ -198,15 +195,13 @@ class ConsumerCloseTest {
   @Test
   void closingWhileTheGroupIsJoinedAnewEndsAtOnce() throws InterruptedException {
     ScriptedSubscription member = fixture.start();
-    fixture.broker.subscribing(
-        () -> {
-          throw new TransportException(Verdict.UNKNOWN, "no broker");
-        });
+    fixture.broker.subscribing(() -> {
+      throw new TransportException(Verdict.UNKNOWN, "no broker");
+    });
     var broken =
-        member.inPoll(
-            () -> {
-              throw new TransportException(Verdict.UNKNOWN, "fenced");
-            });
+        member.inPoll(() -> {
+          throw new TransportException(Verdict.UNKNOWN, "fenced");
+        });
     Await.until("it broke", broken::isDone);
     ConsumerFixture.assertLeft(0, 0, 0, fixture.consumer().close(Await.limit()));
   }

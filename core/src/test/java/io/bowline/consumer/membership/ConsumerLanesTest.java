@@ -45,12 +45,11 @@ class ConsumerLanesTest {
     List<String> acceptedByThen = new CopyOnWriteArrayList<>();
     AtomicReference<Thread> polling = new AtomicReference<>();
     CompletableFuture<Void> revoked =
-        member.inPoll(
-            () -> {
-              polling.set(Thread.currentThread());
-              member.listener().revoking(Set.of(0, 1));
-              acceptedByThen.addAll(member.accepted());
-            });
+        member.inPoll(() -> {
+          polling.set(Thread.currentThread());
+          member.listener().revoking(Set.of(0, 1));
+          acceptedByThen.addAll(member.accepted());
+        });
     Await.until(
         "revoking waits",
         () -> {
@@ -94,11 +93,10 @@ class ConsumerLanesTest {
   void lostDropsWhatHasNotBegun() throws InterruptedException {
     ScriptedSubscription member = fixture.startWithOneBehind();
     member
-        .inPoll(
-            () -> {
-              member.listener().lost(Set.of(0, 1));
-              member.ours(delivery -> delivery.position().equals("2"));
-            })
+        .inPoll(() -> {
+          member.listener().lost(Set.of(0, 1));
+          member.ours(delivery -> delivery.position().equals("2"));
+        })
         .join();
     fixture.release("a1");
     member.inPoll(() -> member.listener().assigned(Set.of(0))).join();
@@ -161,13 +159,12 @@ class ConsumerLanesTest {
 
   private static void breaks(ScriptedSubscription member, Throwable how) {
     CompletableFuture<Void> broken =
-        member.inPoll(
-            () -> {
-              if (how instanceof Error error) {
-                throw error;
-              }
-              throw (RuntimeException) how;
-            });
+        member.inPoll(() -> {
+          if (how instanceof Error error) {
+            throw error;
+          }
+          throw (RuntimeException) how;
+        });
     Await.until("it broke", broken::isDone);
   }
 
@@ -175,12 +172,11 @@ class ConsumerLanesTest {
   void noErrorEndsThePollingForEver() throws InterruptedException {
     AtomicInteger joins = new AtomicInteger();
     ScriptedSubscription member = fixture.start();
-    fixture.broker.subscribing(
-        () -> {
-          if (joins.getAndIncrement() == 0) {
-            throw new NoClassDefFoundError("missing");
-          }
-        });
+    fixture.broker.subscribing(() -> {
+      if (joins.getAndIncrement() == 0) {
+        throw new NoClassDefFoundError("missing");
+      }
+    });
     breaks(member, new NoClassDefFoundError("missing"));
     ScriptedSubscription next = fixture.broker.nextSubscription();
     next.deliver("a", "a1");
@@ -262,11 +258,10 @@ class ConsumerLanesTest {
   @Test
   void aGapIsNamedThroughTheWholeConsumer() throws InterruptedException {
     List<Gap> gaps = new CopyOnWriteArrayList<>();
-    fixture.builder.onGap(
-        gap -> {
-          gaps.add(gap);
-          throw new IllegalStateException("the listener fails");
-        });
+    fixture.builder.onGap(gap -> {
+      gaps.add(gap);
+      throw new IllegalStateException("the listener fails");
+    });
     ScriptedSubscription member = fixture.start();
     member.deliver(0, "a", "1", stamp(1));
     member.deliver(0, "a", "2", stamp(2));

@@ -98,10 +98,9 @@ final class ConsumerRejoinTest {
   private ScriptedSubscription breakAndRejoin(ScriptedSubscription member, RuntimeException how)
       throws InterruptedException {
     var broken =
-        member.inPoll(
-            () -> {
-              throw how;
-            });
+        member.inPoll(() -> {
+          throw how;
+        });
     Await.until("it broke", broken::isDone);
     return broker.nextSubscription();
   }
@@ -142,12 +141,11 @@ final class ConsumerRejoinTest {
   void aRepeatedFailureIsLoggedOnceAndAnotherOneAtOnce() throws InterruptedException {
     ScriptedSubscription member = start();
     AtomicInteger joins = new AtomicInteger();
-    broker.subscribing(
-        () -> {
-          if (joins.incrementAndGet() <= 3) {
-            throw new TransportException(Verdict.REFUSED, NO_RIGHT);
-          }
-        });
+    broker.subscribing(() -> {
+      if (joins.incrementAndGet() <= 3) {
+        throw new TransportException(Verdict.REFUSED, NO_RIGHT);
+      }
+    });
     breakAndRejoin(breakAndRejoin(member, 3), new TransportException(Verdict.UNKNOWN, "cut"));
     assertTrue(joins.get() > 3);
     assertEquals(List.of(NO_RIGHT, "cut"), loggedFailures());

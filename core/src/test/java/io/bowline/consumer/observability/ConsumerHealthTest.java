@@ -135,10 +135,9 @@ class ConsumerHealthTest {
     CountDownLatch joinable = new CountDownLatch(1);
     fixture.broker.subscribing(() -> awaitQuietly(joinable));
     var broken =
-        member.inPoll(
-            () -> {
-              throw new OutOfMemoryError("of the test");
-            });
+        member.inPoll(() -> {
+          throw new OutOfMemoryError("of the test");
+        });
     assertThrows(CompletionException.class, broken::join);
     awaitHealth(Status.DEGRADED, "the subscription broke by java.lang.OutOfMemoryError");
     joinable.countDown();
@@ -153,10 +152,9 @@ class ConsumerHealthTest {
   void aPollingThreadThatDiesIsStuckAndClosingGoesOnWorking() throws InterruptedException {
     ScriptedSubscription member = fixture.start();
     var broken =
-        member.inPoll(
-            () -> {
-              throw new Unspeakable();
-            });
+        member.inPoll(() -> {
+          throw new Unspeakable();
+        });
     assertThrows(CompletionException.class, broken::join);
     awaitHealth(Status.STUCK, "its polling thread died of ");
     assertEquals(0, fixture.consumer().close(Await.limit()).settled());

@@ -93,11 +93,10 @@ final class ConsumerObservationsTest {
   void anObservationLastsUntilTheStageEnds() throws InterruptedException {
     CompletableFuture<String> first = new CompletableFuture<>();
     consumer =
-        builder.startAsync(
-            message -> {
-              handle(message);
-              return message.attempt() == 1 ? first : CompletableFuture.completedFuture("");
-            });
+        builder.startAsync(message -> {
+          handle(message);
+          return message.attempt() == 1 ? first : CompletableFuture.completedFuture("");
+        });
     ScriptedSubscription member = broker.nextSubscription();
     member.deliver("k", "a");
     Await.until("the handler ran inside its observation", () -> current.size() == 1);

@@ -99,12 +99,11 @@ class ConsumerOutOfTurnTest {
   @Test
   void otherKeysGoOn() throws InterruptedException {
     try (ReliableConsumer consumer =
-        fixture.builder.start(
-            message -> {
-              if (message.text().startsWith("early")) {
-                throw new OutOfTurn("never");
-              }
-            })) {
+        fixture.builder.start(message -> {
+          if (message.text().startsWith("early")) {
+            throw new OutOfTurn("never");
+          }
+        })) {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "early");
       member.deliver("b", "b");

@@ -66,13 +66,12 @@ class ConsumerPostponedTest {
     AtomicBoolean away = new AtomicBoolean(true);
     AtomicInteger calls = new AtomicInteger();
     ReliableConsumer consumer =
-        fixture.builder.start(
-            message -> {
-              calls.incrementAndGet();
-              if (away.get()) {
-                throw new Postponed("the database is down", new IOException("refused"));
-              }
-            });
+        fixture.builder.start(message -> {
+          calls.incrementAndGet();
+          if (away.get()) {
+            throw new Postponed("the database is down", new IOException("refused"));
+          }
+        });
     try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
       member.deliver("a", "a1");

@@ -229,13 +229,12 @@ class ConsumerRetryStoreTest {
         fixture.joined(
             fixture
                 .builder()
-                .start(
-                    message -> {
-                      if (message.text().equals("a3") && !fixture.handled().contains("a2")) {
-                        throw new OutOfTurn("a2 is missing");
-                      }
-                      fixture.handle(message);
-                    }));
+                .start(message -> {
+                  if (message.text().equals("a3") && !fixture.handled().contains("a2")) {
+                    throw new OutOfTurn("a2 is missing");
+                  }
+                  fixture.handle(message);
+                }));
     member.deliver("a1", "a3", "a2");
     member.awaitAccepted(3);
     fixture.recover();
@@ -392,12 +391,11 @@ class ConsumerRetryStoreTest {
     Member member = fixture.start();
     member
         .broker()
-        .inPoll(
-            () -> {
-              for (int lane = 0; lane < 20; lane++) {
-                member.broker().deliver(lane, "k" + lane, "m" + lane, Map.of());
-              }
-            })
+        .inPoll(() -> {
+          for (int lane = 0; lane < 20; lane++) {
+            member.broker().deliver(lane, "k" + lane, "m" + lane, Map.of());
+          }
+        })
         .join();
     member.broker().inPoll(() -> arrived.complete(null)).join();
     member.awaitAccepted(20);

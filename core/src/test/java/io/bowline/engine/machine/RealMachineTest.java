@@ -90,11 +90,10 @@ class RealMachineTest {
     AtomicInteger begun = new AtomicInteger();
     try {
       for (int i = 0; i < 5; i++) {
-        pool.execute(
-            () -> {
-              begun.incrementAndGet();
-              released.join();
-            });
+        pool.execute(() -> {
+          begun.incrementAndGet();
+          released.join();
+        });
       }
       Await.until("three run at once", () -> begun.get() == 3);
       assertEquals(2, pool.getQueue().size());

@@ -173,11 +173,10 @@ class LongHistoryTest {
 
     List<Long> dropped =
         afterGrace().stream()
-            .flatMap(
-                news ->
-                    news instanceof GapEvent.GapEvicted one
-                        ? Stream.of(one.gap().from())
-                        : Stream.empty())
+            .flatMap(news ->
+                news instanceof GapEvent.GapEvicted one
+                    ? Stream.of(one.gap().from())
+                    : Stream.empty())
             .toList();
 
     assertEquals(List.of(2L), dropped);

@@ -36,13 +36,12 @@ final class RecordedFactsFormatTest {
   @Test
   void aLetterNamesItsRecordAndItsDatabase() {
     Map.of(KEY + " " + AT, "", KEY + " " + AT + " north east", "north east")
-        .forEach(
-            (header, database) -> {
-              LetterRecordReference reference = new LetterRecordReference(KEY, database);
-              Received letter =
-                  withHeaders(Map.of("bowline-dead-recorded", header, "bowline-dead-at", AT));
-              assertEquals(Optional.of(reference), LetterRecordReference.of(letter));
-              assertEquals(header, reference.toHeader(Instant.parse(AT)));
-            });
+        .forEach((header, database) -> {
+          LetterRecordReference reference = new LetterRecordReference(KEY, database);
+          Received letter =
+              withHeaders(Map.of("bowline-dead-recorded", header, "bowline-dead-at", AT));
+          assertEquals(Optional.of(reference), LetterRecordReference.of(letter));
+          assertEquals(header, reference.toHeader(Instant.parse(AT)));
+        });
   }
 }

@@ -222,15 +222,14 @@ final class RelayEngineTest {
   void healthNamesAKeyWhoseMessagesMakeTheOutboxOld() {
     AtomicLong lastId = new AtomicLong(1);
     ScheduledExecutorService confirms = Executors.newSingleThreadScheduledExecutor();
-    broker.sending(
-        sent -> {
-          long id = lastId.incrementAndGet();
-          rows.add(new OutboxRow(id, 0, MESSAGE.id("m" + id))); // the key never catches up
-          Receipt receipt = ScriptedTransport.receipt(sent.message());
-          var unused =
-              confirms.schedule(() -> sent.answer().complete(receipt), 10, TimeUnit.MILLISECONDS);
-          return sent.answer();
-        });
+    broker.sending(sent -> {
+      long id = lastId.incrementAndGet();
+      rows.add(new OutboxRow(id, 0, MESSAGE.id("m" + id))); // the key never catches up
+      Receipt receipt = ScriptedTransport.receipt(sent.message());
+      var unused =
+          confirms.schedule(() -> sent.answer().complete(receipt), 10, TimeUnit.MILLISECONDS);
+      return sent.answer();
+    });
     for (long id = lastId.incrementAndGet(); id < 50; id = lastId.incrementAndGet()) {
       rows.add(new OutboxRow(id, 0, MESSAGE.id("m" + id)));
     }

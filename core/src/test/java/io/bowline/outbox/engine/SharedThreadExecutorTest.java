@@ -28,12 +28,11 @@ final class SharedThreadExecutorTest {
 
   @Test
   void collectedTasksStartTogetherAndPrecedeThoseThatTheyAdd() {
-    thread.runDeferringNewTasks(
-        () -> {
-          tasks.execute(() -> add("send"));
-          add("second lane");
-          assertEquals(0, pool.size());
-        });
+    thread.runDeferringNewTasks(() -> {
+      tasks.execute(() -> add("send"));
+      add("second lane");
+      assertEquals(0, pool.size());
+    });
     pool.remove().run();
 
     assertEquals(List.of("second lane", "send"), done);
@@ -42,16 +41,15 @@ final class SharedThreadExecutorTest {
 
   @Test
   void tasksAvoidTheThreadOnlyWhileItIsBlocked() {
-    tasks.execute(
-        () -> {
-          add("behind it");
-          now += SharedThreadExecutor.MAX_WAIT_BEFORE_FALLBACK.toNanos() - 1;
-          timer.remove().run();
-          assertEquals(0, fallback.size());
-          now++;
-          timer.remove().run();
-          add("meanwhile");
-        });
+    tasks.execute(() -> {
+      add("behind it");
+      now += SharedThreadExecutor.MAX_WAIT_BEFORE_FALLBACK.toNanos() - 1;
+      timer.remove().run();
+      assertEquals(0, fallback.size());
+      now++;
+      timer.remove().run();
+      add("meanwhile");
+    });
     pool.remove().run();
     add("afterwards");
     pool.remove().run();
@@ -62,10 +60,9 @@ final class SharedThreadExecutorTest {
 
   @Test
   void aTaskThatThrowsStopsNoOther() {
-    tasks.execute(
-        () -> {
-          throw new OutOfMemoryError();
-        });
+    tasks.execute(() -> {
+      throw new OutOfMemoryError();
+    });
     add("next");
 
     assertThrows(OutOfMemoryError.class, pool.remove()::run);

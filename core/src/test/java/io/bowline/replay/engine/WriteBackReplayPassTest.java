@@ -190,15 +190,14 @@ final class WriteBackReplayPassTest {
     Set<String> sentKeys = ConcurrentHashMap.newKeySet();
     CompletableFuture<Boolean> firstConfirm = new CompletableFuture<>();
     CompletableFuture<Boolean> otherConfirms = new CompletableFuture<>();
-    broker.sending(
-        sent -> {
-          String key = sent.message().key();
-          if (key != null) { // not a watermark
-            sentKeys.add(key);
-          }
-          return ("k0".equals(key) ? firstConfirm : otherConfirms)
-              .thenApply(any -> ScriptedTransport.receipt(sent.message()));
-        });
+    broker.sending(sent -> {
+      String key = sent.message().key();
+      if (key != null) { // not a watermark
+        sentKeys.add(key);
+      }
+      return ("k0".equals(key) ? firstConfirm : otherConfirms)
+          .thenApply(any -> ScriptedTransport.receipt(sent.message()));
+    });
     var report = run(replay(), LONG);
     ScriptedSubscription member = broker.nextSubscription();
     IntStream.range(0, letters).forEach(at -> member.deliver(0, "k" + at, "a", OF_ORDERS));
@@ -209,12 +208,11 @@ final class WriteBackReplayPassTest {
           Await.until("the last letter is sent", () -> sentKeys.size() == letters);
           wasSentDuringPoll.set(true);
         };
-    member.ours(
-        letter -> {
-          member.ours(any -> true);
-          var unused = member.inPoll(awaitLastSend);
-          return true;
-        });
+    member.ours(letter -> {
+      member.ours(any -> true);
+      var unused = member.inPoll(awaitLastSend);
+      return true;
+    });
 
     firstConfirm.complete(true);
 
@@ -245,11 +243,10 @@ final class WriteBackReplayPassTest {
     polls.set(member::polls);
 
     var unused =
-        member.inPoll(
-            () -> {
-              pollsAtBatch.set(member.polls());
-              member.deliver(0, "k", "a", OF_ORDERS);
-            });
+        member.inPoll(() -> {
+          pollsAtBatch.set(member.polls());
+          member.deliver(0, "k", "a", OF_ORDERS);
+        });
     Await.until("the batch is accepted", () -> member.accepted().contains("a"));
     member.deliver(0, "k", "b", OF_ORDERS);
 
@@ -301,11 +298,10 @@ final class WriteBackReplayPassTest {
     member.deliver(0, "k", "a", OF_ORDERS);
     Sent copy = broker.nextSend();
     var unused =
-        member.inPoll(
-            () -> {
-              copy.confirm();
-              throw new TransportException(Verdict.UNKNOWN, "crashed by the test");
-            });
+        member.inPoll(() -> {
+          copy.confirm();
+          throw new TransportException(Verdict.UNKNOWN, "crashed by the test");
+        });
     assertEquals(End.TROUBLE, first.join().end());
     assertTrue(String.valueOf(first.join().trouble()).contains("crashed by the test"));
     assertEquals(List.of(), member.accepted());
@@ -370,11 +366,10 @@ final class WriteBackReplayPassTest {
     member.deliver(0, "k", "a", OF_ORDERS);
     Sent copy = broker.nextSend();
     member
-        .inPoll(
-            () -> {
-              copy.confirm();
-              member.listener().revoking(java.util.Set.of(0, 1));
-            })
+        .inPoll(() -> {
+          copy.confirm();
+          member.listener().revoking(java.util.Set.of(0, 1));
+        })
         .join();
     assertEquals(0, report.join().comesAgain());
     assertEquals(List.of("a"), member.accepted());

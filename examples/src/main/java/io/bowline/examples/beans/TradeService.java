@@ -40,17 +40,16 @@ public final class TradeService {
 
   /** Commits a trade. That works while the broker is away, too. */
   public void placeTrade(String id, String user, int beans) throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          try (PreparedStatement insert =
-              connection.prepareStatement("insert into bean_trades values (?, ?, ?)")) {
-            insert.setString(1, id);
-            insert.setString(2, user);
-            insert.setInt(3, beans);
-            insert.executeUpdate();
-          }
-          DeductBeans order = new DeductBeans(id, user, beans);
-          return outbox.append(connection, Message.of(order, DeductBeans.JSON));
-        });
+    outbox.inTransaction(connection -> {
+      try (PreparedStatement insert =
+          connection.prepareStatement("insert into bean_trades values (?, ?, ?)")) {
+        insert.setString(1, id);
+        insert.setString(2, user);
+        insert.setInt(3, beans);
+        insert.executeUpdate();
+      }
+      DeductBeans order = new DeductBeans(id, user, beans);
+      return outbox.append(connection, Message.of(order, DeductBeans.JSON));
+    });
   }
 }

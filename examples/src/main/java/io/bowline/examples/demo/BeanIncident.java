@@ -187,10 +187,9 @@ public final class BeanIncident {
     appendToOutbox(List.of(order));
     JdbcOutbox refunds = JdbcOutbox.in(database, "refunds").keySequences(SOURCE);
     refunds.inTransaction(connection -> refunds.append(connection, order.type("order.refunded")));
-    outbox.inTransaction(
-        connection ->
-            outbox.schedule(
-                connection, order.type("order.repeated"), Instant.now().plus(Duration.ofDays(7))));
+    outbox.inTransaction(connection ->
+        outbox.schedule(
+            connection, order.type("order.repeated"), Instant.now().plus(Duration.ofDays(7))));
   }
 
   /** Deletes orders while the services are stopped, as a short retention would. */

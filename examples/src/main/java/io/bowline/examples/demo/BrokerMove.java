@@ -187,19 +187,18 @@ public final class BrokerMove {
   private Handler newInboxHandler(String group) {
     return JdbcInbox.in(database, group)
         .open()
-        .handler(
-            (order, connection) -> {
-              int number = Integer.parseInt(order.text());
-              if (number < FAILING_ORDERS && !failingOrdersRepaired) {
-                throw new Unprocessable("The customer has no account");
-              }
-              try (PreparedStatement insert =
-                  connection.prepareStatement("insert into applied (service, n) values (?, ?)")) {
-                insert.setString(1, group);
-                insert.setInt(2, number);
-                insert.executeUpdate();
-              }
-            });
+        .handler((order, connection) -> {
+          int number = Integer.parseInt(order.text());
+          if (number < FAILING_ORDERS && !failingOrdersRepaired) {
+            throw new Unprocessable("The customer has no account");
+          }
+          try (PreparedStatement insert =
+              connection.prepareStatement("insert into applied (service, n) values (?, ?)")) {
+            insert.setString(1, group);
+            insert.setInt(2, number);
+            insert.executeUpdate();
+          }
+        });
   }
 
   private void placeOrderBatch() {

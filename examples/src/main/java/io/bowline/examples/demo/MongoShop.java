@@ -66,11 +66,10 @@ final class MongoShop implements Shop {
   @Override
   public void placeTrade(Order order) throws Exception {
     DeductBeans event = Shop.toEvent(order);
-    outbox.inTransaction(
-        session -> {
-          collection("trades").insertOne(session, toDocument(event));
-          return outbox.append(session, run.toMessage(event));
-        });
+    outbox.inTransaction(session -> {
+      collection("trades").insertOne(session, toDocument(event));
+      return outbox.append(session, run.toMessage(event));
+    });
   }
 
   @Override

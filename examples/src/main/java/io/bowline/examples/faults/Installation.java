@@ -25,20 +25,19 @@ record Installation(String address, List<Fault> faults) {
     LocalKafkaCluster cluster = LocalKafkaCluster.startBehindProxies();
     List<Fault> faults = new ArrayList<>();
     IntStream.rangeClosed(1, LocalKafkaCluster.NODES)
-        .forEach(
-            id -> {
-              String node = "Kafka node " + id;
-              faults.add(
-                  Fault.kill(
-                      node,
-                      () -> cluster.kill(id),
-                      () -> {
-                        cluster.start(id);
-                        cluster.awaitReady(id);
-                      }));
-              faults.add(Fault.freeze(node, () -> cluster.pause(id), () -> cluster.resume(id)));
-              faults.addAll(Fault.networkFaults(node, cluster.proxies().get(id - 1)));
-            });
+        .forEach(id -> {
+          String node = "Kafka node " + id;
+          faults.add(
+              Fault.kill(
+                  node,
+                  () -> cluster.kill(id),
+                  () -> {
+                    cluster.start(id);
+                    cluster.awaitReady(id);
+                  }));
+          faults.add(Fault.freeze(node, () -> cluster.pause(id), () -> cluster.resume(id)));
+          faults.addAll(Fault.networkFaults(node, cluster.proxies().get(id - 1)));
+        });
     // A killed member is noticed after 10 s instead of 45 s.
     return new Installation(cluster.address() + "?session.timeout.ms=10000", faults);
   }
@@ -51,27 +50,25 @@ record Installation(String address, List<Fault> faults) {
     String address =
         Pattern.compile("(?<=[@,])([\\d.]+):(\\d+)")
             .matcher(cluster.address())
-            .replaceAll(
-                node -> {
-                  FaultProxy link = FaultProxy.to(node.group(1), Integer.parseInt(node.group(2)));
-                  links.add(link);
-                  return "$1:" + link.port();
-                });
-    IntStream.rangeClosed(1, LocalRabbitCluster.NODES)
-        .forEach(
-            id -> {
-              String node = "RabbitMQ node " + id;
-              faults.add(
-                  Fault.kill(
-                      node,
-                      () -> cluster.kill(id),
-                      () -> {
-                        cluster.start(id);
-                        cluster.awaitReady(id);
-                      }));
-              faults.add(Fault.freeze(node, () -> cluster.pause(id), () -> cluster.resume(id)));
-              faults.addAll(Fault.networkFaults(node, links.get(id - 1)));
+            .replaceAll(node -> {
+              FaultProxy link = FaultProxy.to(node.group(1), Integer.parseInt(node.group(2)));
+              links.add(link);
+              return "$1:" + link.port();
             });
+    IntStream.rangeClosed(1, LocalRabbitCluster.NODES)
+        .forEach(id -> {
+          String node = "RabbitMQ node " + id;
+          faults.add(
+              Fault.kill(
+                  node,
+                  () -> cluster.kill(id),
+                  () -> {
+                    cluster.start(id);
+                    cluster.awaitReady(id);
+                  }));
+          faults.add(Fault.freeze(node, () -> cluster.pause(id), () -> cluster.resume(id)));
+          faults.addAll(Fault.networkFaults(node, links.get(id - 1)));
+        });
     return new Installation(address, faults);
   }
 

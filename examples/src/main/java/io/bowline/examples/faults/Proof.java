@@ -60,23 +60,19 @@ final class Proof {
   List<Fault> childProcessFaults() {
     return Stream.concat(
             Stream.of("sender-1", "sender-2", "member-1")
-                .map(
-                    name ->
-                        Fault.kill(
-                            name,
-                            () -> awaitChildProcess(name).ifPresent(ProcessHandle::destroyForcibly),
-                            () -> {})),
+                .map(name ->
+                    Fault.kill(
+                        name,
+                        () -> awaitChildProcess(name).ifPresent(ProcessHandle::destroyForcibly),
+                        () -> {})),
             Stream.of("sender-2", "member-2")
-                .map(
-                    name ->
-                        Fault.freeze(
-                            name,
-                            () ->
-                                awaitChildProcess(name)
-                                    .ifPresent(child -> Signals.stop(child.pid())),
-                            () ->
-                                awaitChildProcess(name)
-                                    .ifPresent(child -> Signals.resume(child.pid())))))
+                .map(name ->
+                    Fault.freeze(
+                        name,
+                        () -> awaitChildProcess(name).ifPresent(child -> Signals.stop(child.pid())),
+                        () ->
+                            awaitChildProcess(name)
+                                .ifPresent(child -> Signals.resume(child.pid())))))
         .toList();
   }
 

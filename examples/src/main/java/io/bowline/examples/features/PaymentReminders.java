@@ -91,16 +91,15 @@ public final class PaymentReminders {
    * these calls in the transaction that changes its trade.
    */
   private void scheduleReminders(Instant due) throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          for (String trade : List.of("paid", "extended", "unpaid")) {
-            Message reminder =
-                Message.to(topic).key("user-7").id("trades/reminder-" + trade).text(trade);
-            outbox.schedule(connection, reminder, due);
-          }
-          outbox.cancel(connection, "trades/reminder-paid");
-          return outbox.reschedule(
-              connection, "trades/reminder-extended", due.plus(Duration.ofDays(7)));
-        });
+    outbox.inTransaction(connection -> {
+      for (String trade : List.of("paid", "extended", "unpaid")) {
+        Message reminder =
+            Message.to(topic).key("user-7").id("trades/reminder-" + trade).text(trade);
+        outbox.schedule(connection, reminder, due);
+      }
+      outbox.cancel(connection, "trades/reminder-paid");
+      return outbox.reschedule(
+          connection, "trades/reminder-extended", due.plus(Duration.ofDays(7)));
+    });
   }
 }

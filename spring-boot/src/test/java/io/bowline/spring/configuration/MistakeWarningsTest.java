@@ -35,13 +35,12 @@ final class MistakeWarningsTest {
   @Test
   void anEventWithoutAKeyIsLoggedOnlyBesideOneWithAKey() {
     new Billing()
-        .run(
-            context -> {
-              EventClassRegistry events = context.getBean(EventClassRegistry.class);
-              List.of(Cancelled.class, Viewed.class, Placed.class).forEach(events::register);
-              assertEquals(List.of(), warningsWith("has no key"));
-              events.register(Paid.class);
-            });
+        .run(context -> {
+          EventClassRegistry events = context.getBean(EventClassRegistry.class);
+          List.of(Cancelled.class, Viewed.class, Placed.class).forEach(events::register);
+          assertEquals(List.of(), warningsWith("has no key"));
+          events.register(Paid.class);
+        });
     assertThat(warningsWith("has no key"))
         .singleElement()
         .asString()

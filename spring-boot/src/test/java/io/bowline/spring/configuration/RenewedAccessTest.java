@@ -46,27 +46,25 @@ final class RenewedAccessTest {
             prefix + ".ssl.bundle=broker",
             "spring.kafka.security.protocol=SSL",
             "spring.ssl.bundle.pem.broker.reload-on-update=true")
-        .run(
-            context -> {
-              BrokerAccessSettings access =
-                  BrokerAccessSettings.of(context.getBean(BowlineProperties.class), context)
-                      .orElseThrow();
-              KeyStore renewed = open(certificates.server().keyStore());
-              SslStoreBundle stores =
-                  SslStoreBundle.of(
-                      renewed, certificates.password(), open(certificates.trustStore()));
+        .run(context -> {
+          BrokerAccessSettings access =
+              BrokerAccessSettings.of(context.getBean(BowlineProperties.class), context)
+                  .orElseThrow();
+          KeyStore renewed = open(certificates.server().keyStore());
+          SslStoreBundle stores =
+              SslStoreBundle.of(renewed, certificates.password(), open(certificates.trustStore()));
 
-              context.getBean(SslBundleRegistry.class).updateBundle("broker", SslBundle.of(stores));
+          context.getBean(SslBundleRegistry.class).updateBundle("broker", SslBundle.of(stores));
 
-              Map<String, String> given = access.properties();
-              KeyStore copy =
-                  KeyStore.getInstance(
-                      new File(given.getOrDefault(location, "")),
-                      given.getOrDefault(store + ".password", "").toCharArray());
-              Certificate presented = copy.getCertificate("key");
-              assertThat(renewed.getCertificateAlias(presented)).isNotNull();
-              access.cleanUpAfterClose().run();
-            });
+          Map<String, String> given = access.properties();
+          KeyStore copy =
+              KeyStore.getInstance(
+                  new File(given.getOrDefault(location, "")),
+                  given.getOrDefault(store + ".password", "").toCharArray());
+          Certificate presented = copy.getCertificate("key");
+          assertThat(renewed.getCertificateAlias(presented)).isNotNull();
+          access.cleanUpAfterClose().run();
+        });
   }
 
   private KeyStore open(Path file) throws Exception {
@@ -116,10 +114,7 @@ final class RenewedAccessTest {
     service.run(context -> assertThat(context).hasNotFailed());
     service
         .withUserConfiguration(Vault.class)
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .hasMessageContaining("a supplier of credentials too"));
+        .run(context ->
+            assertThat(context).getFailure().hasMessageContaining("a supplier of credentials too"));
   }
 }

@@ -46,11 +46,10 @@ final class SpringRabbitTlsIT {
   }
 
   private void sendsAndReceives(String text) {
-    billing.run(
-        context -> {
-          billing.send(Billing.order(text));
-          Patience.until("it arrives", () -> billing.seen().contains(text));
-        });
+    billing.run(context -> {
+      billing.send(Billing.order(text));
+      Patience.until("it arrives", () -> billing.seen().contains(text));
+    });
   }
 
   private Billing withBundle() {

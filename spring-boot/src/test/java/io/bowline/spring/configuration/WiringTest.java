@@ -69,16 +69,15 @@ public final class WiringTest {
   @Test
   void metersAndObservationsAreThoseOfTheApplication() {
     shop.with(Telemetry.class);
-    shop.run(
-        context -> {
-          send(context.getBean(Bowline.class));
-          MeterRegistry meters = context.getBean(MeterRegistry.class);
-          assertTrue(
-              meters.getMeters().stream()
-                  .anyMatch(meter -> meter.getId().getName().startsWith("bowline.producer")),
-              () -> meters.getMeters().toString());
-          assertEquals(1, context.getBean(Telemetry.class).observed.size());
-        });
+    shop.run(context -> {
+      send(context.getBean(Bowline.class));
+      MeterRegistry meters = context.getBean(MeterRegistry.class);
+      assertTrue(
+          meters.getMeters().stream()
+              .anyMatch(meter -> meter.getId().getName().startsWith("bowline.producer")),
+          () -> meters.getMeters().toString());
+      assertEquals(1, context.getBean(Telemetry.class).observed.size());
+    });
   }
 
   /** Two brokers, and a listener at the second. */
@@ -112,12 +111,11 @@ public final class WiringTest {
   @Test
   void aListenerNamesItsBroker() {
     shop.with(TwoBrokers.class);
-    shop.run(
-        context -> {
-          send(context.getBean("second", Bowline.class));
-          List<String> seen = context.getBean(TwoBrokers.class).seen;
-          Patience.until("it arrives", () -> seen.equals(List.of("100")), () -> seen);
-        });
+    shop.run(context -> {
+      send(context.getBean("second", Bowline.class));
+      List<String> seen = context.getBean(TwoBrokers.class).seen;
+      Patience.until("it arrives", () -> seen.equals(List.of("100")), () -> seen);
+    });
   }
 
   @Test

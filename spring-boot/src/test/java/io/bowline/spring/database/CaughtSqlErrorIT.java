@@ -132,17 +132,15 @@ final class CaughtSqlErrorIT {
   @Test
   void aListenersMessageIsAppliedOrDeadLettered() {
     shop.with(Billing.class).with(OneAttempt.class);
-    shop.run(
-        context -> {
-          try (ReliableProducer producer = context.getBean(Bowline.class).producer("test").open()) {
-            producer.send(Message.to(Shop.TOPIC).text("one")).join();
-          }
-          Patience.until(
-              "the message is acknowledged",
-              () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
-          assertEquals(aborts() ? 0 : 1, context.getBean(Trades.class).count());
-          assertEquals(aborts() ? 1 : 0, shop.broker.stored("dead").size());
-        });
+    shop.run(context -> {
+      try (ReliableProducer producer = context.getBean(Bowline.class).producer("test").open()) {
+        producer.send(Message.to(Shop.TOPIC).text("one")).join();
+      }
+      Patience.until(
+          "the message is acknowledged", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+      assertEquals(aborts() ? 0 : 1, context.getBean(Trades.class).count());
+      assertEquals(aborts() ? 1 : 0, shop.broker.stored("dead").size());
+    });
   }
 
   /** What the tests use of a running service. */
@@ -185,11 +183,10 @@ final class CaughtSqlErrorIT {
     void inTransaction(Runnable work) throws Exception {
       context
           .getBean(JdbcOutbox.class)
-          .inTransaction(
-              connection -> {
-                work.run();
-                return true;
-              });
+          .inTransaction(connection -> {
+            work.run();
+            return true;
+          });
     }
 
     void buy(String id) {
@@ -222,32 +219,30 @@ final class CaughtSqlErrorIT {
   }
 
   private void run(Scenario scenario) {
-    shop.run(
-        context -> {
-          try {
-            scenario.with(new Service(context));
-          } catch (Exception failure) {
-            throw new AssertionError(failure);
-          }
-        });
+    shop.run(context -> {
+      try {
+        scenario.with(new Service(context));
+      } catch (Exception failure) {
+        throw new AssertionError(failure);
+      }
+    });
   }
 
   @Test
   void anInboxCommitsNothingOfALostTransaction() {
-    run(
-        service -> {
-          assertRefused(() -> service.handle("m", service::loseTransaction));
-          assertRefused(() -> service.handle("m", () -> beforeCommit(service::loseTransaction)));
-          assertRefused(() -> service.handle("m", () -> service.jdbc.execute("rollback")));
-          if (jpa) {
-            assertRefused(() -> service.handle("m", () -> catchInHibernate(service)));
-          }
-          AtomicInteger calls = new AtomicInteger();
-          for (int delivery = 0; delivery < 2; delivery++) {
-            service.handle("m", () -> service.buy("call " + calls.incrementAndGet()));
-          }
-          service.assertBought("call 1");
-        });
+    run(service -> {
+      assertRefused(() -> service.handle("m", service::loseTransaction));
+      assertRefused(() -> service.handle("m", () -> beforeCommit(service::loseTransaction)));
+      assertRefused(() -> service.handle("m", () -> service.jdbc.execute("rollback")));
+      if (jpa) {
+        assertRefused(() -> service.handle("m", () -> catchInHibernate(service)));
+      }
+      AtomicInteger calls = new AtomicInteger();
+      for (int delivery = 0; delivery < 2; delivery++) {
+        service.handle("m", () -> service.buy("call " + calls.incrementAndGet()));
+      }
+      service.assertBought("call 1");
+    });
   }
 
   private static void beforeCommit(Runnable listener) {
@@ -266,66 +261,61 @@ final class CaughtSqlErrorIT {
     SharedEntityManagerCreator.createSharedEntityManager(
             service.context.getBean(EntityManagerFactory.class))
         .unwrap(Session.class)
-        .doWork(
-            connection ->
-                assertThrows(
-                    SQLException.class,
-                    () ->
-                        connection.prepareStatement("insert into trade values (null)").execute()));
+        .doWork(connection ->
+            assertThrows(
+                SQLException.class,
+                () -> connection.prepareStatement("insert into trade values (null)").execute()));
   }
 
   @Test
   void aLostTransactionThatAppendedDoesNotSeemCommitted() {
-    run(
-        service -> {
-          Runnable losing =
-              () -> {
-                service.buy("lost");
-                service.loseTransaction();
-              };
-          assertRefused(() -> service.transaction(losing));
-          assertRefused(() -> service.inTransaction(losing));
-          assertRefused(() -> service.inTransaction(service::loseTransaction));
-          service.inTransaction(() -> service.buy("next"));
-          service.assertBought("next");
-        });
+    run(service -> {
+      Runnable losing =
+          () -> {
+            service.buy("lost");
+            service.loseTransaction();
+          };
+      assertRefused(() -> service.transaction(losing));
+      assertRefused(() -> service.inTransaction(losing));
+      assertRefused(() -> service.inTransaction(service::loseTransaction));
+      service.inTransaction(() -> service.buy("next"));
+      service.assertBought("next");
+    });
   }
 
   @Test
   void aChangeIsNotCommittedIfItsAppendFailed() {
     shop.property("bowline.outbox.immediate-appends", String.valueOf(!jpa));
-    run(
-        service -> {
-          Runnable careless =
-              () -> {
-                service.jdbc.update("insert into trade values ('unannounced')");
-                service.jdbc.update(
-                    "update bowline_key_sequence set last_number = ? where key_name = ?",
-                    Long.MAX_VALUE,
-                    name);
-                Message overflowing = Message.to(Shop.TOPIC).key(name).text("100");
-                if (jpa) {
-                  service.outbox.append(overflowing); // its number is drawn at the commit
-                } else {
-                  assertThrows(DataAccessException.class, () -> service.outbox.append(overflowing));
-                }
-              };
-          service.transaction(
-              () -> service.outbox.append(Message.to(Shop.TOPIC).key(name).text("100")));
-          assertThrows(DataAccessException.class, () -> service.transaction(careless));
-          assertEquals(0, service.trades.count());
-        });
+    run(service -> {
+      Runnable careless =
+          () -> {
+            service.jdbc.update("insert into trade values ('unannounced')");
+            service.jdbc.update(
+                "update bowline_key_sequence set last_number = ? where key_name = ?",
+                Long.MAX_VALUE,
+                name);
+            Message overflowing = Message.to(Shop.TOPIC).key(name).text("100");
+            if (jpa) {
+              service.outbox.append(overflowing); // its number is drawn at the commit
+            } else {
+              assertThrows(DataAccessException.class, () -> service.outbox.append(overflowing));
+            }
+          };
+      service.transaction(
+          () -> service.outbox.append(Message.to(Shop.TOPIC).key(name).text("100")));
+      assertThrows(DataAccessException.class, () -> service.transaction(careless));
+      assertEquals(0, service.trades.count());
+    });
   }
 
   @Test
   void appendsAndFailuresCanBeRolledBackToSavepoints() {
-    run(
-        service -> {
-          service.transaction(() -> withSavepointBySql(service, "in a transaction"));
-          service.inTransaction(() -> withSavepointBySql(service, "in inTransaction"));
-          service.handle("m", () -> withSavepointBySql(service, "in an inbox"));
-          service.assertBought("in a transaction", "in inTransaction", "in an inbox");
-        });
+    run(service -> {
+      service.transaction(() -> withSavepointBySql(service, "in a transaction"));
+      service.inTransaction(() -> withSavepointBySql(service, "in inTransaction"));
+      service.handle("m", () -> withSavepointBySql(service, "in an inbox"));
+      service.assertBought("in a transaction", "in inTransaction", "in an inbox");
+    });
   }
 
   private static void withSavepointBySql(Service service, String id) {
@@ -339,26 +329,22 @@ final class CaughtSqlErrorIT {
   /** JPA has no nested transactions. */
   @Test
   void nestedTransactionsKeepWorking() {
-    run(
-        service -> {
-          if (jpa) {
-            return;
-          }
-          int nested = TransactionDefinition.PROPAGATION_NESTED;
-          Runnable failing =
-              () -> {
-                service.buy("undone");
-                service.buy("undone");
-              };
-          service.transaction(
-              () -> {
-                assertThrows(
-                    DuplicateKeyException.class, () -> service.transaction(nested, failing));
-                service.transaction(nested, () -> service.buy("kept"));
-                assertThrows(
-                    DuplicateKeyException.class, () -> service.transaction(nested, failing));
-              });
-          service.assertBought("kept");
-        });
+    run(service -> {
+      if (jpa) {
+        return;
+      }
+      int nested = TransactionDefinition.PROPAGATION_NESTED;
+      Runnable failing =
+          () -> {
+            service.buy("undone");
+            service.buy("undone");
+          };
+      service.transaction(() -> {
+        assertThrows(DuplicateKeyException.class, () -> service.transaction(nested, failing));
+        service.transaction(nested, () -> service.buy("kept"));
+        assertThrows(DuplicateKeyException.class, () -> service.transaction(nested, failing));
+      });
+      service.assertBought("kept");
+    });
   }
 }

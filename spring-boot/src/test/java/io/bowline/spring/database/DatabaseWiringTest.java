@@ -154,19 +154,18 @@ public final class DatabaseWiringTest {
   void aRelayOfItsOwnSendsTheMessagesOfATenant() {
     shop.with(Tenants.class)
         .property("bowline.outbox.name", "false")
-        .run(
-            context -> {
-              Tenants tenants = context.getBean(Tenants.class);
-              DataSource routing = context.getBean(DataSource.class);
-              JdbcSchema.of(tenants.north).create();
-              JdbcOutbox north = JdbcOutbox.in(tenants.north, "trades");
-              try (OutboxRelay relay =
-                  OutboxRelay.of(north, context.getBean(Bowline.class).producer("shop")).start()) {
-                tenants.tenant = "north";
-                appendAndAwait(
-                    context, new TransactionalOutbox(JdbcOutbox.in(routing, "trades"), routing));
-                assertTrue(relay.close(Patience.limit()));
-              }
-            });
+        .run(context -> {
+          Tenants tenants = context.getBean(Tenants.class);
+          DataSource routing = context.getBean(DataSource.class);
+          JdbcSchema.of(tenants.north).create();
+          JdbcOutbox north = JdbcOutbox.in(tenants.north, "trades");
+          try (OutboxRelay relay =
+              OutboxRelay.of(north, context.getBean(Bowline.class).producer("shop")).start()) {
+            tenants.tenant = "north";
+            appendAndAwait(
+                context, new TransactionalOutbox(JdbcOutbox.in(routing, "trades"), routing));
+            assertTrue(relay.close(Patience.limit()));
+          }
+        });
   }
 }

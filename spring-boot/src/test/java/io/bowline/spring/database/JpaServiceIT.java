@@ -196,284 +196,258 @@ public final class JpaServiceIT {
 
   @Test
   void aChangedFieldAndAnUpdateQueryOfOneRowDoNotDeadlock() {
-    run(
-        service -> {
-          CountDownLatch both = new CountDownLatch(2);
-          service.commitTogether(
-              () -> {
-                service.parcel().street = "Elm Street";
-                service.append("moved");
-                meet(both);
-              },
-              () -> {
-                service.entities.createQuery("update parcel set street = 'x'").executeUpdate();
-                meet(both);
-                service.append("cleared");
-              });
-          assertEquals(List.of("cleared", "moved"), service.sent());
-        });
+    run(service -> {
+      CountDownLatch both = new CountDownLatch(2);
+      service.commitTogether(
+          () -> {
+            service.parcel().street = "Elm Street";
+            service.append("moved");
+            meet(both);
+          },
+          () -> {
+            service.entities.createQuery("update parcel set street = 'x'").executeUpdate();
+            meet(both);
+            service.append("cleared");
+          });
+      assertEquals(List.of("cleared", "moved"), service.sent());
+    });
   }
 
   @Test
   void appendsToTwoKeysInOppositeOrdersDoNotDeadlock() {
-    run(
-        service -> {
-          CountDownLatch both = new CountDownLatch(2);
-          service.commitTogether(
-              () -> {
-                service.append("a", "1");
-                meet(both);
-                service.append("b", "2");
-              },
-              () -> {
-                service.append("b", "3");
-                meet(both);
-                service.append("a", "4");
-              });
-          assertThat(service.sent()).containsExactlyInAnyOrder("1", "2", "3", "4");
-        });
+    run(service -> {
+      CountDownLatch both = new CountDownLatch(2);
+      service.commitTogether(
+          () -> {
+            service.append("a", "1");
+            meet(both);
+            service.append("b", "2");
+          },
+          () -> {
+            service.append("b", "3");
+            meet(both);
+            service.append("a", "4");
+          });
+      assertThat(service.sent()).containsExactlyInAnyOrder("1", "2", "3", "4");
+    });
   }
 
   @Test
   void aMessageIsSentUnlessItsSavepointWasRolledBack() {
-    run(
-        service -> {
-          service.commit(
-              () -> {
-                service.append("before");
-                service.jdbc.execute("savepoint undone");
-                service.append("undone");
-                service.jdbc.execute("rollback to savepoint undone");
-                service.jdbc.execute("savepoint kept");
-                service.append("kept");
-                service.jdbc.execute("release savepoint kept");
-                service.jdbc.execute("savepoint late");
-                service.append("undone last");
-                service.appendDirectly("undone and direct");
-                service.jdbc.execute("rollback to savepoint late");
-              });
-          assertEquals(List.of("before", "kept"), service.sent());
-        });
+    run(service -> {
+      service.commit(() -> {
+        service.append("before");
+        service.jdbc.execute("savepoint undone");
+        service.append("undone");
+        service.jdbc.execute("rollback to savepoint undone");
+        service.jdbc.execute("savepoint kept");
+        service.append("kept");
+        service.jdbc.execute("release savepoint kept");
+        service.jdbc.execute("savepoint late");
+        service.append("undone last");
+        service.appendDirectly("undone and direct");
+        service.jdbc.execute("rollback to savepoint late");
+      });
+      assertEquals(List.of("before", "kept"), service.sent());
+    });
   }
 
   @Test
   void theOnlyMessageOfATransactionIsSentOnceUnlessItWasUndone() {
-    run(
-        service -> {
-          service.commit(
-              () -> {
-                service.jdbc.execute("savepoint undone");
-                service.append("undone");
-                service.jdbc.execute("rollback to savepoint undone");
-              });
-          service.commit(
-              () -> {
-                service.append("first");
-                service.appendDirectly("direct");
-              });
-          assertEquals(List.of("first", "direct"), service.sent());
-        });
+    run(service -> {
+      service.commit(() -> {
+        service.jdbc.execute("savepoint undone");
+        service.append("undone");
+        service.jdbc.execute("rollback to savepoint undone");
+      });
+      service.commit(() -> {
+        service.append("first");
+        service.appendDirectly("direct");
+      });
+      assertEquals(List.of("first", "direct"), service.sent());
+    });
   }
 
   /** As in partitioning by inheritance. The insert then reports that it has changed no row. */
   @Test
   void aTriggerThatRedirectsRowsGetsEachMessageOnce() {
     assumeTrue(database.equals("PostgreSQL"), "the other databases have no such triggers");
-    run(
-        service -> {
-          service.jdbc.execute(
-              """
-              create table redirected (key_number bigint);
-              create function redirect() returns trigger language plpgsql as
-                'begin insert into redirected values (new.key_number); return null; end';
-              create trigger redirect before insert on bowline_outbox
-                for each row execute function redirect()
-              """);
-          service.commit(() -> service.append("deferred"));
-          service.commit(() -> service.appendDirectly("direct"));
-          assertEquals(
-              List.of(1L, 2L),
-              service.jdbc.queryForList("select * from redirected order by 1", Long.class));
-        });
+    run(service -> {
+      service.jdbc.execute(
+          """
+          create table redirected (key_number bigint);
+          create function redirect() returns trigger language plpgsql as
+            'begin insert into redirected values (new.key_number); return null; end';
+          create trigger redirect before insert on bowline_outbox
+            for each row execute function redirect()
+          """);
+      service.commit(() -> service.append("deferred"));
+      service.commit(() -> service.appendDirectly("direct"));
+      assertEquals(
+          List.of(1L, 2L),
+          service.jdbc.queryForList("select * from redirected order by 1", Long.class));
+    });
   }
 
   @Test
   void onPostgresqlAnAppendWithoutAChangeTakesItsInsertAndTheCommit() {
     assumeTrue(database.equals("PostgreSQL"), "only its round trips are counted");
-    run(
-        service -> {
-          service.commit(() -> service.append("checks the tables"));
-          AtomicInteger before = new AtomicInteger();
-          service.commit(
-              () -> {
-                before.set(CountedSockets.roundTrips());
-                service.append("counted");
-              });
-          assertEquals(2, CountedSockets.roundTrips() - before.get(), "with the commit");
-          assertEquals(List.of("checks the tables", "counted"), service.sent());
-        });
+    run(service -> {
+      service.commit(() -> service.append("checks the tables"));
+      AtomicInteger before = new AtomicInteger();
+      service.commit(() -> {
+        before.set(CountedSockets.roundTrips());
+        service.append("counted");
+      });
+      assertEquals(2, CountedSockets.roundTrips() - before.get(), "with the commit");
+      assertEquals(List.of("checks the tables", "counted"), service.sent());
+    });
   }
 
   @Test
   void anAppendIsARowThatACommitOnTheConnectionStores() {
-    run(
-        service -> {
-          service.commit(
-              () -> {
-                service.append("before");
-                assertEquals(1, service.count("count(*) from bowline_outbox"));
-                service.jdbc.execute("commit");
-                service.append("after");
-              });
-          assertEquals(List.of("before", "after"), service.sent());
-        });
+    run(service -> {
+      service.commit(() -> {
+        service.append("before");
+        assertEquals(1, service.count("count(*) from bowline_outbox"));
+        service.jdbc.execute("commit");
+        service.append("after");
+      });
+      assertEquals(List.of("before", "after"), service.sent());
+    });
   }
 
   @Test
   void anAccountThatMayNotUpdateRowsLocksItsKeyAtOnce() {
     assumeTrue(database.equals("PostgreSQL"), "the other databases copy rows");
-    run(
-        service -> {
-          String role = service.jdbc.queryForObject("select current_schema()", String.class);
-          service.jdbc.execute(
-              """
-              create role %1$s;
-              grant usage on schema %1$s to %1$s;
-              grant select, insert, update on all tables in schema %1$s to %1$s;
-              revoke update on bowline_outbox from %1$s
-              """
-                  .formatted(role));
-          service.commit(
-              () -> {
-                service.jdbc.execute("set local role " + role);
-                service.append("numbered");
-                assertEquals(1, service.count("key_number from bowline_outbox"));
-              });
-          assertEquals(List.of("numbered"), service.sent());
-        });
+    run(service -> {
+      String role = service.jdbc.queryForObject("select current_schema()", String.class);
+      service.jdbc.execute(
+          """
+          create role %1$s;
+          grant usage on schema %1$s to %1$s;
+          grant select, insert, update on all tables in schema %1$s to %1$s;
+          revoke update on bowline_outbox from %1$s
+          """
+              .formatted(role));
+      service.commit(() -> {
+        service.jdbc.execute("set local role " + role);
+        service.append("numbered");
+        assertEquals(1, service.count("key_number from bowline_outbox"));
+      });
+      assertEquals(List.of("numbered"), service.sent());
+    });
   }
 
   @Test
   void appendsKeepTheirOrderHoweverTheyAreMadeAndHoweverMany() {
     List<String> many = IntStream.range(0, 510).mapToObj(String::valueOf).toList();
-    run(
-        service -> {
-          service.commit(
-              () -> {
-                service.append("first");
-                service.appendDirectly("direct");
-                many.forEach(service::append);
-              });
-          assertEquals(
-              Stream.concat(Stream.of("first", "direct"), many.stream()).toList(), service.sent());
-        });
+    run(service -> {
+      service.commit(() -> {
+        service.append("first");
+        service.appendDirectly("direct");
+        many.forEach(service::append);
+      });
+      assertEquals(
+          Stream.concat(Stream.of("first", "direct"), many.stream()).toList(), service.sent());
+    });
   }
 
   @Test
   void appendsDuringTheCommitAreSent() {
-    run(
-        service -> {
-          Consumer<String> changeAndAppend =
-              street -> {
-                service.parcel().street = street;
-                service.parcel().whenWritten = () -> service.append("flush of " + street);
-              };
-          service.commit(
-              () ->
-                  TransactionSynchronizationManager.registerSynchronization(
-                      new TransactionSynchronization() {
-                        @Override
-                        public void beforeCommit(boolean readOnly) {
-                          service.append("callback");
-                          changeAndAppend.accept("one");
-                        }
-                      }));
-          service.commit(() -> changeAndAppend.accept("two"));
-          assertEquals(List.of("callback", "flush of one", "flush of two"), service.sent());
-        });
+    run(service -> {
+      Consumer<String> changeAndAppend =
+          street -> {
+            service.parcel().street = street;
+            service.parcel().whenWritten = () -> service.append("flush of " + street);
+          };
+      service.commit(() ->
+          TransactionSynchronizationManager.registerSynchronization(
+              new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                  service.append("callback");
+                  changeAndAppend.accept("one");
+                }
+              }));
+      service.commit(() -> changeAndAppend.accept("two"));
+      assertEquals(List.of("callback", "flush of one", "flush of two"), service.sent());
+    });
   }
 
   @Test
   void anInnerTransactionHasAppendsOfItsOwn() {
-    run(
-        service -> {
-          TransactionTemplate inner =
-              new TransactionTemplate(service.context.getBean(PlatformTransactionManager.class));
-          inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-          service.transactions.executeWithoutResult(
-              outer -> {
-                service.append("rolled back");
-                inner.executeWithoutResult(status -> service.append("inner"));
-                service.append("rolled back too");
-                outer.setRollbackOnly();
-              });
-          assertEquals(List.of("inner"), service.sent());
-        });
+    run(service -> {
+      TransactionTemplate inner =
+          new TransactionTemplate(service.context.getBean(PlatformTransactionManager.class));
+      inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+      service.transactions.executeWithoutResult(outer -> {
+        service.append("rolled back");
+        inner.executeWithoutResult(status -> service.append("inner"));
+        service.append("rolled back too");
+        outer.setRollbackOnly();
+      });
+      assertEquals(List.of("inner"), service.sent());
+    });
   }
 
   @Test
   void anArrayThatIsReusedAfterItsAppendChangesNoMessage() {
-    run(
-        service -> {
-          TransactionalOutbox outbox = service.context.getBean(TransactionalOutbox.class);
-          byte[] buffer = {'a'};
-          service.commit(
-              () -> {
-                outbox.append(Shop.TOPIC, KEY, buffer);
-                buffer[0] = 'b';
-                outbox.append(Shop.TOPIC, KEY, buffer);
-              });
-          assertEquals(List.of("a", "b"), service.sent());
-        });
+    run(service -> {
+      TransactionalOutbox outbox = service.context.getBean(TransactionalOutbox.class);
+      byte[] buffer = {'a'};
+      service.commit(() -> {
+        outbox.append(Shop.TOPIC, KEY, buffer);
+        buffer[0] = 'b';
+        outbox.append(Shop.TOPIC, KEY, buffer);
+      });
+      assertEquals(List.of("a", "b"), service.sent());
+    });
   }
 
   @Test
   void anAppendInsideATransactionOfAnotherDatabaseKeepsItsPlace() {
-    run(
-        service -> {
-          TransactionTemplate other =
-              new TransactionTemplate(
-                  new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
-          service.commit(
-              () -> {
-                service.append("before");
-                other.executeWithoutResult(status -> service.append("inside"));
-                service.append("after");
-              });
-          assertEquals(List.of("before", "inside", "after"), service.sent());
-        });
+    run(service -> {
+      TransactionTemplate other =
+          new TransactionTemplate(
+              new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+      service.commit(() -> {
+        service.append("before");
+        other.executeWithoutResult(status -> service.append("inside"));
+        service.append("after");
+      });
+      assertEquals(List.of("before", "inside", "after"), service.sent());
+    });
   }
 
   @Test
   void aFailedFlushRollsBackWithTheExceptionOfACommit() {
-    run(
-        service -> {
-          Runnable refused =
-              () -> {
-                service.parcel().street = "nowhere";
-                service.parcel().whenWritten =
-                    () -> {
-                      throw new UnsupportedOperationException("no such street");
-                    };
-                service.append("refused");
-              };
-          assertThat(assertThrows(TransactionSystemException.class, () -> service.commit(refused)))
-              .hasRootCauseInstanceOf(UnsupportedOperationException.class);
-          assertEquals(List.of(), service.sent());
-          assertEquals(1, service.count("count(*) from parcel where street = ''"));
-        });
+    run(service -> {
+      Runnable refused =
+          () -> {
+            service.parcel().street = "nowhere";
+            service.parcel().whenWritten =
+                () -> {
+                  throw new UnsupportedOperationException("no such street");
+                };
+            service.append("refused");
+          };
+      assertThat(assertThrows(TransactionSystemException.class, () -> service.commit(refused)))
+          .hasRootCauseInstanceOf(UnsupportedOperationException.class);
+      assertEquals(List.of(), service.sent());
+      assertEquals(1, service.count("count(*) from parcel where street = ''"));
+    });
   }
 
   @Test
   void aKeyWithAnEmojiIsAppendedOnAConnectionInUtf8mb3() {
     assumeTrue(database.equals("MariaDB"), "only its connections have a character set");
     shop.property("spring.datasource.hikari.connection-init-sql", "set names utf8mb3");
-    run(
-        service -> {
-          service.commit(() -> service.append("anna 😀", "smiles"));
-          assertEquals(List.of("smiles"), service.sent());
-          assertEquals(6, service.count("char_length(key_name) from bowline_key_sequence"));
-        });
+    run(service -> {
+      service.commit(() -> service.append("anna 😀", "smiles"));
+      assertEquals(List.of("smiles"), service.sent());
+      assertEquals(6, service.count("char_length(key_name) from bowline_key_sequence"));
+    });
   }
 
   /** Another transaction changes the row during each of its first calls. */
@@ -553,14 +527,13 @@ public final class JpaServiceIT {
 
   private void assertReservedAfter(int conflicts) {
     shop.with(Reservations.class).property("bowline.listener.retry.attempts", "1");
-    run(
-        service -> {
-          service.context.getBean(Reservations.class).conflicts.set(conflicts);
-          assertOneOrderIsReserved(service);
-          if (database.equals("MariaDB")) {
-            assertSessionsAreRestored(service.context.getBean(DataSource.class), POOL_SIZE);
-          }
-        });
+    run(service -> {
+      service.context.getBean(Reservations.class).conflicts.set(conflicts);
+      assertOneOrderIsReserved(service);
+      if (database.equals("MariaDB")) {
+        assertSessionsAreRestored(service.context.getBean(DataSource.class), POOL_SIZE);
+      }
+    });
   }
 
   /** Holds each connection while it borrows the next, so that it sees all of them. */

@@ -43,17 +43,15 @@ final class Narayana {
       throws SQLException {
     return AgroalDataSource.from(
         new AgroalDataSourceConfigurationSupplier()
-            .connectionPoolConfiguration(
-                pool ->
-                    pool.maxSize(10)
-                        .transactionIntegration(
-                            new NarayanaTransactionIntegration(
-                                MANAGER, new TransactionSynchronizationRegistryImple()))
-                        .connectionFactoryConfiguration(
-                            factory ->
-                                factory
-                                    .jdbcUrl(address)
-                                    .autoCommit(autoCommit)
-                                    .connectionProviderClassName(provider))));
+            .connectionPoolConfiguration(pool ->
+                pool.maxSize(10)
+                    .transactionIntegration(
+                        new NarayanaTransactionIntegration(
+                            MANAGER, new TransactionSynchronizationRegistryImple()))
+                    .connectionFactoryConfiguration(factory ->
+                        factory
+                            .jdbcUrl(address)
+                            .autoCommit(autoCommit)
+                            .connectionProviderClassName(provider))));
   }
 }

@@ -92,11 +92,10 @@ final class SpringFailoverIT {
         JdbcOutbox.in(pool, name).transactions(PlatformTransactionRunner.ofOutbox(manager, pool));
     OutboxWork<String> append = c -> outbox.append(c, Message.to(Shop.TOPIC).text("100"));
     new TransactionTemplate(manager)
-        .executeWithoutResult(
-            status -> {
-              assertThrows(SQLException.class, () -> outbox.inTransaction(append));
-              status.setRollbackOnly();
-            });
+        .executeWithoutResult(status -> {
+          assertThrows(SQLException.class, () -> outbox.inTransaction(append));
+          status.setRollbackOnly();
+        });
     outbox.inTransaction(append);
     assertEquals(1, outbox.pending().rows());
   }

@@ -121,30 +121,27 @@ final class SpringJtaIT {
             .property("bowline.topics[0].dead-letters", DEAD)
             .property("bowline.listener.retry.attempts", "2")
             .property("bowline.listener.retry.backoff", "1ms");
-    shop.run(
-        context -> {
-          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-          JdbcOutbox rows = context.getBean(JdbcOutbox.class);
-          TransactionTemplate transactions =
-              new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
-          transactions.executeWithoutResult(
-              status -> {
-                outbox.append(Shop.TOPIC, "anna", "rolled back");
-                assertEquals(0, rows.pending().rows());
-                status.setRollbackOnly();
-              });
-          transactions.executeWithoutResult(
-              status ->
-                  List.of("plain", "checked", "caught")
-                      .forEach(id -> outbox.append(Shop.TOPIC, "anna", id)));
+    shop.run(context -> {
+      TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+      JdbcOutbox rows = context.getBean(JdbcOutbox.class);
+      TransactionTemplate transactions =
+          new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+      transactions.executeWithoutResult(status -> {
+        outbox.append(Shop.TOPIC, "anna", "rolled back");
+        assertEquals(0, rows.pending().rows());
+        status.setRollbackOnly();
+      });
+      transactions.executeWithoutResult(status ->
+          List.of("plain", "checked", "caught")
+              .forEach(id -> outbox.append(Shop.TOPIC, "anna", id)));
 
-          Patience.until("the last one is dead", () -> !shop.broker.stored(DEAD).isEmpty());
-          JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
-          assertEquals(
-              List.of("checked", "plain"),
-              jdbc.queryForList("select id from trade order by id", String.class));
-          assertEquals(3, shop.broker.stored(Shop.TOPIC).size());
-        });
+      Patience.until("the last one is dead", () -> !shop.broker.stored(DEAD).isEmpty());
+      JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+      assertEquals(
+          List.of("checked", "plain"),
+          jdbc.queryForList("select id from trade order by id", String.class));
+      assertEquals(3, shop.broker.stored(Shop.TOPIC).size());
+    });
   }
 
   /** Without auto-commit, a connection outside JTA looks like an enlisted one. */
@@ -157,21 +154,19 @@ final class SpringJtaIT {
             .property("test.address", empty(false))
             .property("test.auto-commit", "false")
             .property("bowline.create-tables", "always");
-    shop.run(
-        context -> {
-          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-          new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-              .executeWithoutResult(status -> outbox.append(Shop.TOPIC, "anna", "committed"));
+    shop.run(context -> {
+      TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+      new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+          .executeWithoutResult(status -> outbox.append(Shop.TOPIC, "anna", "committed"));
 
-          TransactionTemplate other = new TransactionTemplate(new WithoutJdbc());
-          Exception refused =
-              assertThrows(
-                  IllegalStateException.class,
-                  () ->
-                      other.executeWithoutResult(
-                          status -> outbox.append(Shop.TOPIC, "anna", "lost")));
-          assertTrue(refused.toString().contains("not one of the data source"), refused::toString);
-        });
+      TransactionTemplate other = new TransactionTemplate(new WithoutJdbc());
+      Exception refused =
+          assertThrows(
+              IllegalStateException.class,
+              () ->
+                  other.executeWithoutResult(status -> outbox.append(Shop.TOPIC, "anna", "lost")));
+      assertTrue(refused.toString().contains("not one of the data source"), refused::toString);
+    });
   }
 
   @ParameterizedTest
@@ -191,10 +186,9 @@ final class SpringJtaIT {
         handler.handle(message("second"));
       } else {
         Handler failing =
-            inbox.handler(
-                (message, connection) -> {
-                  throw new IOException("planned");
-                });
+            inbox.handler((message, connection) -> {
+              throw new IOException("planned");
+            });
         assertThrows(IOException.class, () -> failing.handle(message("second")));
       }
 

@@ -139,10 +139,9 @@ final class UnsuitableTransactionsTest {
             "spring.application.name=shop",
             "bowline.address=memory://" + UUID.randomUUID(),
             "bowline.outbox.name=trades")
-        .run(
-            context -> {
-              String said = String.valueOf(context.getStartupFailure());
-              assertTrue(said.contains("bowline.outbox.name is set, but there is no outbox"), said);
-            });
+        .run(context -> {
+          String said = String.valueOf(context.getStartupFailure());
+          assertTrue(said.contains("bowline.outbox.name is set, but there is no outbox"), said);
+        });
   }
 }

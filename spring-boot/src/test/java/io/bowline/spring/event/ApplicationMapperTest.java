@@ -55,16 +55,15 @@ final class ApplicationMapperTest {
                 "spring.jackson.deserialization.fail-on-unknown-properties=true",
                 "spring.jackson.date-format=yyyy-MM-dd HH:mm",
                 "spring.jackson.time-zone=Asia/Tokyo");
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of(new Order("anna")),
-              billing.handle(
-                  Billing.order("{\"customer_name\":\"anna\"}"),
-                  Billing.order("{\"customer_name\":\"ben\",\"unknown\":1}")));
-          Date due = Date.from(Instant.parse("2026-03-04T10:00:00Z"));
-          assertEquals("{\"due_at\":\"2026-03-04 19:00\"}", json(context, new Delivery(due, null)));
-        });
+    billing.run(context -> {
+      assertEquals(
+          List.of(new Order("anna")),
+          billing.handle(
+              Billing.order("{\"customer_name\":\"anna\"}"),
+              Billing.order("{\"customer_name\":\"ben\",\"unknown\":1}")));
+      Date due = Date.from(Instant.parse("2026-03-04T10:00:00Z"));
+      assertEquals("{\"due_at\":\"2026-03-04 19:00\"}", json(context, new Delivery(due, null)));
+    });
   }
 
   @Test

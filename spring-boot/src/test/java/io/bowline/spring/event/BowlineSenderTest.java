@@ -92,15 +92,13 @@ public final class BowlineSenderTest {
   @Test
   void valuesReachTheMethodsOfTheirTypesWithTheTraceContext() {
     Billing billing = new Billing(Orders.class, Tracing.class).with(NAME);
-    billing.run(
-        context -> {
-          BowlineSender sender = context.getBean(BowlineSender.class);
-          Observation.createNotStarted("request", context.getBean(ObservationRegistry.class))
-              .observe((Runnable) () -> sender.send(Billing.TOPIC, "anna", new Placed(3)).join());
-          sender.send(Message.to(Billing.TOPIC).key("anna"), new Cancelled(3)).join();
-          assertEquals(
-              List.of(List.of(new Placed(3), "request"), new Cancelled(3)), billing.handle());
-        });
+    billing.run(context -> {
+      BowlineSender sender = context.getBean(BowlineSender.class);
+      Observation.createNotStarted("request", context.getBean(ObservationRegistry.class))
+          .observe((Runnable) () -> sender.send(Billing.TOPIC, "anna", new Placed(3)).join());
+      sender.send(Message.to(Billing.TOPIC).key("anna"), new Cancelled(3)).join();
+      assertEquals(List.of(List.of(new Placed(3), "request"), new Cancelled(3)), billing.handle());
+    });
   }
 
   static class Stamps extends Billing.Noting {
@@ -114,56 +112,50 @@ public final class BowlineSenderTest {
   @Test
   void allThreadsShareOneProducerWithTheNameOfTheService() {
     Billing billing = new Billing(Stamps.class).with("bowline.source=trades");
-    billing.run(
-        context -> {
-          BowlineSender sender = context.getBean(BowlineSender.class);
-          IntStream.range(0, 16)
-              .mapToObj(
-                  n ->
-                      CompletableFuture.supplyAsync(
-                          () -> sender.send(Billing.TOPIC, null, "text").join(),
-                          work -> new Thread(work).start()))
-              .toList()
-              .forEach(CompletableFuture::join);
-          List<Object> producers = billing.handle().stream().distinct().toList();
-          assertEquals(1, producers.size(), producers::toString);
-          assertEquals("trades", ((List<?>) producers.get(0)).get(0));
-          assertNull(billing.broker.stored(Billing.TOPIC).get(0).key());
-        });
+    billing.run(context -> {
+      BowlineSender sender = context.getBean(BowlineSender.class);
+      IntStream.range(0, 16)
+          .mapToObj(n ->
+              CompletableFuture.supplyAsync(
+                  () -> sender.send(Billing.TOPIC, null, "text").join(),
+                  work -> new Thread(work).start()))
+          .toList()
+          .forEach(CompletableFuture::join);
+      List<Object> producers = billing.handle().stream().distinct().toList();
+      assertEquals(1, producers.size(), producers::toString);
+      assertEquals("trades", ((List<?>) producers.get(0)).get(0));
+      assertNull(billing.broker.stored(Billing.TOPIC).get(0).key());
+    });
   }
 
   @Test
   void aSendTakesNoNumberOfTheOutboxFromAVersionGuard() {
     Shop shop = new Shop(false).property("bowline.topics[0].dead-letters", "beans.dead");
-    shop.run(
-        context -> {
-          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "sent").join();
-          new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-              .executeWithoutResult(
-                  status ->
-                      context
-                          .getBean(TransactionalOutbox.class)
-                          .append(Message.to(Shop.TOPIC).key("anna").text("appended")));
-          List<String> applied = new CopyOnWriteArrayList<>();
-          JdbcVersionGuard guard =
-              JdbcVersionGuard.in(context.getBean(DataSource.class), "beans")
-                  .throughOutbox()
-                  .open();
-          try (ReliableConsumer consumer =
+    shop.run(context -> {
+      context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "sent").join();
+      new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+          .executeWithoutResult(status ->
               context
-                  .getBean(Bowline.class)
-                  .consumer(Shop.TOPIC, "beans")
-                  .deadLetters("beans.dead")
-                  .start(guard.handler((message, connection) -> applied.add(message.text())))) {
-            Patience.until(
-                "both are acknowledged",
-                () ->
-                    shop.broker.stored(Shop.TOPIC).size() == 2
-                        && shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
-            assertEquals(List.of("sent", "appended"), applied);
-            assertEquals(List.of(), consumer.gaps());
-          }
-        });
+                  .getBean(TransactionalOutbox.class)
+                  .append(Message.to(Shop.TOPIC).key("anna").text("appended")));
+      List<String> applied = new CopyOnWriteArrayList<>();
+      JdbcVersionGuard guard =
+          JdbcVersionGuard.in(context.getBean(DataSource.class), "beans").throughOutbox().open();
+      try (ReliableConsumer consumer =
+          context
+              .getBean(Bowline.class)
+              .consumer(Shop.TOPIC, "beans")
+              .deadLetters("beans.dead")
+              .start(guard.handler((message, connection) -> applied.add(message.text())))) {
+        Patience.until(
+            "both are acknowledged",
+            () ->
+                shop.broker.stored(Shop.TOPIC).size() == 2
+                    && shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+        assertEquals(List.of("sent", "appended"), applied);
+        assertEquals(List.of(), consumer.gaps());
+      }
+    });
   }
 
   /** Sends as late as a bean can, and waits for nothing. */
@@ -198,11 +190,10 @@ public final class BowlineSenderTest {
   void sendsUpToTheEndOfTheApplicationAreFlushedAndLaterOnesRejected() {
     Billing billing = new Billing(LastWords.class).with(NAME);
     List<LastWords> beans = new CopyOnWriteArrayList<>();
-    billing.run(
-        context -> {
-          beans.add(context.getBean(LastWords.class));
-          billing.broker.failNext(3, Verdict.NOT_STORED);
-        });
+    billing.run(context -> {
+      beans.add(context.getBean(LastWords.class));
+      billing.broker.failNext(3, Verdict.NOT_STORED);
+    });
     assertEquals(
         List.of("stopped", "destroyed"),
         billing.broker.stored(Billing.TOPIC).stream()
@@ -223,18 +214,16 @@ public final class BowlineSenderTest {
   void theApplicationStartsWhileTheBrokerIsAwayAndSendsOnceItIsBack() {
     Billing billing = new Billing(Sending.class).with(NAME, "bowline.connect-timeout=1s");
     billing.broker.kill();
-    billing.run(
-        context -> {
-          BowlineSender sender = context.getBean(Sending.class).sender;
-          assertRejected(
-              sender.send(Billing.TOPIC, "anna", "early"), "no connection to the broker");
-          billing.broker.start();
-          // The first one may share an attempt to connect that began before.
-          Patience.until(
-              "a send is confirmed",
-              () -> sender.send(Billing.TOPIC, "anna", "later").handle((r, e) -> e == null).join());
-          assertEquals(1, billing.broker.stored(Billing.TOPIC).size());
-        });
+    billing.run(context -> {
+      BowlineSender sender = context.getBean(Sending.class).sender;
+      assertRejected(sender.send(Billing.TOPIC, "anna", "early"), "no connection to the broker");
+      billing.broker.start();
+      // The first one may share an attempt to connect that began before.
+      Patience.until(
+          "a send is confirmed",
+          () -> sender.send(Billing.TOPIC, "anna", "later").handle((r, e) -> e == null).join());
+      assertEquals(1, billing.broker.stored(Billing.TOPIC).size());
+    });
   }
 
   @Test

@@ -67,53 +67,48 @@ final class ChangingEventsTest {
   void aNewFieldIsIgnoredByTheOldVersionAndNullInOldMessages() {
     Placed placed = new Placed("anna", "EUR");
     PlacedWithChannel withChannel = new PlacedWithChannel("anna", "EUR", "web");
-    old.run(
-        first ->
-            next.run(
-                second -> {
-                  assertEquals(
-                      List.of(placed, placed),
-                      old.handle(message(first, placed), message(second, withChannel)));
-                  assertNextGets(new PlacedWithChannel("anna", "EUR", null), withChannel);
-                }));
+    old.run(first ->
+        next.run(second -> {
+          assertEquals(
+              List.of(placed, placed),
+              old.handle(message(first, placed), message(second, withChannel)));
+          assertNextGets(new PlacedWithChannel("anna", "EUR", null), withChannel);
+        }));
   }
 
   @Test
   void aNewTypeThatReachesTheOldVersionIsReplayedToTheNewOne() {
     next.with("group=" + Billing.GROUP, "bowline.listener.auto-startup=false")
-        .run(
-            second -> {
-              old.run(
-                  first ->
-                      assertEquals(List.of(), old.handle(message(second, new Cancelled("anna")))));
-              assertThat(old.deadLetters())
-                  .singleElement()
-                  .asString()
-                  .contains("cancelled")
-                  .doesNotContain("skip");
-              second.getBean(ListenerRegistry.class).start(Billing.GROUP);
-              second
-                  .getBean(Bowline.class)
-                  .replay(Billing.DEAD, Billing.GROUP)
-                  .all()
-                  .run(Patience.limit());
-              assertNextGets(new Cancelled("anna"));
-            });
+        .run(second -> {
+          old.run(
+              first -> assertEquals(List.of(), old.handle(message(second, new Cancelled("anna")))));
+          assertThat(old.deadLetters())
+              .singleElement()
+              .asString()
+              .contains("cancelled")
+              .doesNotContain("skip");
+          second.getBean(ListenerRegistry.class).start(Billing.GROUP);
+          second
+              .getBean(Bowline.class)
+              .replay(Billing.DEAD, Billing.GROUP)
+              .all()
+              .run(Patience.limit());
+          assertNextGets(new Cancelled("anna"));
+        });
   }
 
   @Test
   void aSkippedTypeGetsOneWarningUnlessTheServiceHasItsClass() {
     old.with("bowline.listener.unknown-types=skip")
-        .run(
-            first -> {
-              Message unknown = Billing.order("{}").type("rated");
-              old.handle(unknown, unknown, message(first, new Cancelled("anna")));
-              assertThat(log.warnings(Listener.class).lines())
-                  .singleElement()
-                  .asString()
-                  .contains("rated", "an empty method")
-                  .doesNotContain("formerTypes");
-            });
+        .run(first -> {
+          Message unknown = Billing.order("{}").type("rated");
+          old.handle(unknown, unknown, message(first, new Cancelled("anna")));
+          assertThat(log.warnings(Listener.class).lines())
+              .singleElement()
+              .asString()
+              .contains("rated", "an empty method")
+              .doesNotContain("formerTypes");
+        });
   }
 
   @ParameterizedTest
@@ -122,40 +117,33 @@ final class ChangingEventsTest {
       String broker, String groups, boolean getsEarlier) {
     String address = "bowline.address=" + old.broker.address() + "?limits=" + broker;
     old.with(address, "bowline.topics[0].groups=" + groups)
-        .run(
-            first -> {
-              old.handle(message(first, new Placed("anna", "EUR")));
-              next.with(address)
-                  .run(
-                      second -> {
-                        old.handle(message(first, new Placed("anna", "USD")));
-                        Patience.until(
-                            "it has the later one",
-                            () -> next.seen().contains(new PlacedWithChannel("anna", "USD", null)));
-                        assertEquals(getsEarlier ? 2 : 1, next.seen().size());
-                      });
-            });
+        .run(first -> {
+          old.handle(message(first, new Placed("anna", "EUR")));
+          next.with(address)
+              .run(second -> {
+                old.handle(message(first, new Placed("anna", "USD")));
+                Patience.until(
+                    "it has the later one",
+                    () -> next.seen().contains(new PlacedWithChannel("anna", "USD", null)));
+                assertEquals(getsEarlier ? 2 : 1, next.seen().size());
+              });
+        });
   }
 
   @Test
   void aChangedMapperIsReadWithAliasesAndRefusedWithout() {
-    old.run(
-        first ->
-            next.run(
-                second ->
-                    new Billing()
-                        .with(SNAKE_CASE)
-                        .run(
-                            sender -> {
-                              Message snake = message(sender, new Placed("anna", "EUR"));
-                              assertEquals(List.of(), old.handle(snake, snake));
-                              PlacedWithChannel whole = new PlacedWithChannel("anna", "EUR", null);
-                              assertNextGets(whole, whole);
-                              assertThat(old.deadLetters())
-                                  .hasSize(2)
-                                  .allMatch(
-                                      reason ->
-                                          reason.contains("'customerId' in another spelling"));
-                            })));
+    old.run(first ->
+        next.run(second ->
+            new Billing()
+                .with(SNAKE_CASE)
+                .run(sender -> {
+                  Message snake = message(sender, new Placed("anna", "EUR"));
+                  assertEquals(List.of(), old.handle(snake, snake));
+                  PlacedWithChannel whole = new PlacedWithChannel("anna", "EUR", null);
+                  assertNextGets(whole, whole);
+                  assertThat(old.deadLetters())
+                      .hasSize(2)
+                      .allMatch(reason -> reason.contains("'customerId' in another spelling"));
+                })));
   }
 }

@@ -64,30 +64,28 @@ final class CloudEventEnvelopesTest {
   @Test
   void anEnvelopeIsNotReadAsItsEvent() {
     new Billing()
-        .run(
-            context -> {
-              for (Class<?> type : List.of(Order.class, Event.class)) {
-                assertThat(assertThrows(Undecodable.class, () -> read(context, type, ENVELOPE)))
-                    .hasMessageContaining("the envelope of a CloudEvent");
-              }
-            });
+        .run(context -> {
+          for (Class<?> type : List.of(Order.class, Event.class)) {
+            assertThat(assertThrows(Undecodable.class, () -> read(context, type, ENVELOPE)))
+                .hasMessageContaining("the envelope of a CloudEvent");
+          }
+        });
   }
 
   @Test
   void envelopesMapsCustomReadersAndUnwrappedBodiesAreRead() {
     new Billing()
-        .run(
-            context -> {
-              for (Class<?> type :
-                  List.of(
-                      Envelope.class,
-                      Aliased.class,
-                      ExternallyTyped.class,
-                      Unwrapping.class,
-                      Map.class)) {
-                assertThat(read(context, type, ENVELOPE)).asString().contains("order-17");
-              }
-              assertEquals(new Order("order-17", 950), read(context, Order.class, DATA));
-            });
+        .run(context -> {
+          for (Class<?> type :
+              List.of(
+                  Envelope.class,
+                  Aliased.class,
+                  ExternallyTyped.class,
+                  Unwrapping.class,
+                  Map.class)) {
+            assertThat(read(context, type, ENVELOPE)).asString().contains("order-17");
+          }
+          assertEquals(new Order("order-17", 950), read(context, Order.class, DATA));
+        });
   }
 }

@@ -83,24 +83,22 @@ final class DeclaredEventsTest {
   @ValueSource(classes = {Lone.class, Batches.class, Filtered.class})
   void aMessageOfAnotherTypeBecomesADeadLetterThatNamesBothTypes(Class<?> listener) {
     Billing billing = new Billing(listener);
-    billing.run(
-        context -> {
-          assertEquals(List.of(new Placed(1), new Placed(3), new Placed(4)), billing.handle(MIXED));
-          assertEquals(2, billing.deadLetters().size());
-          String reason = billing.deadLetters().get(0);
-          assertTrue(reason.matches(".*'order.cancelled'.*order.placed.*"), reason);
-        });
+    billing.run(context -> {
+      assertEquals(List.of(new Placed(1), new Placed(3), new Placed(4)), billing.handle(MIXED));
+      assertEquals(2, billing.deadLetters().size());
+      String reason = billing.deadLetters().get(0);
+      assertTrue(reason.matches(".*'order.cancelled'.*order.placed.*"), reason);
+    });
   }
 
   @ParameterizedTest
   @ValueSource(classes = {Lone.class, Batches.class, Filtered.class})
   void aMessageOfAnotherTypeIsSkippedIfTheUserSaysSo(Class<?> listener) {
     Billing billing = new Billing(listener).with(SKIP);
-    billing.run(
-        context -> {
-          assertEquals(List.of(new Placed(1), new Placed(3), new Placed(4)), billing.handle(MIXED));
-          assertEquals(List.of(), billing.deadLetters());
-        });
+    billing.run(context -> {
+      assertEquals(List.of(new Placed(1), new Placed(3), new Placed(4)), billing.handle(MIXED));
+      assertEquals(List.of(), billing.deadLetters());
+    });
   }
 
   static class Sealed extends Billing.Noting {
@@ -121,36 +119,31 @@ final class DeclaredEventsTest {
   @ValueSource(classes = {Sealed.class, Each.class})
   void sentEventsArriveAsTheirClassesAndANewTypeIsNotRetried(Class<?> listener) {
     Billing billing = new Billing(listener).with("spring.application.name=shop");
-    billing.run(
-        context -> {
-          BowlineSender sender = context.getBean(BowlineSender.class);
-          sender.send(new Placed(7)).join();
-          sender.send(new Cancelled(7)).join();
-          assertEquals(
-              List.of(new Placed(7), new Cancelled(7)),
-              billing.handle(event(7).type("order.rated")));
-          assertEquals(
-              List.of("1"),
-              billing.broker.stored(Billing.DEAD).stream()
-                  .map(letter -> letter.headers().get(DeadLetterHeaders.ATTEMPTS))
-                  .toList());
-          assertEquals(
-              2,
-              billing.broker.stored(Billing.TOPIC).stream()
-                  .filter(m -> "7".equals(m.key()))
-                  .count());
-        });
+    billing.run(context -> {
+      BowlineSender sender = context.getBean(BowlineSender.class);
+      sender.send(new Placed(7)).join();
+      sender.send(new Cancelled(7)).join();
+      assertEquals(
+          List.of(new Placed(7), new Cancelled(7)), billing.handle(event(7).type("order.rated")));
+      assertEquals(
+          List.of("1"),
+          billing.broker.stored(Billing.DEAD).stream()
+              .map(letter -> letter.headers().get(DeadLetterHeaders.ATTEMPTS))
+              .toList());
+      assertEquals(
+          2,
+          billing.broker.stored(Billing.TOPIC).stream().filter(m -> "7".equals(m.key())).count());
+    });
   }
 
   @Test
   void aMissingPrimitiveIsADeadLetterWithEitherJackson() {
     Billing billing = new Billing(Lone.class);
-    billing.run(
-        context -> {
-          assertEquals(List.of(), billing.handle(Billing.order("{}")));
-          String reason = billing.deadLetters().get(0);
-          assertTrue(reason.matches(".*missing or null value for a primitive long.*in id"), reason);
-        });
+    billing.run(context -> {
+      assertEquals(List.of(), billing.handle(Billing.order("{}")));
+      String reason = billing.deadLetters().get(0);
+      assertTrue(reason.matches(".*missing or null value for a primitive long.*in id"), reason);
+    });
   }
 
   record Order(long id) {}
@@ -172,19 +165,17 @@ final class DeclaredEventsTest {
       event(5).type("Refund")
     };
     Billing usual = new Billing(Undeclared.class);
-    usual.run(
-        context -> {
-          assertEquals(List.of(1L, 2L, 3L, 4L), usual.handle(sent));
-          assertEquals(1, usual.deadLetters().size());
-        });
+    usual.run(context -> {
+      assertEquals(List.of(1L, 2L, 3L, 4L), usual.handle(sent));
+      assertEquals(1, usual.deadLetters().size());
+    });
     for (String choice : List.of("skip", "dead-letter")) {
       Billing strict =
           new Billing(Undeclared.class).with("bowline.listener.unknown-types=" + choice);
-      strict.run(
-          context -> {
-            assertEquals(List.of(1L, 2L, 3L), strict.handle(sent));
-            assertEquals(choice.equals("skip") ? 0 : 2, strict.deadLetters().size());
-          });
+      strict.run(context -> {
+        assertEquals(List.of(1L, 2L, 3L), strict.handle(sent));
+        assertEquals(choice.equals("skip") ? 0 : 2, strict.deadLetters().size());
+      });
     }
   }
 
@@ -204,13 +195,12 @@ final class DeclaredEventsTest {
   @Test
   void publishingAReceivedEventOrOneWithoutAnOutboxFails() {
     Billing billing = new Billing(Echo.class).with("bowline.listener.retry.attempts=1");
-    billing.run(
-        context -> {
-          billing.handle(event(1), event(2));
-          List<String> reasons = billing.deadLetters();
-          assertTrue(reasons.get(0).contains("again without end"), reasons::toString);
-          assertTrue(reasons.get(1).contains("Set bowline.outbox.name"), reasons::toString);
-        });
+    billing.run(context -> {
+      billing.handle(event(1), event(2));
+      List<String> reasons = billing.deadLetters();
+      assertTrue(reasons.get(0).contains("again without end"), reasons::toString);
+      assertTrue(reasons.get(1).contains("Set bowline.outbox.name"), reasons::toString);
+    });
   }
 
   static class Contradicting {
@@ -275,9 +265,8 @@ final class DeclaredEventsTest {
   void aGenericEventIsReadOnlyWithAnyContent() {
     new Billing(OneContent.class).isRefused("Envelope is wrong, since its type parameters");
     Billing billing = new Billing(AnyContent.class);
-    billing.run(
-        context ->
-            assertEquals(List.of(Map.of()), billing.handle(Billing.order("{\"content\":{}}"))));
+    billing.run(context ->
+        assertEquals(List.of(Map.of()), billing.handle(Billing.order("{\"content\":{}}"))));
   }
 
   static class WithoutDeadLetters {
@@ -343,14 +332,13 @@ final class DeclaredEventsTest {
   @Test
   void aTypeNameBelongsToItsTopicAlsoAmongDeadLetters() {
     Billing billing = new Billing(Letters.class).with("bowline.source=shop");
-    billing.run(
-        context -> {
-          context.getBean(BowlineSender.class).send(new Placed(1)).join();
-          context.getBean(BowlineSender.class).send(new AdvertPlaced(2)).join();
-          Patience.until(
-              "both are handled", () -> billing.seen().size() + billing.deadLetters().size() == 2);
-          assertEquals(List.of(new Placed(1)), billing.seen());
-          assertTrue(billing.deadLetters().get(0).contains("on topic adverts"));
-        });
+    billing.run(context -> {
+      context.getBean(BowlineSender.class).send(new Placed(1)).join();
+      context.getBean(BowlineSender.class).send(new AdvertPlaced(2)).join();
+      Patience.until(
+          "both are handled", () -> billing.seen().size() + billing.deadLetters().size() == 2);
+      assertEquals(List.of(new Placed(1)), billing.seen());
+      assertTrue(billing.deadLetters().get(0).contains("on topic adverts"));
+    });
   }
 }

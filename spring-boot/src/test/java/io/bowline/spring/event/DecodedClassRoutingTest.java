@@ -90,40 +90,29 @@ public final class DecodedClassRoutingTest {
         ported
             ? service(Each.class).with("bowline.ported=true", "bowline.ported-from=kafka")
             : service(Each.class);
-    billing.run(
-        context -> {
-          assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
-          assertThat(billing.deadLetters())
-              .hasSize(2)
-              .first()
-              .asString()
-              .contains("$Rated", "$Placed");
-        });
+    billing.run(context -> {
+      assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
+      assertThat(billing.deadLetters()).hasSize(2).first().asString().contains("$Rated", "$Placed");
+    });
   }
 
   @Test
   void anotherClassMayBeSkippedButNotAnUnreadableBody() {
     Billing billing = service(Each.class).with("bowline.listener.unknown-types=skip");
     try (ConnectionLog log = new ConnectionLog()) {
-      billing.run(
-          context -> {
-            assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
-            assertThat(billing.deadLetters())
-                .singleElement()
-                .asString()
-                .contains("cannot be decoded");
-            assertThat(log.warnings()).anyMatch(line -> line.matches("(?s).* skips .*Rated.*"));
-          });
+      billing.run(context -> {
+        assertEquals(List.of(new Placed(), new Cancelled()), billing.handle(UNTYPED));
+        assertThat(billing.deadLetters()).singleElement().asString().contains("cannot be decoded");
+        assertThat(log.warnings()).anyMatch(line -> line.matches("(?s).* skips .*Rated.*"));
+      });
     }
   }
 
   @Test
   void theMethodForOtherTypesGetsEveryMessageWithoutAType() {
     Billing billing = service(WithOthers.class);
-    billing.run(
-        context ->
-            assertEquals(
-                List.of("placed", "cancelled", "rated", "garbage"), billing.handle(UNTYPED)));
+    billing.run(context ->
+        assertEquals(List.of("placed", "cancelled", "rated", "garbage"), billing.handle(UNTYPED)));
   }
 
   static class WithoutDeadLetters extends Billing.Noting {
@@ -141,13 +130,11 @@ public final class DecodedClassRoutingTest {
   @Test
   void anUnreadableBodyIsSkippedWhereItWouldBlockItsKey() {
     Billing billing = service(WithoutDeadLetters.class).with("bowline.listener.unknown-types=skip");
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of(new Placed()),
-              billing.handle(Billing.order("garbage"), Billing.order("placed")));
-          assertEquals(List.of(), billing.deadLetters());
-        });
+    billing.run(context -> {
+      assertEquals(
+          List.of(new Placed()), billing.handle(Billing.order("garbage"), Billing.order("placed")));
+      assertEquals(List.of(), billing.deadLetters());
+    });
   }
 
   /** Fails once, in a way that says nothing about the body. */
@@ -157,13 +144,12 @@ public final class DecodedClassRoutingTest {
     }
 
     private FailingOnce(AtomicBoolean failed) {
-      super(
-          body -> {
-            if (!failed.getAndSet(true)) {
-              throw new IllegalStateException("not ready");
-            }
-            return ByBody.parse(body);
-          });
+      super(body -> {
+        if (!failed.getAndSet(true)) {
+          throw new IllegalStateException("not ready");
+        }
+        return ByBody.parse(body);
+      });
     }
   }
 
@@ -217,26 +203,24 @@ public final class DecodedClassRoutingTest {
       })
   void anEmptyBodyReachesTheMethodOfItsClassAlsoAfterAnOutage(String property) {
     Billing billing = serviceWithHeaders().with(property, "bowline.ported-from=kafka");
-    billing.run(
-        context ->
-            assertEquals(
-                List.of(new Cancelled(), new Placed()),
-                billing.handle(empty("cancelled"), empty("late"))));
+    billing.run(context ->
+        assertEquals(
+            List.of(new Cancelled(), new Placed()),
+            billing.handle(empty("cancelled"), empty("late"))));
   }
 
   @ParameterizedTest
   @CsvSource({"skip, 0", "dead-letter, 3"})
   void aTombstoneOrAnUnreadableEmptyBodyIsOfUnknownType(String unknownTypes, int deadLetters) {
     Billing billing = serviceWithHeaders().with("bowline.listener.unknown-types=" + unknownTypes);
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of(),
-              billing.handle(empty("garbage"), empty("broken"), empty("placed").withoutBody()));
-          assertThat(billing.deadLetters())
-              .hasSize(deadLetters)
-              .allMatch(reason -> reason.contains("there are handlers only for"));
-        });
+    billing.run(context -> {
+      assertEquals(
+          List.of(),
+          billing.handle(empty("garbage"), empty("broken"), empty("placed").withoutBody()));
+      assertThat(billing.deadLetters())
+          .hasSize(deadLetters)
+          .allMatch(reason -> reason.contains("there are handlers only for"));
+    });
   }
 
   /** Has a fixed class, as {@code Placed.parseFrom} does, and so reads an empty body too. */
@@ -252,12 +236,10 @@ public final class DecodedClassRoutingTest {
   void anEmptyBodyIsNoEventUnlessAHeaderNamesItsClass() {
     Billing billing =
         new Billing(Each.class).with("bowline.values.deserializer=" + OfOneClass.class.getName());
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of(new Placed()), billing.handle(Billing.order(""), Billing.order("7")));
-          assertThat(billing.deadLetters()).hasSize(1);
-        });
+    billing.run(context -> {
+      assertEquals(List.of(new Placed()), billing.handle(Billing.order(""), Billing.order("7")));
+      assertThat(billing.deadLetters()).hasSize(1);
+    });
   }
 
   static class WithDeletes extends Billing.Noting {
@@ -277,12 +259,10 @@ public final class DecodedClassRoutingTest {
     Billing billing =
         new Billing(WithDeletes.class)
             .with("bowline.values.deserializer=" + ByHeader.class.getName());
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of(new Cancelled()), billing.handle(empty("placed"), empty("cancelled")));
-          assertThat(billing.deadLetters()).hasSize(1);
-        });
+    billing.run(context -> {
+      assertEquals(List.of(new Cancelled()), billing.handle(empty("placed"), empty("cancelled")));
+      assertThat(billing.deadLetters()).hasSize(1);
+    });
   }
 
   @Test
@@ -292,10 +272,9 @@ public final class DecodedClassRoutingTest {
     Billing billing =
         new Billing(Each.class)
             .with("bowline.values.deserializer=" + json, "bowline.listener.unknown-types=skip");
-    billing.run(
-        context -> {
-          assertEquals(List.of(), billing.handle(Billing.order("{}")));
-          assertEquals(List.of(), billing.deadLetters());
-        });
+    billing.run(context -> {
+      assertEquals(List.of(), billing.handle(Billing.order("{}")));
+      assertEquals(List.of(), billing.deadLetters());
+    });
   }
 }

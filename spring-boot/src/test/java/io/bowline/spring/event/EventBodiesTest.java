@@ -215,12 +215,10 @@ final class EventBodiesTest {
   @Test
   void aClassWithDataIsNotWrittenAsAnEmptyObject() {
     new Billing()
-        .run(
-            context -> {
-              assertRefused(context, new Fluent("anna"), "[customer] of " + Fluent.class.getName());
-              assertRefused(
-                  context, new Priced(new Money(1)), "[cents] of " + Money.class.getName());
-            });
+        .run(context -> {
+          assertRefused(context, new Fluent("anna"), "[customer] of " + Fluent.class.getName());
+          assertRefused(context, new Priced(new Money(1)), "[cents] of " + Money.class.getName());
+        });
   }
 
   @BowlineEvent(type = "stamped")
@@ -251,20 +249,17 @@ final class EventBodiesTest {
     try (ConnectionLog log = new ConnectionLog()) {
       new Billing()
           .with("spring.jackson.mapper.allow-final-fields-as-mutators=false")
-          .run(
-              context -> {
-                for (Object event : List.of(new Checked(), new Partial(1), new Stamped("anna"))) {
-                  body(context, event);
-                  body(context, new Nesting(event));
-                }
-              });
+          .run(context -> {
+            for (Object event : List.of(new Checked(), new Partial(1), new Stamped("anna"))) {
+              body(context, event);
+              body(context, new Nesting(event));
+            }
+          });
       assertThat(log.warnings())
           .anyMatch(
               line -> line.contains("without the fields [customer] of " + Checked.class.getName()))
-          .anyMatch(
-              line ->
-                  line.contains(
-                      "without the fields [cents, hashCode] of " + Partial.class.getName()))
+          .anyMatch(line ->
+              line.contains("without the fields [cents, hashCode] of " + Partial.class.getName()))
           .filteredOn(line -> line.contains("Stamped"))
           .singleElement()
           .asString()
@@ -296,31 +291,29 @@ final class EventBodiesTest {
   @Test
   void aConstantIsNoDataButAFinalFieldThatVariesIs() {
     new Billing()
-        .run(
-            context -> {
-              assertEquals("{\"content\":{}}", body(context, new Nesting(new Free())));
-              assertRefused(context, new Nesting(new Basket()), "[articles]");
-              assertRefused(context, new Nesting(new Tally()), "[count]");
-              assertRefused(context, new Nesting(new Occurrence()), "[id]");
-            });
+        .run(context -> {
+          assertEquals("{\"content\":{}}", body(context, new Nesting(new Free())));
+          assertRefused(context, new Nesting(new Basket()), "[articles]");
+          assertRefused(context, new Nesting(new Tally()), "[count]");
+          assertRefused(context, new Nesting(new Occurrence()), "[id]");
+        });
   }
 
   @Test
   void fieldsThatAreIgnoredOrWrittenInAnotherWayAreNoLoss() {
     new Billing()
-        .run(
-            context -> {
-              assertEquals("{\"customer\":\"anna\"}", body(context, new WithGetter()));
-              assertEquals("{\"customer\":\"anna\"}", body(context, new Ignoring()));
-              assertEquals("{\"buyer\":\"anna\"}", body(context, new Renaming()));
-              assertEquals("\"anna\"", body(context, new AsText()));
-              assertEquals("{\"price\":null}", body(context, new Priced(null)));
-              assertEquals("{}", body(context, new Ping()));
-              assertThat(body(context, new Joining("Oslo"))).contains("anna, Oslo");
-              assertThat(body(context, new Marked())).contains("anna");
-              assertEquals("{\"page\":\"a\"}", body(context, new Visited("a", new Session())));
-              assertThat(body(context, new Flagged(true, new Session()))).contains("true");
-            });
+        .run(context -> {
+          assertEquals("{\"customer\":\"anna\"}", body(context, new WithGetter()));
+          assertEquals("{\"customer\":\"anna\"}", body(context, new Ignoring()));
+          assertEquals("{\"buyer\":\"anna\"}", body(context, new Renaming()));
+          assertEquals("\"anna\"", body(context, new AsText()));
+          assertEquals("{\"price\":null}", body(context, new Priced(null)));
+          assertEquals("{}", body(context, new Ping()));
+          assertThat(body(context, new Joining("Oslo"))).contains("anna, Oslo");
+          assertThat(body(context, new Marked())).contains("anna");
+          assertEquals("{\"page\":\"a\"}", body(context, new Visited("a", new Session())));
+          assertThat(body(context, new Flagged(true, new Session()))).contains("true");
+        });
     new Billing()
         .with("spring.jackson.visibility.field=any")
         .run(context -> assertEquals("{\"customer\":\"anna\"}", body(context, new Fluent("anna"))));
@@ -329,11 +322,10 @@ final class EventBodiesTest {
   @Test
   void anApplicationEventIsRefusedUnlessItHidesItsSource() {
     new Billing()
-        .run(
-            context -> {
-              assertRefused(context, new WrongEvents.WithSource(), "its source would be sent too");
-              assertThat(body(context, new WrongEvents.WithoutSource())).doesNotContain("source");
-            });
+        .run(context -> {
+          assertRefused(context, new WrongEvents.WithSource(), "its source would be sent too");
+          assertThat(body(context, new WrongEvents.WithoutSource())).doesNotContain("source");
+        });
   }
 
   @JsonIgnoreProperties("source")
@@ -354,9 +346,8 @@ final class EventBodiesTest {
   @Test
   void aMixInMayHideTheSource() {
     new Billing(MixIn.class)
-        .run(
-            context ->
-                assertThat(body(context, new WrongEvents.WithSource())).doesNotContain("source"));
+        .run(context ->
+            assertThat(body(context, new WrongEvents.WithSource())).doesNotContain("source"));
   }
 
   @BowlineEvent(topic = Billing.TOPIC, key = "customer", type = "keyed")
@@ -390,16 +381,14 @@ final class EventBodiesTest {
     Message wrapped = Billing.order("{\"schema\":{},\"payload\":{\"id\":\"1\"}}");
     Message keyless = Billing.order("{\"id\":\"2\"}");
     Billing billing = new Billing(Reading.class);
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of("2", "2"),
-              billing.handle(
-                  wrapped.type("keyed"), keyless.type("keyed"), keyless.type("anonymous")));
-          assertThat(billing.deadLetters())
-              .hasSize(1)
-              .allMatch(reason -> reason.contains("its key 'customer' is null"));
-        });
+    billing.run(context -> {
+      assertEquals(
+          List.of("2", "2"),
+          billing.handle(wrapped.type("keyed"), keyless.type("keyed"), keyless.type("anonymous")));
+      assertThat(billing.deadLetters())
+          .hasSize(1)
+          .allMatch(reason -> reason.contains("its key 'customer' is null"));
+    });
   }
 
   @BowlineEvent(topic = Billing.TOPIC, key = "customer", type = "cleared")
@@ -416,17 +405,15 @@ final class EventBodiesTest {
   @Test
   void anEventThatLeavesOutItsKeyMayBeEmptyIfItsMessageNamesItsType() {
     Billing billing = new Billing(Clearing.class);
-    billing.run(
-        context -> {
-          Message own = context.getBean(BowlineSender.class).message(new Cleared("anna", null));
-          assertEquals(
-              List.of(new Cleared(null, null)),
-              billing.handle(own, Billing.order("{\"payload\":{}}")));
-          assertThat(billing.deadLetters())
-              .singleElement()
-              .asString()
-              .contains("its key 'customer' is null");
-        });
+    billing.run(context -> {
+      Message own = context.getBean(BowlineSender.class).message(new Cleared("anna", null));
+      assertEquals(
+          List.of(new Cleared(null, null)), billing.handle(own, Billing.order("{\"payload\":{}}")));
+      assertThat(billing.deadLetters())
+          .singleElement()
+          .asString()
+          .contains("its key 'customer' is null");
+    });
   }
 
   static class EmptyEvents implements ValueCodecs {
@@ -454,9 +441,8 @@ final class EventBodiesTest {
   @Test
   void anOwnCodecMayReadAnEmptyBodyAsAnEmptyEvent() {
     Billing billing = new Billing(Clearing.class, EmptyEvents.class);
-    billing.run(
-        context ->
-            assertEquals(List.of(new Cleared(null, null)), billing.handle(Billing.order(""))));
+    billing.run(context ->
+        assertEquals(List.of(new Cleared(null, null)), billing.handle(Billing.order(""))));
   }
 
   @Test
@@ -492,9 +478,8 @@ final class EventBodiesTest {
   void aFieldThatArrivesUnderAnotherNameOrBelongsToTheJdkGetsNoWarning() {
     try (ConnectionLog log = new ConnectionLog()) {
       new Billing()
-          .run(
-              context ->
-                  assertThat(body(context, new Nesting(new Prefixed()))).contains("Oslo", "anna"));
+          .run(context ->
+              assertThat(body(context, new Nesting(new Prefixed()))).contains("Oslo", "anna"));
       assertThat(log.warnings())
           .noneMatch(line -> line.contains("$Prefixed") || line.contains("] of java."));
     }
@@ -515,10 +500,9 @@ final class EventBodiesTest {
             Map.of(Codec.CONTENT_TYPE, "application/cloudevents+json"),
             "{\"specversion\":\"1.0\",\"data\":\"tea\"}".getBytes(StandardCharsets.UTF_8));
     new Billing()
-        .run(
-            context -> {
-              Object read = message.body(context.getBean(ValueCodecs.class).of(Envelope.class));
-              assertEquals(new Attributes("1.0", "tea"), ((Envelope) read).attributes);
-            });
+        .run(context -> {
+          Object read = message.body(context.getBean(ValueCodecs.class).of(Envelope.class));
+          assertEquals(new Attributes("1.0", "tea"), ((Envelope) read).attributes);
+        });
   }
 }

@@ -179,15 +179,14 @@ final class EventSamplesTest {
             context -> EventSamples.verify(folder, context.getBean(ValueCodecs.class)::of, PLACED));
     new Billing()
         .with("spring.jackson.property-naming-strategy=UPPER_CAMEL_CASE")
-        .run(
-            context ->
-                assertThat(
-                        assertThrows(
-                            AssertionError.class,
-                            () ->
-                                EventSamples.verify(
-                                    folder, context.getBean(ValueCodecs.class)::of, PLACED)))
-                    .hasMessageContaining("in another spelling"));
+        .run(context ->
+            assertThat(
+                    assertThrows(
+                        AssertionError.class,
+                        () ->
+                            EventSamples.verify(
+                                folder, context.getBean(ValueCodecs.class)::of, PLACED)))
+                .hasMessageContaining("in another spelling"));
   }
 
   /** Commit 7e0f0407 wrote these files, which are never changed. */

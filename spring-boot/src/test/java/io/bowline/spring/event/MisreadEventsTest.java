@@ -202,14 +202,13 @@ final class MisreadEventsTest {
   void aBatchOfTextsRefusesAListThatWasSentAsOneValue() {
     String list = "[\"tea\", \"jam\"]";
     Billing billing = new Billing(Texts.class);
-    billing.run(
-        context -> {
-          billing.handle(
-              Billing.order(list).header(Codec.CONTENT_TYPE, "application/json"),
-              Billing.order("{}").header(Codec.CONTENT_TYPE, "application/json"),
-              Billing.order("[urgent] tea"));
-          assertEquals(List.of("{}", "[urgent] tea"), billing.seen());
-          assertThat(billing.deadLetters()).singleElement().asString().contains("Java array");
-        });
+    billing.run(context -> {
+      billing.handle(
+          Billing.order(list).header(Codec.CONTENT_TYPE, "application/json"),
+          Billing.order("{}").header(Codec.CONTENT_TYPE, "application/json"),
+          Billing.order("[urgent] tea"));
+      assertEquals(List.of("{}", "[urgent] tea"), billing.seen());
+      assertThat(billing.deadLetters()).singleElement().asString().contains("Java array");
+    });
   }
 }

@@ -48,36 +48,33 @@ public final class TypedKeysTest {
         .property("bowline.topics[0].lanes", "7")
         .property("bowline.keys.serializer", LONG + "Serializer")
         .property("bowline.keys.deserializer", LONG + "Deserializer")
-        .run(
-            context -> {
-              List<Object> expected = new ArrayList<>();
-              for (long key : KEYS) {
-                inTransaction(
-                    context,
-                    () -> context.getBean(TransactionalOutbox.class).append(Shop.TOPIC, key, "x"));
-                context.getBean(BowlineSender.class).send(Shop.TOPIC, "" + key, "x").join();
-                String place =
-                    key + " in " + Lanes.of(ByteBuffer.allocate(8).putLong(key).array(), 7);
-                expected.addAll(List.of(place, place));
-              }
-              List<Object> seen = context.getBean(Numbered.class).seen();
-              Patience.until("all arrive", () -> seen.size() == expected.size(), () -> seen);
-              assertThat(seen).containsExactlyInAnyOrderElementsOf(expected);
-            });
+        .run(context -> {
+          List<Object> expected = new ArrayList<>();
+          for (long key : KEYS) {
+            inTransaction(
+                context,
+                () -> context.getBean(TransactionalOutbox.class).append(Shop.TOPIC, key, "x"));
+            context.getBean(BowlineSender.class).send(Shop.TOPIC, "" + key, "x").join();
+            String place = key + " in " + Lanes.of(ByteBuffer.allocate(8).putLong(key).array(), 7);
+            expected.addAll(List.of(place, place));
+          }
+          List<Object> seen = context.getBean(Numbered.class).seen();
+          Patience.until("all arrive", () -> seen.size() == expected.size(), () -> seen);
+          assertThat(seen).containsExactlyInAnyOrderElementsOf(expected);
+        });
   }
 
   @Test
   void aNumberWithoutASerializerFailsTheCommitAlsoIfThatIsCaught() {
     new Shop(false)
-        .run(
-            context -> {
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              Runnable caught =
-                  () ->
-                      assertThatThrownBy(() -> outbox.append(Shop.TOPIC, 7L, "x"))
-                          .hasMessageContaining("bowline.keys.serializer");
-              assertThatThrownBy(() -> inTransaction(context, caught))
-                  .isInstanceOf(RuntimeException.class);
-            });
+        .run(context -> {
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          Runnable caught =
+              () ->
+                  assertThatThrownBy(() -> outbox.append(Shop.TOPIC, 7L, "x"))
+                      .hasMessageContaining("bowline.keys.serializer");
+          assertThatThrownBy(() -> inTransaction(context, caught))
+              .isInstanceOf(RuntimeException.class);
+        });
   }
 }

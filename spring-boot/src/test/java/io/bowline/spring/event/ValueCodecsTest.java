@@ -34,18 +34,17 @@ final class ValueCodecsTest {
   @Test
   void theFirstValueMayComeFromAThreadWithAnotherClassLoader() {
     new Shop(false)
-        .run(
-            context -> {
-              Thread thread = Thread.currentThread();
-              ClassLoader own = thread.getContextClassLoader();
-              thread.setContextClassLoader(ClassLoader.getPlatformClassLoader());
-              try {
-                Codec<?> codec = context.getBean(ValueCodecs.class).of(Seat.class);
-                assertEquals(new Seat(7), codec.decode(body("{'number':7}")));
-              } finally {
-                thread.setContextClassLoader(own);
-              }
-            });
+        .run(context -> {
+          Thread thread = Thread.currentThread();
+          ClassLoader own = thread.getContextClassLoader();
+          thread.setContextClassLoader(ClassLoader.getPlatformClassLoader());
+          try {
+            Codec<?> codec = context.getBean(ValueCodecs.class).of(Seat.class);
+            assertEquals(new Seat(7), codec.decode(body("{'number':7}")));
+          } finally {
+            thread.setContextClassLoader(own);
+          }
+        });
   }
 
   private static void checksUnits(Codec<?> codec) {

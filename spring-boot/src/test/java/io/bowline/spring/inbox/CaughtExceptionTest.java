@@ -54,19 +54,18 @@ final class CaughtExceptionTest {
             .property("bowline.topics[0].dead-letters", DEAD)
             .property("bowline.listener.retry.attempts", "1")
             .property("bowline.listener.messages-per-transaction", messagesPerTransaction);
-    shop.run(
-        context -> {
-          BowlineSender sender = context.getBean(BowlineSender.class);
-          sender.send(Shop.TOPIC, "anna", "without rule").join();
-          sender.send(Shop.TOPIC, "anna", "with rule").join();
-          Patience.until("both are done", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+    shop.run(context -> {
+      BowlineSender sender = context.getBean(BowlineSender.class);
+      sender.send(Shop.TOPIC, "anna", "without rule").join();
+      sender.send(Shop.TOPIC, "anna", "with rule").join();
+      Patience.until("both are done", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
 
-          assertThat(shop.broker.stored(DEAD))
-              .map(letter -> letter.headers().get(DeadLetterHeaders.REASON))
-              .singleElement()
-              .asString()
-              .contains("exception of a @Transactional method", "noRollbackFor");
-          assertThat(context.getBean(Shop.Trades.class).count()).isOne();
-        });
+      assertThat(shop.broker.stored(DEAD))
+          .map(letter -> letter.headers().get(DeadLetterHeaders.REASON))
+          .singleElement()
+          .asString()
+          .contains("exception of a @Transactional method", "noRollbackFor");
+      assertThat(context.getBean(Shop.Trades.class).count()).isOne();
+    });
   }
 }

@@ -123,15 +123,14 @@ final class JoinedIsolationIT {
             .property("bowline.topics[0].groups", group)
             .property("bowline.topics[0].dead-letters", DEAD)
             .property("bowline.listener.fatal", "java.lang.RuntimeException");
-    shop.run(
-        context -> {
-          BowlineSender sender = context.getBean(BowlineSender.class);
-          sender.send(Shop.TOPIC, "anna", "first").join();
-          sender.send(Shop.TOPIC, "anna", "second").join();
-          Patience.until("both are sold", () -> shop.broker.unaccepted(Shop.TOPIC, group) == 0);
-          assertEquals(List.of(level, level), context.getBean(Stock.class).levels());
-          assertEquals(List.of(), shop.broker.stored(DEAD));
-        });
+    shop.run(context -> {
+      BowlineSender sender = context.getBean(BowlineSender.class);
+      sender.send(Shop.TOPIC, "anna", "first").join();
+      sender.send(Shop.TOPIC, "anna", "second").join();
+      Patience.until("both are sold", () -> shop.broker.unaccepted(Shop.TOPIC, group) == 0);
+      assertEquals(List.of(level, level), context.getBean(Stock.class).levels());
+      assertEquals(List.of(), shop.broker.stored(DEAD));
+    });
   }
 
   @ParameterizedTest

@@ -111,15 +111,14 @@ final class ListenerInboxTest {
   void aDatabaseErrorJustBeforeTheCommitUsesUpAttempts() {
     Shop shop = shop(true, Storing.class);
     String tooLong = "x".repeat(300);
-    shop.run(
-        context -> {
-          handle(shop, context, tooLong, "callback", "good");
-          assertEquals(
-              List.of(tooLong, tooLong, "callback", "callback", "good"),
-              context.getBean(Storing.class).seen());
-          assertEquals(2, shop.broker.stored(DEAD).size());
-          assertEquals(1, context.getBean(Trades.class).count());
-        });
+    shop.run(context -> {
+      handle(shop, context, tooLong, "callback", "good");
+      assertEquals(
+          List.of(tooLong, tooLong, "callback", "callback", "good"),
+          context.getBean(Storing.class).seen());
+      assertEquals(2, shop.broker.stored(DEAD).size());
+      assertEquals(1, context.getBean(Trades.class).count());
+    });
   }
 
   @Test
@@ -134,16 +133,15 @@ final class ListenerInboxTest {
             .property("bowline.listener.gap-store", "true")
             .property("bowline.inbox.reconcile-every", "100ms")
             .property("bowline.inbox.senders.trade", address);
-    shop.run(
-        context -> {
-          OutboxRelay.of(outbox, context.getBean(Bowline.class).producer("trade")).start();
-          JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
-          Patience.until(
-              "the sender is checked",
-              () ->
-                  jdbc.queryForList("select sender from bowline_inbox_checked", String.class)
-                      .contains("outbox trades of sender 1"));
-        });
+    shop.run(context -> {
+      OutboxRelay.of(outbox, context.getBean(Bowline.class).producer("trade")).start();
+      JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+      Patience.until(
+          "the sender is checked",
+          () ->
+              jdbc.queryForList("select sender from bowline_inbox_checked", String.class)
+                  .contains("outbox trades of sender 1"));
+    });
   }
 
   @Test
@@ -157,17 +155,15 @@ final class ListenerInboxTest {
   @Test
   void anInboxTakesIdsFromTheHeaderThatItsPropertyNames() {
     Shop shop = shop(false, Storing.class).property("bowline.listener.id-header", "id");
-    shop.run(
-        context -> {
-          try (ReliableProducer producer =
-              context.getBean(Bowline.class).producer("other").open()) {
-            Message event = Message.to(Shop.TOPIC).key("user-7").header("id", "1");
-            producer.send(event.text("event")).join();
-            producer.send(event.text("again")).join();
-          }
-          handle(shop, context, "plain");
-          assertEquals(List.of("event", "plain"), context.getBean(Storing.class).seen());
-        });
+    shop.run(context -> {
+      try (ReliableProducer producer = context.getBean(Bowline.class).producer("other").open()) {
+        Message event = Message.to(Shop.TOPIC).key("user-7").header("id", "1");
+        producer.send(event.text("event")).join();
+        producer.send(event.text("again")).join();
+      }
+      handle(shop, context, "plain");
+      assertEquals(List.of("event", "plain"), context.getBean(Storing.class).seen());
+    });
   }
 
   @Test
@@ -181,14 +177,13 @@ final class ListenerInboxTest {
   @Test
   void anInboxIsPurgedAsOftenAsItsPropertySays() {
     Shop shop = shop(false, Storing.class).property("bowline.inbox.purge-every", "10ms");
-    shop.run(
-        context -> {
-          handle(shop, context, "one");
-          JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
-          assertEquals(1, jdbc.update("update bowline_inbox set done_at = 0"));
-          Patience.until(
-              "it is deleted", () -> jdbc.queryForList("select * from bowline_inbox").isEmpty());
-        });
+    shop.run(context -> {
+      handle(shop, context, "one");
+      JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+      assertEquals(1, jdbc.update("update bowline_inbox set done_at = 0"));
+      Patience.until(
+          "it is deleted", () -> jdbc.queryForList("select * from bowline_inbox").isEmpty());
+    });
   }
 
   @ParameterizedTest
@@ -217,13 +212,11 @@ final class ListenerInboxTest {
   @ValueSource(booleans = {false, true})
   void isolationAndTimeoutAreThoseOfTheMethod(boolean jpa) {
     Shop shop = shop(jpa, Strict.class);
-    shop.run(
-        context -> {
-          handle(shop, context, "one");
-          assertEquals(
-              List.of(Connection.TRANSACTION_SERIALIZABLE, true),
-              context.getBean(Strict.class).seen());
-        });
+    shop.run(context -> {
+      handle(shop, context, "one");
+      assertEquals(
+          List.of(Connection.TRANSACTION_SERIALIZABLE, true), context.getBean(Strict.class).seen());
+    });
   }
 
   @Transactional(readOnly = true)
@@ -371,13 +364,12 @@ final class ListenerInboxTest {
     log.addAppender(warnings);
     warnings.start();
     try {
-      shop.run(
-          context -> {
-            assertRunAtOnce(shop, context, List.of(beans, audit, 16));
-            assertEquals(warned, warnings.list.size(), warnings.list::toString);
-            context.getBean(ListenerRegistry.class).setConcurrency("audit", Integer.parseInt(pool));
-            assertEquals(warned + 1, warnings.list.size(), "a change repeats the warning");
-          });
+      shop.run(context -> {
+        assertRunAtOnce(shop, context, List.of(beans, audit, 16));
+        assertEquals(warned, warnings.list.size(), warnings.list::toString);
+        context.getBean(ListenerRegistry.class).setConcurrency("audit", Integer.parseInt(pool));
+        assertEquals(warned + 1, warnings.list.size(), "a change repeats the warning");
+      });
     } finally {
       log.detachAppender(warnings);
     }

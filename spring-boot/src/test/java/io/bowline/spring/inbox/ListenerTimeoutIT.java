@@ -54,13 +54,12 @@ final class ListenerTimeoutIT {
             .property("bowline.topics[0].dead-letters", DEAD)
             .property("bowline.listener.retry.attempts", "2")
             .property("bowline.inbox.timeout", "2s");
-    shop.run(
-        context -> {
-          try (ReliableProducer producer = context.getBean(Bowline.class).producer("test").open()) {
-            producer.send(Message.to(Shop.TOPIC).key("user-7").text("slow")).join();
-          }
-          Patience.until("it is a dead letter", () -> shop.broker.stored(DEAD).size() == 1);
-          assertEquals(List.of("slow", "slow"), context.getBean(Slow.class).seen());
-        });
+    shop.run(context -> {
+      try (ReliableProducer producer = context.getBean(Bowline.class).producer("test").open()) {
+        producer.send(Message.to(Shop.TOPIC).key("user-7").text("slow")).join();
+      }
+      Patience.until("it is a dead letter", () -> shop.broker.stored(DEAD).size() == 1);
+      assertEquals(List.of("slow", "slow"), context.getBean(Slow.class).seen());
+    });
   }
 }

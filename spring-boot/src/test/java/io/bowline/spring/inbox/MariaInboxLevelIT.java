@@ -104,12 +104,11 @@ final class MariaInboxLevelIT {
       inbox.handler((message, connection) -> {}).handle(message("first"));
       for (String id : List.of("later", "later")) {
         inbox
-            .handler(
-                (message, connection) -> {
-                  seen.add(readsCommitted());
-                  seen.add(connection.getTransactionIsolation());
-                  seen.add(DataSourceUtils.getConnection(pool).getTransactionIsolation());
-                })
+            .handler((message, connection) -> {
+              seen.add(readsCommitted());
+              seen.add(connection.getTransactionIsolation());
+              seen.add(DataSourceUtils.getConnection(pool).getTransactionIsolation());
+            })
             .handle(message(id));
         assertConnectionIsAsItCame();
       }

@@ -81,26 +81,24 @@ final class OwnLockTest {
   @Test
   void aSynchronizedListenerIsRefusedOnlyWithAnInbox() {
     Shop shop = new Shop(false).with(Synchronized.class);
-    shop.run(
-        context -> {
-          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "order").join();
-          Patience.until("it is sold", () -> context.getBean(Shop.Trades.class).count() == 1);
-        });
+    shop.run(context -> {
+      context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "order").join();
+      Patience.until("it is sold", () -> context.getBean(Shop.Trades.class).count() == 1);
+    });
     assertThatThrownBy(() -> shop.property("bowline.listener.inbox", "true").run(context -> {}))
         .hasStackTraceContaining("it is synchronized and has an inbox");
   }
 
   private static void assertCommittedAtReleases(List<Integer> expected, Shop shop) {
     shop.with(ObservedLock.class)
-        .run(
-            context -> {
-              BowlineSender sender = context.getBean(BowlineSender.class);
-              for (int i = 0; i < expected.size(); i++) {
-                sender.send(Shop.TOPIC, "customer-" + i, "order-" + i).join();
-              }
-              Patience.until("all is sold", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
-              assertEquals(expected, context.getBean(ObservedLock.class).committedAtRelease);
-            });
+        .run(context -> {
+          BowlineSender sender = context.getBean(BowlineSender.class);
+          for (int i = 0; i < expected.size(); i++) {
+            sender.send(Shop.TOPIC, "customer-" + i, "order-" + i).join();
+          }
+          Patience.until("all is sold", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+          assertEquals(expected, context.getBean(ObservedLock.class).committedAtRelease);
+        });
   }
 
   @Test

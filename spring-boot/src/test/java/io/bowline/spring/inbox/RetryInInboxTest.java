@@ -174,12 +174,11 @@ final class RetryInInboxTest {
     Shop shop = new Shop(false).with(Invoices.class);
     List.of(beans).forEach(shop::with);
     AtomicInteger invoices = new AtomicInteger();
-    shop.run(
-        context -> {
-          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "order").join();
-          Patience.until("it is handled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
-          invoices.set(context.getBean(Shop.Trades.class).count());
-        });
+    shop.run(context -> {
+      context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "order").join();
+      Patience.until("it is handled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+      invoices.set(context.getBean(Shop.Trades.class).count());
+    });
     return invoices.get();
   }
 

@@ -55,19 +55,15 @@ final class SharedTransactionsTest {
   static List<Object> handleBacklog(Shop shop) {
     List<Object> transactions = new ArrayList<>();
     shop.with(Single.class).property("bowline.listener.auto-startup", "false");
-    shop.run(
-        context -> {
-          for (String id : List.of("a", "b", "c")) {
-            context
-                .getBean(BowlineSender.class)
-                .send(Message.to(Shop.TOPIC).key("k").text(id))
-                .join();
-          }
-          context.getBean(ListenerRegistry.class).start("beans");
-          Patience.until("all are settled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
-          assertEquals(3, context.getBean(Shop.Trades.class).count());
-          transactions.addAll(context.getBean(Single.class).seen());
-        });
+    shop.run(context -> {
+      for (String id : List.of("a", "b", "c")) {
+        context.getBean(BowlineSender.class).send(Message.to(Shop.TOPIC).key("k").text(id)).join();
+      }
+      context.getBean(ListenerRegistry.class).start("beans");
+      Patience.until("all are settled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+      assertEquals(3, context.getBean(Shop.Trades.class).count());
+      transactions.addAll(context.getBean(Single.class).seen());
+    });
     return transactions;
   }
 

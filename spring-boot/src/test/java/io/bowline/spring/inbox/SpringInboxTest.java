@@ -67,41 +67,39 @@ final class SpringInboxTest {
 
   @Test
   void aServiceThatFailedTwiceHasOneEffect() {
-    shop.run(
-        context -> {
-          Trades trades = context.getBean(Trades.class);
-          handle(
-              context,
-              (message, connection) -> {
-                int call = calls.incrementAndGet();
-                trades.store("trade of call " + call);
-                if (call < 3) {
-                  throw new IllegalStateException("call " + call + " fails, as a test has it");
-                }
-              });
-          assertEquals(1, trades.count());
-          assertEquals(3, calls.get());
-        });
+    shop.run(context -> {
+      Trades trades = context.getBean(Trades.class);
+      handle(
+          context,
+          (message, connection) -> {
+            int call = calls.incrementAndGet();
+            trades.store("trade of call " + call);
+            if (call < 3) {
+              throw new IllegalStateException("call " + call + " fails, as a test has it");
+            }
+          });
+      assertEquals(1, trades.count());
+      assertEquals(3, calls.get());
+    });
   }
 
   /** As a deadlock does on MariaDB: what comes after it would be committed without the inbox. */
   @Test
   void aTransactionThatTheDatabaseRolledBackIsRetried() {
-    shop.run(
-        context -> {
-          Trades trades = context.getBean(Trades.class);
-          JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
-          handle(
-              context,
-              (message, connection) -> {
-                if (calls.incrementAndGet() == 1) {
-                  jdbc.execute("rollback");
-                }
-                trades.store("call " + calls.get());
-              });
-          assertEquals(2, calls.get());
-          assertEquals(1, trades.count());
-        });
+    shop.run(context -> {
+      Trades trades = context.getBean(Trades.class);
+      JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+      handle(
+          context,
+          (message, connection) -> {
+            if (calls.incrementAndGet() == 1) {
+              jdbc.execute("rollback");
+            }
+            trades.store("call " + calls.get());
+          });
+      assertEquals(2, calls.get());
+      assertEquals(1, trades.count());
+    });
   }
 
   /** It may happen again, which nothing but the log says. */
@@ -112,19 +110,18 @@ final class SpringInboxTest {
     log.addAppender(warnings);
     warnings.start();
     try {
-      shop.run(
-          context -> {
-            Trades trades = context.getBean(Trades.class);
-            TransactionTemplate beside =
-                new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
-            beside.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-            handle(
-                context,
-                (message, connection) -> {
-                  int call = calls.incrementAndGet();
-                  beside.executeWithoutResult(status -> trades.store("call " + call));
-                });
-          });
+      shop.run(context -> {
+        Trades trades = context.getBean(Trades.class);
+        TransactionTemplate beside =
+            new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+        beside.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        handle(
+            context,
+            (message, connection) -> {
+              int call = calls.incrementAndGet();
+              beside.executeWithoutResult(status -> trades.store("call " + call));
+            });
+      });
     } finally {
       log.detachAppender(warnings);
     }
@@ -135,22 +132,21 @@ final class SpringInboxTest {
   /** The service marks the transaction, so it cannot be committed whatever the handler does. */
   @Test
   void aHandlerThatGoesOnAfterAFailedServiceIsCalledAgain() {
-    shop.run(
-        context -> {
-          Trades trades = context.getBean(Trades.class);
-          trades.store("taken");
-          handle(
-              context,
-              (message, connection) -> {
-                int call = calls.incrementAndGet();
-                try {
-                  trades.store(call < 3 ? "taken" : "free");
-                } catch (RuntimeException ignored) {
-                  // as a careless handler does
-                }
-              });
-          assertEquals(2, trades.count());
-          assertEquals(3, calls.get());
-        });
+    shop.run(context -> {
+      Trades trades = context.getBean(Trades.class);
+      trades.store("taken");
+      handle(
+          context,
+          (message, connection) -> {
+            int call = calls.incrementAndGet();
+            try {
+              trades.store(call < 3 ? "taken" : "free");
+            } catch (RuntimeException ignored) {
+              // as a careless handler does
+            }
+          });
+      assertEquals(2, trades.count());
+      assertEquals(3, calls.get());
+    });
   }
 }

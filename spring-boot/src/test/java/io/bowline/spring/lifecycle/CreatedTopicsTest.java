@@ -49,11 +49,10 @@ final class CreatedTopicsTest {
   void inMemoryEvenAStoppedListenerGetsItsTopicGroupAndDeadLetters() {
     new Billing(Parcels.class)
         .with("bowline.listener.auto-startup=false")
-        .run(
-            context -> {
-              assertEquals(List.of("tracking"), admin(context).groups("parcels"));
-              assertEquals(List.of("tracking.replay"), admin(context).groups("parcels.dead"));
-            });
+        .run(context -> {
+          assertEquals(List.of("tracking"), admin(context).groups("parcels"));
+          assertEquals(List.of("tracking.replay"), admin(context).groups("parcels.dead"));
+        });
     new Billing(Parcels.class).with("bowline.create-topics=never").isRefused("ensure it first");
   }
 
@@ -65,14 +64,13 @@ final class CreatedTopicsTest {
     new Billing(Scanning.class)
         .run(context -> assertThat(admin(context).topics()).contains("parcels"));
     Billing billing = new Billing().with("bowline.source=shop");
-    billing.run(
-        context -> {
-          BowlineSender sender = context.getBean(BowlineSender.class);
-          sender.send(Billing.order("opens the producer")).join();
-          assertThat(admin(context).topics()).doesNotContain("parcels");
-          sender.send(new Shipped()).join();
-          assertEquals(1, billing.broker.stored("parcels").size());
-        });
+    billing.run(context -> {
+      BowlineSender sender = context.getBean(BowlineSender.class);
+      sender.send(Billing.order("opens the producer")).join();
+      assertThat(admin(context).topics()).doesNotContain("parcels");
+      sender.send(new Shipped()).join();
+      assertEquals(1, billing.broker.stored("parcels").size());
+    });
   }
 
   @Test
@@ -85,16 +83,15 @@ final class CreatedTopicsTest {
     };
     new Billing(Parcels.class)
         .with(entry)
-        .run(
-            context ->
-                assertTrue(
-                    admin(context)
-                        .plan(
-                            TopicSpec.of("parcels")
-                                .lanes(3)
-                                .groups("tracking")
-                                .deadLetters("parcels.dead"))
-                        .isAsAsked()));
+        .run(context ->
+            assertTrue(
+                admin(context)
+                    .plan(
+                        TopicSpec.of("parcels")
+                            .lanes(3)
+                            .groups("tracking")
+                            .deadLetters("parcels.dead"))
+                    .isAsAsked()));
     new Billing().with(entry).isRefused("but no dead-letter topic");
   }
 
@@ -117,12 +114,11 @@ final class CreatedTopicsTest {
       }
       billing
           .with(ALWAYS)
-          .run(
-              context -> {
-                assertEquals(2, admin(context).plan(TopicSpec.of("parcels")).lanes());
-                assertEquals(0, billing.broker.unaccepted("parcels", "tracking"));
-                assertEquals(List.of(), billing.seen());
-              });
+          .run(context -> {
+            assertEquals(2, admin(context).plan(TopicSpec.of("parcels")).lanes());
+            assertEquals(0, billing.broker.unaccepted("parcels", "tracking"));
+            assertEquals(List.of(), billing.seen());
+          });
     }
   }
 
@@ -160,49 +156,45 @@ final class CreatedTopicsTest {
   void groupsExistBeforeTheFirstSend() {
     new Billing(Parcels.class, EarlySender.class)
         .with(ALWAYS, "bowline.source=shop")
-        .run(
-            context ->
-                assertEquals(List.of("tracking"), context.getBean(EarlySender.class).groups));
+        .run(context ->
+            assertEquals(List.of("tracking"), context.getBean(EarlySender.class).groups));
   }
 
   @Test
   void aBrokerThatIsAwayAtTheStartGetsTheTopicsLater() {
     Billing billing = new Billing(Parcels.class).with("bowline.connect-timeout=1s");
     billing.broker.kill();
-    billing.run(
-        context -> {
-          billing.broker.start();
-          Patience.until(
-              "it listens",
-              () -> !context.getBean(ListenerRegistry.class).consumers("tracking").isEmpty());
-          assertThat(admin(context).topics()).contains("parcels", "parcels.dead");
-        });
+    billing.run(context -> {
+      billing.broker.start();
+      Patience.until(
+          "it listens",
+          () -> !context.getBean(ListenerRegistry.class).consumers("tracking").isEmpty());
+      assertThat(admin(context).topics()).contains("parcels", "parcels.dead");
+    });
   }
 
   @Test
   void theFirstAppendOfAnEventDoesNotWaitForABrokerThatIsAway() {
     Shop shop = new Shop(false).property("bowline.connect-timeout", "1h");
-    shop.run(
-        context -> {
-          shop.broker.kill();
-          try {
-            var append =
-                CompletableFuture.runAsync(
-                    () ->
-                        context
-                            .getBean(TransactionTemplate.class)
-                            .executeWithoutResult(status -> context.publishEvent(new Shipped())));
-            Patience.until("the transaction has ended", append::isDone);
-            append.join();
-          } finally {
-            shop.broker.start();
-          }
-          Patience.until(
-              "it is sent",
-              () ->
-                  admin(context).topics().contains("parcels")
-                      && shop.broker.stored("parcels").size() == 1);
-        });
+    shop.run(context -> {
+      shop.broker.kill();
+      try {
+        var append =
+            CompletableFuture.runAsync(() ->
+                context
+                    .getBean(TransactionTemplate.class)
+                    .executeWithoutResult(status -> context.publishEvent(new Shipped())));
+        Patience.until("the transaction has ended", append::isDone);
+        append.join();
+      } finally {
+        shop.broker.start();
+      }
+      Patience.until(
+          "it is sent",
+          () ->
+              admin(context).topics().contains("parcels")
+                  && shop.broker.stored("parcels").size() == 1);
+    });
   }
 
   @Test
@@ -216,9 +208,8 @@ final class CreatedTopicsTest {
               "bowline.topics[1].name=parcels",
               "bowline.topics[1].lanes=16",
               "bowline.topics[1].groups=shipping")
-          .run(
-              context ->
-                  assertThat(admin(context).groups("parcels")).contains("shipping", "tracking"));
+          .run(context ->
+              assertThat(admin(context).groups("parcels")).contains("shipping", "tracking"));
       assertThat(log.warnings())
           .anyMatch(line -> line.matches("Topic parcels exists with 8 lanes.* 16.*"));
     }

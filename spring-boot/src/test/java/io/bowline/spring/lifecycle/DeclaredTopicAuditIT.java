@@ -74,15 +74,14 @@ final class DeclaredTopicAuditIT {
     }
     ApplicationContextRunner listening = service.withUserConfiguration(Listening.class);
     try (ConnectionLog log = new ConnectionLog()) {
-      listening.run(
-          context -> {
-            awaitFindings(log, topic);
-            context
-                .getBean(Bowline.class)
-                .consumer(topic, topic + "-later")
-                .start(new Deduplicating(Duration.ofDays(8), "the store"))
-                .close();
-          });
+      listening.run(context -> {
+        awaitFindings(log, topic);
+        context
+            .getBean(Bowline.class)
+            .consumer(topic, topic + "-later")
+            .start(new Deduplicating(Duration.ofDays(8), "the store"))
+            .close();
+      });
     }
     listening
         .withPropertyValues("bowline.topics[0].name=" + topic)
@@ -92,12 +91,11 @@ final class DeclaredTopicAuditIT {
   @Test
   void theTopicOfAnEventIsAuditedByItsFirstSend() {
     try (ConnectionLog log = new ConnectionLog()) {
-      service.run(
-          context -> {
-            assertThat(log.all()).contains("bowline.audit has nothing to check");
-            context.getBean(BowlineSender.class).send(new CreatedTopicsTest.Shipped()).join();
-            awaitFindings(log, "parcels");
-          });
+      service.run(context -> {
+        assertThat(log.all()).contains("bowline.audit has nothing to check");
+        context.getBean(BowlineSender.class).send(new CreatedTopicsTest.Shipped()).join();
+        awaitFindings(log, "parcels");
+      });
     }
   }
 
@@ -127,24 +125,21 @@ final class DeclaredTopicAuditIT {
           service.withPropertyValues("bowline.address=" + cluster.address());
       unlisted
           .withUserConfiguration(ReadingAQueue.class)
-          .run(
-              context -> {
-                Patience.until(
-                    "it advises", () -> log.all().contains("ApplicationRunner"), log::all);
-                Bowline bowline = context.getBean(Bowline.class);
-                assertThatThrownBy(
-                        () -> bowline.audit(AuditMode.ENFORCE, List.of(Audited.topic(topic))))
-                    .hasMessageContaining("message-ttl");
-              });
+          .run(context -> {
+            Patience.until("it advises", () -> log.all().contains("ApplicationRunner"), log::all);
+            Bowline bowline = context.getBean(Bowline.class);
+            assertThatThrownBy(
+                    () -> bowline.audit(AuditMode.ENFORCE, List.of(Audited.topic(topic))))
+                .hasMessageContaining("message-ttl");
+          });
       ApplicationContextRunner listed =
           unlisted.withPropertyValues(
               "bowline.topics[0].name=" + topic, "bowline.topics[0].groups=shipping");
       listed.run(context -> assertThat(context).hasNotFailed());
       listed
           .withUserConfiguration(ReadingAQueue.class)
-          .run(
-              context ->
-                  assertThat(context).getFailure().hasStackTraceContaining("CRITICAL message-ttl"));
+          .run(context ->
+              assertThat(context).getFailure().hasStackTraceContaining("CRITICAL message-ttl"));
     }
   }
 

@@ -156,15 +156,13 @@ final class JobAtShutdownTest {
     TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
     TransactionTemplate transactions = context.getBean(TransactionTemplate.class);
     CompletableFuture<String> firstId = new CompletableFuture<>();
-    jobs.execute(
-        () -> {
-          transactions.executeWithoutResult(
-              status -> {
-                firstId.complete(outbox.append(Message.to(Shop.TOPIC)));
-                jobs.springWaits.join();
-              });
-          transactions.executeWithoutResult(status -> outbox.append(Message.to(Shop.TOPIC)));
-        });
+    jobs.execute(() -> {
+      transactions.executeWithoutResult(status -> {
+        firstId.complete(outbox.append(Message.to(Shop.TOPIC)));
+        jobs.springWaits.join();
+      });
+      transactions.executeWithoutResult(status -> outbox.append(Message.to(Shop.TOPIC)));
+    });
     Patience.until("the job runs", firstId::isDone);
   }
 
@@ -192,11 +190,10 @@ final class JobAtShutdownTest {
 
   @Test
   void theRelaySendsWhatAJobCommitsDuringTheShutdown() {
-    shop.run(
-        context -> {
-          Patience.until("the relay has lanes", () -> lanesOf(context) > 0);
-          startAppendingJob(context);
-        });
+    shop.run(context -> {
+      Patience.until("the relay has lanes", () -> lanesOf(context) > 0);
+      startAppendingJob(context);
+    });
     assertEquals(2, shop.broker.stored(Shop.TOPIC).size());
     assertEquals(List.of(), warnings());
   }
@@ -222,12 +219,11 @@ final class JobAtShutdownTest {
     new Shop(false)
         .with(LongJob.class)
         .property("spring.lifecycle.timeout-per-shutdown-phase", "100ms")
-        .run(
-            context -> {
-              context.getBean(LongJob.class).running = false;
-              context.stop();
-              context.start();
-            });
+        .run(context -> {
+          context.getBean(LongJob.class).running = false;
+          context.stop();
+          context.start();
+        });
     assertEquals(1, warnings().size());
   }
 
@@ -236,13 +232,12 @@ final class JobAtShutdownTest {
     String database = "jdbc:h2:mem:" + UUID.randomUUID();
     Shop closing = peerWith(LongJob.class, database);
     shop.property("spring.datasource.url", database)
-        .run(
-            staying -> {
-              Patience.until("the first relay has lanes", () -> lanesOf(staying) > 0);
-              closing.run(
-                  context -> Patience.until("the relays share them", () -> lanesOf(context) > 0));
-              Patience.until("it is sent", () -> shop.broker.stored(Shop.TOPIC).size() == 1);
-            });
+        .run(staying -> {
+          Patience.until("the first relay has lanes", () -> lanesOf(staying) > 0);
+          closing.run(
+              context -> Patience.until("the relays share them", () -> lanesOf(context) > 0));
+          Patience.until("it is sent", () -> shop.broker.stored(Shop.TOPIC).size() == 1);
+        });
     assertEquals(List.of(), warnings());
   }
 
@@ -251,27 +246,24 @@ final class JobAtShutdownTest {
     String database = "jdbc:h2:mem:" + UUID.randomUUID();
     Shop closing = peerWith(LocalOutboxJob.class, database);
     shop.property("spring.datasource.url", database)
-        .run(
-            staying -> {
-              int lanes = staying.getBean(OutboxStore.class).lanes();
-              Patience.until("the first relay has every lane", () -> lanesOf(staying) == lanes);
-              closing.run(
-                  context -> Patience.until("it gives some up", () -> lanesOf(staying) < lanes));
-            });
+        .run(staying -> {
+          int lanes = staying.getBean(OutboxStore.class).lanes();
+          Patience.until("the first relay has every lane", () -> lanesOf(staying) == lanes);
+          closing.run(
+              context -> Patience.until("it gives some up", () -> lanesOf(staying) < lanes));
+        });
     assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
   }
 
   @Test
   void anEventIsLoggedIfOnlyItsCommitIsLate() {
-    shop.run(
-        context ->
-            context
-                .getBean(TransactionTemplate.class)
-                .executeWithoutResult(
-                    status -> {
-                      context.publishEvent(new Reminded(1));
-                      context.stop();
-                    }));
+    shop.run(context ->
+        context
+            .getBean(TransactionTemplate.class)
+            .executeWithoutResult(status -> {
+              context.publishEvent(new Reminded(1));
+              context.stop();
+            }));
     assertEquals(1, warnings().size());
   }
 
@@ -285,15 +277,14 @@ final class JobAtShutdownTest {
 
   @Test
   void aRestartedContextLogsNothing() {
-    shop.run(
-        context -> {
-          context.stop();
-          context.start();
-          context
-              .getBean(TransactionTemplate.class)
-              .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
-          Patience.until("it is sent", () -> !shop.broker.stored(Shop.TOPIC).isEmpty());
-        });
+    shop.run(context -> {
+      context.stop();
+      context.start();
+      context
+          .getBean(TransactionTemplate.class)
+          .executeWithoutResult(status -> context.publishEvent(new Reminded(1)));
+      Patience.until("it is sent", () -> !shop.broker.stored(Shop.TOPIC).isEmpty());
+    });
     assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
     assertEquals(List.of(), warnings());
   }

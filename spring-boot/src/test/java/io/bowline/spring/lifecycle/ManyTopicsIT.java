@@ -44,13 +44,12 @@ final class ManyTopicsIT {
     ObjectName client =
         new ObjectName("kafka.admin.client:type=admin-client-metrics,client-id=" + name);
     service.run(context -> assertThat(context).hasNotFailed());
-    service.run(
-        context -> {
-          assertThat(context).hasNotFailed();
-          Object requests =
-              ManagementFactory.getPlatformMBeanServer().getAttribute(client, "request-total");
-          // Ensuring and auditing a single topic by itself takes more than this.
-          assertThat(((Number) requests).intValue()).isBetween(10, 45);
-        });
+    service.run(context -> {
+      assertThat(context).hasNotFailed();
+      Object requests =
+          ManagementFactory.getPlatformMBeanServer().getAttribute(client, "request-total");
+      // Ensuring and auditing a single topic by itself takes more than this.
+      assertThat(((Number) requests).intValue()).isBetween(10, 45);
+    });
   }
 }

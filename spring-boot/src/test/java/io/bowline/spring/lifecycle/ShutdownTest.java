@@ -34,11 +34,10 @@ final class ShutdownTest {
 
   private static Billing stopDuringACall(String setting) {
     Billing billing = new Billing(Report.class).with(setting);
-    billing.run(
-        context -> {
-          billing.send(Billing.order("one"));
-          Patience.until("it runs", () -> context.getBean(Report.class).begun.getCount() == 0);
-        });
+    billing.run(context -> {
+      billing.send(Billing.order("one"));
+      Patience.until("it runs", () -> context.getBean(Report.class).begun.getCount() == 0);
+    });
     return billing;
   }
 
@@ -48,10 +47,9 @@ final class ShutdownTest {
         Stream.of(
                 "spring.lifecycle.timeout-per-shutdown-phase=10m",
                 "bowline.listener.leave-within=2m")
-            .map(
-                setting ->
-                    CompletableFuture.supplyAsync(
-                        () -> stopDuringACall(setting), task -> new Thread(task).start()))
+            .map(setting ->
+                CompletableFuture.supplyAsync(
+                    () -> stopDuringACall(setting), task -> new Thread(task).start()))
             .toList();
     assertEquals(
         List.of(0L, 0L), together.stream().map(one -> one.join().unacknowledged()).toList());

@@ -38,26 +38,24 @@ final class TopicStorageIT {
             "bowline.topics[0].retention=1h",
             "bowline.topics[0].dead-letters=" + topic + "-dead",
             "bowline.topics[0].dead-letter-retention=2h")
-        .run(
-            context -> {
-              BrokerAdmin admin = context.getBean(Bowline.class).admin();
-              Duration day = Duration.ofDays(1);
-              TopicSpec spec = TopicSpec.of(topic).lanes(1).deadLetters(topic + "-dead");
-              TopicStorage other =
-                  TopicStorage.defaults().retention(day).replicas(2).deadLetterRetention(day);
-              assertThat(admin.ensure(spec, other).parts(Provisioning.Part.State.DIFFERENT))
-                  .map(Provisioning.Part::found)
-                  .containsExactly("1", "3600000 ms", "1", "7200000 ms");
-              assertEquals(
-                  Verdict.REFUSED,
-                  assertThrows(
-                          TransportException.class,
-                          () ->
-                              admin.ensure(
-                                  TopicSpec.of(topic + "-wide"),
-                                  TopicStorage.defaults().replicas(99)))
-                      .verdict());
-            });
+        .run(context -> {
+          BrokerAdmin admin = context.getBean(Bowline.class).admin();
+          Duration day = Duration.ofDays(1);
+          TopicSpec spec = TopicSpec.of(topic).lanes(1).deadLetters(topic + "-dead");
+          TopicStorage other =
+              TopicStorage.defaults().retention(day).replicas(2).deadLetterRetention(day);
+          assertThat(admin.ensure(spec, other).parts(Provisioning.Part.State.DIFFERENT))
+              .map(Provisioning.Part::found)
+              .containsExactly("1", "3600000 ms", "1", "7200000 ms");
+          assertEquals(
+              Verdict.REFUSED,
+              assertThrows(
+                      TransportException.class,
+                      () ->
+                          admin.ensure(
+                              TopicSpec.of(topic + "-wide"), TopicStorage.defaults().replicas(99)))
+                  .verdict());
+        });
   }
 
   @Test
@@ -128,23 +126,21 @@ final class TopicStorageIT {
                 "bowline.topics[0].dead-letters=" + topic + "-other-dead",
                 "bowline.topics[1].name=" + topic,
                 "bowline.topics[1].lanes=1");
-    service.run(
-        context ->
-            assertThat(context.getBean(Bowline.class).admin().topics())
-                .doesNotContain(topic + "-dead"));
+    service.run(context ->
+        assertThat(context.getBean(Bowline.class).admin().topics())
+            .doesNotContain(topic + "-dead"));
     service
         .with("bowline.create-topics=always", "bowline.topics[1].dead-letter-retention=2h")
-        .run(
-            context ->
-                assertThat(
-                        context
-                            .getBean(Bowline.class)
-                            .admin()
-                            .plan(
-                                TopicSpec.of(topic + "-dead").lanes(1),
-                                TopicStorage.defaults().retention(Duration.ofDays(1)))
-                            .parts(Provisioning.Part.State.DIFFERENT))
-                    .map(Provisioning.Part::found)
-                    .containsExactly("7200000 ms"));
+        .run(context ->
+            assertThat(
+                    context
+                        .getBean(Bowline.class)
+                        .admin()
+                        .plan(
+                            TopicSpec.of(topic + "-dead").lanes(1),
+                            TopicStorage.defaults().retention(Duration.ofDays(1)))
+                        .parts(Provisioning.Part.State.DIFFERENT))
+                .map(Provisioning.Part::found)
+                .containsExactly("7200000 ms"));
   }
 }

@@ -76,14 +76,12 @@ final class BowlineListenerTest {
   @Test
   void aMethodThatFailedTwiceHasOneEffect() {
     shop.with(WithBeans.class).property("beans.topic", Shop.TOPIC);
-    shop.run(
-        context -> {
-          send(context, "{\"user\":\"anna\",\"beans\":100}");
-          Beans beans = context.getBean(Beans.class);
-          assertEquals(
-              List.of("anna 100 user-7", "anna 100 user-7", "anna 100 user-7"), beans.calls);
-          assertEquals(1, context.getBean(Trades.class).count());
-        });
+    shop.run(context -> {
+      send(context, "{\"user\":\"anna\",\"beans\":100}");
+      Beans beans = context.getBean(Beans.class);
+      assertEquals(List.of("anna 100 user-7", "anna 100 user-7", "anna 100 user-7"), beans.calls);
+      assertEquals(1, context.getBean(Trades.class).count());
+    });
   }
 
   /** Takes several messages at once, each value with its message. */
@@ -101,12 +99,11 @@ final class BowlineListenerTest {
   @Test
   void aListTakesSeveralMessages() {
     shop.with(Batches.class);
-    shop.run(
-        context -> {
-          send(context, "{\"user\":\"anna\",\"beans\":100}");
-          send(context, "{\"user\":\"anna\",\"beans\":200}");
-          assertEquals(List.of("100 user-7", "200 user-7"), context.getBean(Batches.class).seen);
-        });
+    shop.run(context -> {
+      send(context, "{\"user\":\"anna\",\"beans\":100}");
+      send(context, "{\"user\":\"anna\",\"beans\":200}");
+      assertEquals(List.of("100 user-7", "200 user-7"), context.getBean(Batches.class).seen);
+    });
   }
 
   /** Stores all texts of a list, and fails at the one that is "bad". */
@@ -139,11 +136,10 @@ final class BowlineListenerTest {
     }
     shop.with(ManyKeys.class).property("bowline.topics[0].lanes", "1");
     shop.property("bowline.listener.concurrency", "1");
-    shop.run(
-        context -> {
-          Patience.until("all others are stored", () -> context.getBean(Trades.class).count() == 4);
-          assertTrue(context.getBean(ManyKeys.class).lists.stream().anyMatch(l -> l.size() > 1));
-        });
+    shop.run(context -> {
+      Patience.until("all others are stored", () -> context.getBean(Trades.class).count() == 4);
+      assertTrue(context.getBean(ManyKeys.class).lists.stream().anyMatch(l -> l.size() > 1));
+    });
   }
 
   /** Methods that cannot work, each by itself. */

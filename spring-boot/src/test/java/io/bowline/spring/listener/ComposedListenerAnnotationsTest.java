@@ -69,9 +69,8 @@ final class ComposedListenerAnnotationsTest {
   @ValueSource(classes = {Direct.class, Overriding.class, SameTwice.class})
   void anOverriddenOrEqualAnnotationIsAccepted(Class<?> bean) {
     new Billing(bean)
-        .run(
-            context ->
-                assertThat(context.getBean(ListenerRegistry.class).ids())
-                    .containsExactly(Billing.GROUP));
+        .run(context ->
+            assertThat(context.getBean(ListenerRegistry.class).ids())
+                .containsExactly(Billing.GROUP));
   }
 }

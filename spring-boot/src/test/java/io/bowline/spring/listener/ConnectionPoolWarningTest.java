@@ -185,13 +185,12 @@ final class ConnectionPoolWarningTest {
   void aStoppedListenerCountsOnlyOnceItIsStartedAndWithItsConcurrencyThen() {
     shop(false, Billing.class)
         .property("bowline.listener.auto-startup", "false")
-        .run(
-            context -> {
-              context.getBean(ListenerRegistry.class).setConcurrency("beans", 12);
-              assertThat(warnings()).isEmpty();
-              context.getBean(ListenerRegistry.class).start("beans");
-              assertThat(warnings()).singleElement().asString().contains("can hold 12");
-            });
+        .run(context -> {
+          context.getBean(ListenerRegistry.class).setConcurrency("beans", 12);
+          assertThat(warnings()).isEmpty();
+          context.getBean(ListenerRegistry.class).start("beans");
+          assertThat(warnings()).singleElement().asString().contains("can hold 12");
+        });
   }
 
   @Test
@@ -249,13 +248,12 @@ final class ConnectionPoolWarningTest {
   void theNamedPropertyEndsTheWarningUntilAnOperatorRaisesTheConcurrency() {
     shop(false, Billing.class)
         .property("bowline.listeners.beans.concurrency", "9")
-        .run(
-            context -> {
-              assertThat(warnings()).isEmpty();
-              context.getBean(ListenerRegistry.class).setConcurrency("beans", 10);
-              context.getBean(ListenerRegistry.class).setConcurrency("beans", 10);
-              assertThat(warnings()).singleElement().asString().contains("concurrency=10");
-            });
+        .run(context -> {
+          assertThat(warnings()).isEmpty();
+          context.getBean(ListenerRegistry.class).setConcurrency("beans", 10);
+          context.getBean(ListenerRegistry.class).setConcurrency("beans", 10);
+          assertThat(warnings()).singleElement().asString().contains("concurrency=10");
+        });
   }
 
   @Test
@@ -286,16 +284,15 @@ final class ConnectionPoolWarningTest {
     shop(false, Reporting.class)
         .with(WithInbox.class)
         .with(TwoPools.class)
-        .run(
-            context -> {
-              assertThat(warnings()).isEmpty();
-              context.getBean(ListenerRegistry.class).setConcurrency("reports", 20);
-              assertThat(warnings())
-                  .singleElement()
-                  .asString()
-                  .contains("can hold 20 connections", "has 20")
-                  .doesNotContain("stock");
-            });
+        .run(context -> {
+          assertThat(warnings()).isEmpty();
+          context.getBean(ListenerRegistry.class).setConcurrency("reports", 20);
+          assertThat(warnings())
+              .singleElement()
+              .asString()
+              .contains("can hold 20 connections", "has 20")
+              .doesNotContain("stock");
+        });
   }
 
   @Test

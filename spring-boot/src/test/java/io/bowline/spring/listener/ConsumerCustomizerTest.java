@@ -52,11 +52,10 @@ final class ConsumerCustomizerTest {
   private static void assertEachAnnotation(Class<?> bean, Consumer<BowlineListener> check) {
     new Billing(bean, Recording.class)
         .with("stage=test", "spring.kafka.consumer.group-id=mailing")
-        .run(
-            context ->
-                assertThat(context.getBean(Recording.class).annotations)
-                    .isNotEmpty()
-                    .allSatisfy(check));
+        .run(context ->
+            assertThat(context.getBean(Recording.class).annotations)
+                .isNotEmpty()
+                .allSatisfy(check));
   }
 
   @Test

@@ -66,16 +66,15 @@ final class ListenerFilterTest {
   private static void assertHandles(
       Class<?> listener, String filter, List<Integer> cents, int dead) {
     Billing billing = new Billing(Filters.class, listener).with("filter=" + filter);
-    billing.run(
-        context -> {
-          assertEquals(
-              cents,
-              billing.handle(
-                  Billing.order("{\"cents\":5}"),
-                  Billing.order("<order/>"),
-                  Billing.order("{\"cents\":50}")));
-          assertThat(billing.deadLetters()).hasSize(dead);
-        });
+    billing.run(context -> {
+      assertEquals(
+          cents,
+          billing.handle(
+              Billing.order("{\"cents\":5}"),
+              Billing.order("<order/>"),
+              Billing.order("{\"cents\":50}")));
+      assertThat(billing.deadLetters()).hasSize(dead);
+    });
   }
 
   @Test

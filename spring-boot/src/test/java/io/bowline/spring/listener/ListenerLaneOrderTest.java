@@ -40,12 +40,11 @@ final class ListenerLaneOrderTest {
             new Billing(Plain.class).with("bowline.listener.order-per-lane=true"))) {
       billing
           .with("bowline.topics[0].lanes=1")
-          .run(
-              context -> {
-                billing.send(Billing.order("first"));
-                assertEquals(
-                    List.of("first", "second"), billing.handle(Billing.order("second").key("ben")));
-              });
+          .run(context -> {
+            billing.send(Billing.order("first"));
+            assertEquals(
+                List.of("first", "second"), billing.handle(Billing.order("second").key("ben")));
+          });
     }
   }
 }

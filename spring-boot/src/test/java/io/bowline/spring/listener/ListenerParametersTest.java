@@ -60,40 +60,38 @@ final class ListenerParametersTest {
   @Test
   void headersAndTheKeyArePassedAndConverted() {
     Billing billing = new Billing(WithHeaders.class);
-    billing.run(
-        context ->
-            assertEquals(
-                List.of(
-                    List.of("north", 3, Optional.empty(), "anna", true, "one"),
-                    List.of("south", 9, Optional.of("42"), "anna", true, "")),
-                billing.handle(
-                    Billing.order("one").header("tenant", "north"),
-                    Billing.order("")
-                        .headers(
-                            Map.of(
-                                "tenant",
-                                "south",
-                                "priority",
-                                "9",
-                                "id",
-                                "42",
-                                BowlineListener.KEY,
-                                "forged")))));
+    billing.run(context ->
+        assertEquals(
+            List.of(
+                List.of("north", 3, Optional.empty(), "anna", true, "one"),
+                List.of("south", 9, Optional.of("42"), "anna", true, "")),
+            billing.handle(
+                Billing.order("one").header("tenant", "north"),
+                Billing.order("")
+                    .headers(
+                        Map.of(
+                            "tenant",
+                            "south",
+                            "priority",
+                            "9",
+                            "id",
+                            "42",
+                            BowlineListener.KEY,
+                            "forged")))));
   }
 
   @Test
   void aMissingOrWrongHeaderIsDeadLetteredAtOnceWithoutItsValue() {
     Billing billing = new Billing(WithHeaders.class).with("bowline.listener.retry.backoff=1h");
-    billing.run(
-        context -> {
-          billing.handle(
-              Billing.order("one"),
-              Billing.order("two").header("tenant", "t").header("priority", "secret"));
-          String reasons = billing.deadLetters().toString();
-          assertTrue(reasons.contains("lacks the header tenant"), reasons);
-          assertTrue(reasons.contains("has no int in header priority"), reasons);
-          assertFalse(reasons.contains("secret"), reasons);
-        });
+    billing.run(context -> {
+      billing.handle(
+          Billing.order("one"),
+          Billing.order("two").header("tenant", "t").header("priority", "secret"));
+      String reasons = billing.deadLetters().toString();
+      assertTrue(reasons.contains("lacks the header tenant"), reasons);
+      assertTrue(reasons.contains("has no int in header priority"), reasons);
+      assertFalse(reasons.contains("secret"), reasons);
+    });
   }
 
   static class WithMessage extends Billing.Noting {
@@ -106,11 +104,10 @@ final class ListenerParametersTest {
   @Test
   void aMessageOfSpringHasTheValueAndTheHeaders() {
     Billing billing = new Billing(WithMessage.class);
-    billing.run(
-        context ->
-            assertEquals(
-                List.of(List.of(new Order(5), "north")),
-                billing.handle(Billing.order("{\"beans\":5}").header("tenant", "north"))));
+    billing.run(context ->
+        assertEquals(
+            List.of(List.of(new Order(5), "north")),
+            billing.handle(Billing.order("{\"beans\":5}").header("tenant", "north"))));
   }
 
   static class WithValid extends Billing.Noting {
@@ -123,19 +120,17 @@ final class ListenerParametersTest {
   @Test
   void aValueThatIsNotValidIsDeadLetteredAloneAndWithoutItsContent() {
     Billing billing = new Billing(WithValid.class, LocalValidatorFactoryBean.class);
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of(new Order(1), new Order(2)),
-              billing.handle(
-                  Billing.order("{\"beans\":1}"),
-                  Billing.order("{\"beans\":-77777}"),
-                  Billing.order("{\"beans\":2}")));
-          String reasons = billing.deadLetters().toString();
-          assertTrue(
-              reasons.contains("[beans violates Positive]") && !reasons.contains("-77777"),
-              reasons);
-        });
+    billing.run(context -> {
+      assertEquals(
+          List.of(new Order(1), new Order(2)),
+          billing.handle(
+              Billing.order("{\"beans\":1}"),
+              Billing.order("{\"beans\":-77777}"),
+              Billing.order("{\"beans\":2}")));
+      String reasons = billing.deadLetters().toString();
+      assertTrue(
+          reasons.contains("[beans violates Positive]") && !reasons.contains("-77777"), reasons);
+    });
   }
 
   abstract static class Generic<T> extends Billing.Noting {
@@ -150,11 +145,10 @@ final class ListenerParametersTest {
   @Test
   void aTypeVariableIsResolvedByTheClassOfTheBeanAndAnEmptyBodyMayBeNull() {
     Billing billing = new Billing(Inherited.class);
-    billing.run(
-        context ->
-            assertEquals(
-                List.of(Optional.of(new Order(5)), Optional.empty()),
-                billing.handle(Billing.order("{\"beans\":5}"), Billing.order(""))));
+    billing.run(context ->
+        assertEquals(
+            List.of(Optional.of(new Order(5)), Optional.empty()),
+            billing.handle(Billing.order("{\"beans\":5}"), Billing.order(""))));
   }
 
   record Tenant(String name) {}
@@ -182,11 +176,10 @@ final class ListenerParametersTest {
   @Test
   void resolversOfTheApplicationAreUsed() {
     Billing billing = new Billing(WithTenant.class, Tenants.class);
-    billing.run(
-        context ->
-            assertEquals(
-                List.of(new Tenant("north")),
-                billing.handle(Billing.order("x").header("tenant", "north"))));
+    billing.run(context ->
+        assertEquals(
+            List.of(new Tenant("north")),
+            billing.handle(Billing.order("x").header("tenant", "north"))));
   }
 
   static class WithFuture extends Billing.Noting {
@@ -203,17 +196,16 @@ final class ListenerParametersTest {
   @Test
   void aMessageIsAcknowledgedWhenItsStageSucceeds() {
     Billing billing = new Billing(WithFuture.class);
-    billing.run(
-        context -> {
-          List<CompletableFuture<Void>> stages = context.getBean(WithFuture.class).stages;
-          billing.send(Billing.order("one"));
-          Patience.until("it is called", () -> stages.size() == 1);
-          stages.get(0).completeExceptionally(new IllegalStateException("fails once"));
-          Patience.until("it is called again", () -> stages.size() == 2);
-          assertEquals(1, billing.unacknowledged());
-          stages.get(1).complete(null);
-          Patience.until("it is acknowledged", () -> billing.unacknowledged() == 0);
-        });
+    billing.run(context -> {
+      List<CompletableFuture<Void>> stages = context.getBean(WithFuture.class).stages;
+      billing.send(Billing.order("one"));
+      Patience.until("it is called", () -> stages.size() == 1);
+      stages.get(0).completeExceptionally(new IllegalStateException("fails once"));
+      Patience.until("it is called again", () -> stages.size() == 2);
+      assertEquals(1, billing.unacknowledged());
+      stages.get(1).complete(null);
+      Patience.until("it is acknowledged", () -> billing.unacknowledged() == 0);
+    });
   }
 
   static class WithMono extends Billing.Noting {
@@ -361,16 +353,15 @@ final class ListenerParametersTest {
   @ValueSource(classes = {WithValidArray.class, WithValidArrayInMessage.class, WithValidSet.class})
   void eachElementOfAValueIsValidated(Class<?> listener) {
     Billing billing = new Billing(listener, LocalValidatorFactoryBean.class);
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of(2),
-              billing.handle(
-                  Billing.order("[{\"beans\":1},{\"beans\":-1},{\"beans\":2}]"),
-                  Billing.order("[{\"beans\":1},null]")));
-          String reasons = billing.deadLetters().toString();
-          assertTrue(reasons.contains("].beans violates Positive]"), reasons);
-        });
+    billing.run(context -> {
+      assertEquals(
+          List.of(2),
+          billing.handle(
+              Billing.order("[{\"beans\":1},{\"beans\":-1},{\"beans\":2}]"),
+              Billing.order("[{\"beans\":1},null]")));
+      String reasons = billing.deadLetters().toString();
+      assertTrue(reasons.contains("].beans violates Positive]"), reasons);
+    });
   }
 
   @ParameterizedTest
@@ -424,8 +415,7 @@ final class ListenerParametersTest {
   @Test
   void aMethodOfAGenericInterfaceIsCalledThroughAJdkProxy() {
     Billing billing = new Billing(JdkProxies.class, Billing.Noting.class, Adapter.class);
-    billing.run(
-        context ->
-            assertEquals(List.of(new Order(5)), billing.handle(Billing.order("{\"beans\":5}"))));
+    billing.run(context ->
+        assertEquals(List.of(new Order(5)), billing.handle(Billing.order("{\"beans\":5}"))));
   }
 }

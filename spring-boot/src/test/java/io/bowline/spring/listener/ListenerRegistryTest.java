@@ -70,11 +70,10 @@ final class ListenerRegistryTest {
   @Test
   void aListenerWhoseBeanIsCreatedAfterTheStartRunsFromThenOn() {
     Billing billing = new Billing(Hidden.class);
-    billing.run(
-        context -> {
-          context.getBean("hidden");
-          assertEquals(List.of("one"), billing.handle(Billing.order("one")));
-        });
+    billing.run(context -> {
+      context.getBean("hidden");
+      assertEquals(List.of("one"), billing.handle(Billing.order("one")));
+    });
   }
 
   @Scope("prototype")
@@ -100,11 +99,10 @@ final class ListenerRegistryTest {
   @Test
   void placeholdersAndExpressionsAreResolvedInEveryText() {
     Billing billing = new Billing(Expressions.class).with("shop.topic=orders");
-    billing.run(
-        context -> {
-          assertEquals(List.of("one"), billing.handle(Billing.order("one")));
-          assertEquals(Set.of("main"), context.getBean(ListenerRegistry.class).ids());
-        });
+    billing.run(context -> {
+      assertEquals(List.of("one"), billing.handle(Billing.order("one")));
+      assertEquals(Set.of("main"), context.getBean(ListenerRegistry.class).ids());
+    });
     new Billing(Expressions.class).isRefused("shop.topic");
     new Billing(Expressions.class)
         .with("shop.topic=#{{'a','b'}}")
@@ -143,15 +141,13 @@ final class ListenerRegistryTest {
             .with(
                 "bowline.listener.circuit-breaker.failures=2",
                 "bowline.listener.circuit-breaker.backoff=1h");
-    billing.run(
-        context -> {
-          billing.send(Billing.order("fails"));
-          ReliableConsumer consumer =
-              context.getBean(ListenerRegistry.class).consumers("billing").get(0);
-          Patience.until(
-              "the circuit is open", () -> consumer.health().reason().contains("held back"));
-          assertEquals(2, billing.seen().size());
-        });
+    billing.run(context -> {
+      billing.send(Billing.order("fails"));
+      ReliableConsumer consumer =
+          context.getBean(ListenerRegistry.class).consumers("billing").get(0);
+      Patience.until("the circuit is open", () -> consumer.health().reason().contains("held back"));
+      assertEquals(2, billing.seen().size());
+    });
   }
 
   @ParameterizedTest
@@ -172,24 +168,23 @@ final class ListenerRegistryTest {
   @Test
   void aListenerIsStartedPausedResumedAndStoppedByItsId() {
     Billing billing = new Billing(Plain.class).with("bowline.listener.auto-startup=false");
-    billing.run(
-        context -> {
-          ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
-          assertEquals(List.of(), listeners.consumers("billing"));
-          listeners.pause("billing", "before it runs");
-          listeners.start("billing");
-          assertEquals(List.of(), listeners.consumers("billing"));
-          listeners.resume("billing");
-          assertEquals(List.of("one"), billing.handle(Billing.order("one")));
-          listeners.pause("billing", "stocktaking");
-          ReliableConsumer consumer = listeners.consumers("billing").get(0);
-          assertTrue(consumer.health().reason().contains("stocktaking"));
-          listeners.resume("billing");
-          assertEquals(List.of("one", "two"), billing.handle(Billing.order("two")));
-          listeners.stop("billing");
-          assertEquals(Health.Status.CLOSED, consumer.health().status());
-          assertThrows(IllegalArgumentException.class, () -> listeners.resume("shipping"));
-        });
+    billing.run(context -> {
+      ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+      assertEquals(List.of(), listeners.consumers("billing"));
+      listeners.pause("billing", "before it runs");
+      listeners.start("billing");
+      assertEquals(List.of(), listeners.consumers("billing"));
+      listeners.resume("billing");
+      assertEquals(List.of("one"), billing.handle(Billing.order("one")));
+      listeners.pause("billing", "stocktaking");
+      ReliableConsumer consumer = listeners.consumers("billing").get(0);
+      assertTrue(consumer.health().reason().contains("stocktaking"));
+      listeners.resume("billing");
+      assertEquals(List.of("one", "two"), billing.handle(Billing.order("two")));
+      listeners.stop("billing");
+      assertEquals(Health.Status.CLOSED, consumer.health().status());
+      assertThrows(IllegalArgumentException.class, () -> listeners.resume("shipping"));
+    });
   }
 
   static class FourListeners {
@@ -216,20 +211,19 @@ final class ListenerRegistryTest {
         .with(
             "bowline.listeners.started.auto-startup=false",
             "bowline.listeners.off.auto-startup=false")
-        .run(
-            context -> {
-              ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
-              listeners.start("started");
-              listeners.stop("stopped");
-              for (int restart = 0; restart < 2; restart++) {
-                ((ConfigurableApplicationContext) context).stop();
-                assertEquals(List.of(), runningIds(listeners));
-                ((ConfigurableApplicationContext) context).start();
-                assertEquals(List.of("automatic", "started"), runningIds(listeners));
-              }
-              listeners.start();
-              assertEquals(List.of("automatic", "started", "stopped"), runningIds(listeners));
-            });
+        .run(context -> {
+          ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+          listeners.start("started");
+          listeners.stop("stopped");
+          for (int restart = 0; restart < 2; restart++) {
+            ((ConfigurableApplicationContext) context).stop();
+            assertEquals(List.of(), runningIds(listeners));
+            ((ConfigurableApplicationContext) context).start();
+            assertEquals(List.of("automatic", "started"), runningIds(listeners));
+          }
+          listeners.start();
+          assertEquals(List.of("automatic", "started", "stopped"), runningIds(listeners));
+        });
   }
 
   /** Does what Spring Cloud does to a bean with configuration properties at each refresh. */
@@ -262,11 +256,10 @@ final class ListenerRegistryTest {
   @Test
   void aBeanThatIsInitializedAgainKeepsItsOneConsumer() {
     new Billing(Rebound.class)
-        .run(
-            context -> {
-              List.of("early", "proxied", "late").forEach(name -> rebind(context, name));
-              assertEquals(3, context.getBean(ListenerRegistry.class).consumers("billing").size());
-            });
+        .run(context -> {
+          List.of("early", "proxied", "late").forEach(name -> rebind(context, name));
+          assertEquals(3, context.getBean(ListenerRegistry.class).consumers("billing").size());
+        });
   }
 
   static class TwoQueues extends Billing.Noting {
@@ -284,14 +277,12 @@ final class ListenerRegistryTest {
   @Test
   void inMemoryTheTagsOfAListenerStandForTheBindingsOfItsQueue() {
     Billing billing = new Billing(TwoQueues.class);
-    billing.run(
-        context -> {
-          billing.handle(
-              Billing.order("1").tag("order.placed"), Billing.order("2").tag("order.shipped"));
-          Patience.until(
-              "mail is done", () -> billing.broker.unaccepted(Billing.TOPIC, "mail") == 0);
-          assertEquals(Set.of("bill 1", "mail 2"), Set.copyOf(billing.seen()));
-        });
+    billing.run(context -> {
+      billing.handle(
+          Billing.order("1").tag("order.placed"), Billing.order("2").tag("order.shipped"));
+      Patience.until("mail is done", () -> billing.broker.unaccepted(Billing.TOPIC, "mail") == 0);
+      assertEquals(Set.of("bill 1", "mail 2"), Set.copyOf(billing.seen()));
+    });
   }
 
   static class Threads extends Billing.Noting {
@@ -320,9 +311,7 @@ final class ListenerRegistryTest {
   @Test
   void underLazyInitializationAListenerRunsAlsoIfItsBeanMethodDeclaresAnotherType() {
     new Billing(AllLazy.class, BehindItsInterface.class)
-        .run(
-            context ->
-                assertEquals(
-                    1, context.getBean(ListenerRegistry.class).consumers("billing").size()));
+        .run(context ->
+            assertEquals(1, context.getBean(ListenerRegistry.class).consumers("billing").size()));
   }
 }

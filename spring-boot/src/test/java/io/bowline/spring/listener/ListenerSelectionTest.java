@@ -74,17 +74,15 @@ final class ListenerSelectionTest {
     Billing billing =
         new Billing(Audit.class)
             .with("bowline.listener.auto-startup=false", "bowline.listeners.audit.from=" + from);
-    billing.run(
-        context -> {
-          billing.send(Billing.order("old"));
-          context.getBean(ListenerRegistry.class).start("audit");
-          Patience.until(
-              "it runs",
-              () -> !context.getBean(ListenerRegistry.class).consumers("audit").isEmpty());
-          billing.send(Billing.order("new"));
-          Patience.until("it arrives", () -> billing.seen().contains("new"));
-          assertEquals(List.of(expected), billing.seen());
-        });
+    billing.run(context -> {
+      billing.send(Billing.order("old"));
+      context.getBean(ListenerRegistry.class).start("audit");
+      Patience.until(
+          "it runs", () -> !context.getBean(ListenerRegistry.class).consumers("audit").isEmpty());
+      billing.send(Billing.order("new"));
+      Patience.until("it arrives", () -> billing.seen().contains("new"));
+      assertEquals(List.of(expected), billing.seen());
+    });
   }
 
   @Test

@@ -53,25 +53,22 @@ final class ListenerTypesTest {
   @Test
   void anUnknownOrMissingTypeIsDeadLettered() {
     Billing billing = new Billing(ByClass.class);
-    billing.run(
-        context -> {
-          assertEquals(
-              List.of(new Placed(3)),
-              billing.handle(
-                  event(1), event(2).type("java.util.HashMap"), event(3).type("Placed")));
-          assertEquals(2, billing.deadLetters().size());
-        });
+    billing.run(context -> {
+      assertEquals(
+          List.of(new Placed(3)),
+          billing.handle(event(1), event(2).type("java.util.HashMap"), event(3).type("Placed")));
+      assertEquals(2, billing.deadLetters().size());
+    });
   }
 
   @Test
   void anUnknownTypeIsSkippedIfTheUserSaysSo() {
     Billing billing =
         new Billing(ByClass.class).with("bowline.listeners.billing.unknown-types=skip");
-    billing.run(
-        context -> {
-          assertEquals(List.of(), billing.handle(event(1).type("Shipped")));
-          assertEquals(List.of(), billing.deadLetters());
-        });
+    billing.run(context -> {
+      assertEquals(List.of(), billing.handle(event(1).type("Shipped")));
+      assertEquals(List.of(), billing.deadLetters());
+    });
   }
 
   static class ByName extends Billing.Noting {
@@ -97,14 +94,11 @@ final class ListenerTypesTest {
   @Test
   void aMethodMayNameItsTypesOrTakeAllOthers() {
     Billing billing = new Billing(ByName.class);
-    billing.run(
-        context ->
-            assertEquals(
-                List.of(new Placed(1), Optional.of("Placed"), Optional.empty()),
-                billing.handle(
-                    event(1).header("ce_type", "com.shop.placed"),
-                    event(2).type("Placed"),
-                    event(3))));
+    billing.run(context ->
+        assertEquals(
+            List.of(new Placed(1), Optional.of("Placed"), Optional.empty()),
+            billing.handle(
+                event(1).header("ce_type", "com.shop.placed"), event(2).type("Placed"), event(3))));
   }
 
   static class Text {
@@ -153,10 +147,8 @@ final class ListenerTypesTest {
   @Test
   void methodsThatTakeTheSameMessagesAreMembersOfTheirGroup() {
     new Billing(Text.class, MoreText.class)
-        .run(
-            context ->
-                assertEquals(
-                    2, context.getBean(ListenerRegistry.class).consumers("billing").size()));
+        .run(context ->
+            assertEquals(2, context.getBean(ListenerRegistry.class).consumers("billing").size()));
   }
 
   sealed interface Payment {}
@@ -175,10 +167,9 @@ final class ListenerTypesTest {
   @Test
   void theTypeChoosesTheSubclassOfASealedParameter() {
     Billing billing = new Billing(Sealed.class);
-    billing.run(
-        context ->
-            assertEquals(
-                List.of(new Paid(1), new Refunded(2)),
-                billing.handle(event(1).type("Paid"), event(2).type("Refunded"))));
+    billing.run(context ->
+        assertEquals(
+            List.of(new Paid(1), new Refunded(2)),
+            billing.handle(event(1).type("Paid"), event(2).type("Refunded"))));
   }
 }

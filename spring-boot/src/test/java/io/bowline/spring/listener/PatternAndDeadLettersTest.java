@@ -37,29 +37,27 @@ final class PatternAndDeadLettersTest {
   private void afterOneLetter(String pattern, Consumer<Bowline> test) {
     billing
         .with("pattern=" + pattern)
-        .run(
-            context -> {
-              Bowline broker = context.getBean(Bowline.class);
+        .run(context -> {
+          Bowline broker = context.getBean(Bowline.class);
+          broker
+              .admin()
+              .ensure(TopicSpec.of(Billing.TOPIC).groups("shipping").deadLetters(LETTERS));
+          ReliableConsumer shipping =
               broker
-                  .admin()
-                  .ensure(TopicSpec.of(Billing.TOPIC).groups("shipping").deadLetters(LETTERS));
-              ReliableConsumer shipping =
-                  broker
-                      .consumer(Billing.TOPIC, "shipping")
-                      .deadLetters(LETTERS)
-                      .start(
-                          order -> {
-                            throw new Unprocessable("planned");
-                          });
-              billing.send(Billing.order("1"));
-              Patience.until(
-                  "the archive has finished the letter",
-                  () ->
-                      !billing.broker.stored(LETTERS).isEmpty()
-                          && billing.broker.unaccepted(LETTERS, "archive") == 0);
-              shipping.close();
-              test.accept(broker);
-            });
+                  .consumer(Billing.TOPIC, "shipping")
+                  .deadLetters(LETTERS)
+                  .start(order -> {
+                    throw new Unprocessable("planned");
+                  });
+          billing.send(Billing.order("1"));
+          Patience.until(
+              "the archive has finished the letter",
+              () ->
+                  !billing.broker.stored(LETTERS).isEmpty()
+                      && billing.broker.unaccepted(LETTERS, "archive") == 0);
+          shipping.close();
+          test.accept(broker);
+        });
   }
 
   @Test

@@ -48,22 +48,19 @@ final class SharedBytesTest {
     Message message = Message.to(Billing.TOPIC).body(buffer);
     Arrays.fill(buffer, (byte) '-');
     Billing billing = new Billing(Failing.class).with("bowline.listener.retry.attempts=2");
-    billing.run(
-        context -> {
-          assertEquals(List.of("anna", "anna"), billing.handle(message));
-          assertEquals(
-              "anna", new String(billing.broker.stored(Billing.DEAD).get(0).body(), UTF_8));
-        });
+    billing.run(context -> {
+      assertEquals(List.of("anna", "anna"), billing.handle(message));
+      assertEquals("anna", new String(billing.broker.stored(Billing.DEAD).get(0).body(), UTF_8));
+    });
   }
 
   @Test
   void aTransactionThatTheInboxRepeatsGetsThemToo() {
     Shop shop = new Shop(false).with(Conflicting.class);
-    shop.run(
-        context -> {
-          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "anna").join();
-          Patience.until("it is handled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
-          assertEquals(List.of("anna", "anna"), context.getBean(Wiping.class).seen());
-        });
+    shop.run(context -> {
+      context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "anna").join();
+      Patience.until("it is handled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+      assertEquals(List.of("anna", "anna"), context.getBean(Wiping.class).seen());
+    });
   }
 }

@@ -42,17 +42,16 @@ final class SuspendListenerTest {
   @Test
   void aFailureAfterASuspensionIsRetriedBeforeTheNextMessage() {
     Billing billing = new Billing(Mailing.class);
-    billing.run(
-        context -> {
-          var suspended = context.getBean(Mailing.class).suspended;
-          billing.send(Billing.order("slow"), Billing.order("quick"));
-          Patience.until("it suspends", () -> suspended.size() == 1);
-          suspended.get(0).resumeWith(ResultKt.createFailure(new IOException("made by the test")));
-          Patience.until("it is retried", () -> suspended.size() == 2);
-          assertEquals(2, billing.unacknowledged());
-          suspended.get(1).resumeWith(Unit.INSTANCE);
-          assertEquals(List.of("slow", "slow", "quick"), billing.handle());
-        });
+    billing.run(context -> {
+      var suspended = context.getBean(Mailing.class).suspended;
+      billing.send(Billing.order("slow"), Billing.order("quick"));
+      Patience.until("it suspends", () -> suspended.size() == 1);
+      suspended.get(0).resumeWith(ResultKt.createFailure(new IOException("made by the test")));
+      Patience.until("it is retried", () -> suspended.size() == 2);
+      assertEquals(2, billing.unacknowledged());
+      suspended.get(1).resumeWith(Unit.INSTANCE);
+      assertEquals(List.of("slow", "slow", "quick"), billing.handle());
+    });
   }
 
   @Test

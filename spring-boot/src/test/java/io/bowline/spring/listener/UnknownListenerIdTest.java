@@ -42,17 +42,16 @@ final class UnknownListenerIdTest {
             "bowline.listeners.billing.retry.attempts=8",
             "bowline.listeners.billing.tags=eu.*,us.*",
             "bowline.listeners.billing.gap-store=true")
-        .run(
-            context -> {
-              assertThat(context.getBean(ListenerRegistry.class).ids()).isEmpty();
-              assertThat(warnings())
-                  .singleElement()
-                  .asString()
-                  .contains(
-                      "[bowline.listeners.billing.gap-store,"
-                          + " bowline.listeners.billing.retry.attempts,"
-                          + " bowline.listeners.billing.tags]");
-            });
+        .run(context -> {
+          assertThat(context.getBean(ListenerRegistry.class).ids()).isEmpty();
+          assertThat(warnings())
+              .singleElement()
+              .asString()
+              .contains(
+                  "[bowline.listeners.billing.gap-store,"
+                      + " bowline.listeners.billing.retry.attempts,"
+                      + " bowline.listeners.billing.tags]");
+        });
   }
 
   @ParameterizedTest
@@ -75,12 +74,11 @@ final class UnknownListenerIdTest {
   void anIdThatDiffersMoreIsOnlyReported(String id) {
     worker()
         .with("bowline.listeners." + id + ".concurrency=3", "bowline.listeners.billing.tags=eu")
-        .run(
-            context ->
-                assertThat(warnings())
-                    .singleElement()
-                    .asString()
-                    .contains("[bowline.listeners." + id + ".concurrency]", "[billed, billing]"));
+        .run(context ->
+            assertThat(warnings())
+                .singleElement()
+                .asString()
+                .contains("[bowline.listeners." + id + ".concurrency]", "[billed, billing]"));
   }
 
   @Test

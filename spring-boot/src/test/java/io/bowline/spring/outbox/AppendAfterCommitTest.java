@@ -75,13 +75,12 @@ final class AppendAfterCommitTest {
         };
     for (boolean commits : List.of(true, false)) {
       transaction(context)
-          .executeWithoutResult(
-              status -> {
-                TransactionSynchronizationManager.registerSynchronization(callbacks);
-                if (!commits) {
-                  status.setRollbackOnly();
-                }
-              });
+          .executeWithoutResult(status -> {
+            TransactionSynchronizationManager.registerSynchronization(callbacks);
+            if (!commits) {
+              status.setRollbackOnly();
+            }
+          });
     }
   }
 
@@ -94,93 +93,86 @@ final class AppendAfterCommitTest {
 
   @Test
   void afterTheEndOfItsTransactionAnAppendIsCommittedAtOnce() {
-    shop.run(
-        context -> {
-          afterEachEnd(
-              context,
-              () -> {
-                note(() -> append(context, "direct-" + answers.size()));
-                note(
-                    () ->
-                        transaction(context)
-                            .execute(status -> append(context, "joined-" + answers.size())));
-              });
-          String[] ids = {"direct-0", "joined-1", "direct-2", "joined-3", "direct-4", "joined-5"};
-          assertEquals(List.of(ids), answers);
-          assertSent(context, ids);
-        });
+    shop.run(context -> {
+      afterEachEnd(
+          context,
+          () -> {
+            note(() -> append(context, "direct-" + answers.size()));
+            note(() ->
+                transaction(context)
+                    .execute(status -> append(context, "joined-" + answers.size())));
+          });
+      String[] ids = {"direct-0", "joined-1", "direct-2", "joined-3", "direct-4", "joined-5"};
+      assertEquals(List.of(ids), answers);
+      assertSent(context, ids);
+    });
   }
 
   @Test
   void otherWorkOfAnOutboxIsRefusedAfterTheEnd() {
-    shop.run(
-        context -> {
-          JdbcOutbox plain = context.getBean(JdbcOutbox.class);
-          afterEachEnd(
-              context,
-              () -> note(() -> plain.inTransaction(in -> plain.append(in, message("plain")))));
-          assertEquals(3, answers.size());
-          answers.forEach(one -> assertTrue(one.contains("BEFORE_COMMIT"), answers::toString));
-          transaction(context).executeWithoutResult(status -> append(context, "next"));
-          assertSent(context, "next");
-        });
+    shop.run(context -> {
+      JdbcOutbox plain = context.getBean(JdbcOutbox.class);
+      afterEachEnd(
+          context, () -> note(() -> plain.inTransaction(in -> plain.append(in, message("plain")))));
+      assertEquals(3, answers.size());
+      answers.forEach(one -> assertTrue(one.contains("BEFORE_COMMIT"), answers::toString));
+      transaction(context).executeWithoutResult(status -> append(context, "next"));
+      assertSent(context, "next");
+    });
   }
 
   @Test
   void aMessageAfterTheCommitIsSentOnlyIfItsChangeIsStored() {
-    shop.run(
-        context -> {
-          Shop.Trades trades = context.getBean(Shop.Trades.class);
-          TransactionSynchronization callback =
-              new TransactionSynchronization() {
-                @Override
-                public void afterCompletion(int status) {
-                  trades.store("1");
-                  note(() -> append(context, "late"));
-                }
-              };
-          transaction(context)
-              .executeWithoutResult(
-                  status -> TransactionSynchronizationManager.registerSynchronization(callback));
-          assertEquals(1, answers.size());
-          assertSent(context, trades.count() == 0 ? new String[0] : new String[] {"late"});
-        });
+    shop.run(context -> {
+      Shop.Trades trades = context.getBean(Shop.Trades.class);
+      TransactionSynchronization callback =
+          new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+              trades.store("1");
+              note(() -> append(context, "late"));
+            }
+          };
+      transaction(context)
+          .executeWithoutResult(
+              status -> TransactionSynchronizationManager.registerSynchronization(callback));
+      assertEquals(1, answers.size());
+      assertSent(context, trades.count() == 0 ? new String[0] : new String[] {"late"});
+    });
   }
 
   @Test
   void aNewTransactionAfterTheEndMayAppend() {
-    shop.run(
-        context -> {
-          TransactionTemplate fresh = transaction(context);
-          fresh.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-          afterEachEnd(
-              context,
-              () -> {
-                note(() -> fresh.execute(status -> append(context, "new-" + answers.size())));
-                note(() -> append(context, "late-" + answers.size()));
-              });
-          assertSent(context, "new-0", "late-1", "new-2", "late-3", "new-4", "late-5");
-        });
+    shop.run(context -> {
+      TransactionTemplate fresh = transaction(context);
+      fresh.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+      afterEachEnd(
+          context,
+          () -> {
+            note(() -> fresh.execute(status -> append(context, "new-" + answers.size())));
+            note(() -> append(context, "late-" + answers.size()));
+          });
+      assertSent(context, "new-0", "late-1", "new-2", "late-3", "new-4", "late-5");
+    });
   }
 
   @Test
   void aMessageAppendedBeforeTheCommitIsSent() {
-    shop.run(
-        context -> {
-          TransactionTemplate fresh = transaction(context);
-          fresh.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-          TransactionSynchronization callback =
-              new TransactionSynchronization() {
-                @Override
-                public void beforeCommit(boolean readOnly) {
-                  fresh.executeWithoutResult(status -> append(context, "inner"));
-                  append(context, "outer");
-                }
-              };
-          transaction(context)
-              .executeWithoutResult(
-                  status -> TransactionSynchronizationManager.registerSynchronization(callback));
-          assertSent(context, "inner", "outer");
-        });
+    shop.run(context -> {
+      TransactionTemplate fresh = transaction(context);
+      fresh.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+      TransactionSynchronization callback =
+          new TransactionSynchronization() {
+            @Override
+            public void beforeCommit(boolean readOnly) {
+              fresh.executeWithoutResult(status -> append(context, "inner"));
+              append(context, "outer");
+            }
+          };
+      transaction(context)
+          .executeWithoutResult(
+              status -> TransactionSynchronizationManager.registerSynchronization(callback));
+      assertSent(context, "inner", "outer");
+    });
   }
 }

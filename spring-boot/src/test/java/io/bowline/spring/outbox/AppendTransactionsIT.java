@@ -85,20 +85,18 @@ final class AppendTransactionsIT {
   @Test
   void aDeadlockOfImmediateAppendsNamesTheirProperty() {
     shop.property(IMMEDIATE, "true");
-    run(
-        service ->
-            assertThatThrownBy(() -> sendInOppositeOrders(service))
-                .hasMessageContaining(IMMEDIATE + "=true"));
+    run(service ->
+        assertThatThrownBy(() -> sendInOppositeOrders(service))
+            .hasMessageContaining(IMMEDIATE + "=true"));
   }
 
   @Test
   void eventsAndAppendsOfJdbcDoNotDeadlock() {
     shop.with(AppendingBean.class);
-    run(
-        service -> {
-          sendInOppositeOrders(service);
-          assertEquals(4, service.awaitSent().size());
-        });
+    run(service -> {
+      sendInOppositeOrders(service);
+      assertEquals(4, service.awaitSent().size());
+    });
   }
 
   private static void sendInOppositeOrders(AppendingService service) {
@@ -122,70 +120,67 @@ final class AppendTransactionsIT {
 
   @Test
   void aJdbcOutboxLocksItsKeyAtTheCommitOfEachKindOfManager() {
-    run(
-        service -> {
-          for (var manager :
-              List.of(service.jdbcBean, service.jpaBean, service.createHibernateManager())) {
-            commit(
-                manager,
-                () -> {
-                  service.appendDirectly(KEY, 2);
-                  appendMeanwhile(service, 1);
-                });
-          }
-          assertEquals(List.of(1L, 2L, 1L, 2L, 1L, 2L), service.awaitSent());
-        });
+    run(service -> {
+      for (var manager :
+          List.of(service.jdbcBean, service.jpaBean, service.createHibernateManager())) {
+        commit(
+            manager,
+            () -> {
+              service.appendDirectly(KEY, 2);
+              appendMeanwhile(service, 1);
+            });
+      }
+      assertEquals(List.of(1L, 2L, 1L, 2L, 1L, 2L), service.awaitSent());
+    });
   }
 
   @Test
   void jobsEntityCallbacksAndPublishedEventsLockNoKeyBeforeTheCommit() {
-    run(
-        service -> {
-          commit(
-              service.jpaBean,
-              () -> {
-                LongStream.rangeClosed(2, 600).forEach(id -> service.append(KEY, id));
-                appendMeanwhile(service, 1);
-              });
-          commit(
-              service.jpaBean,
-              () ->
-                  service.persist(1).whenWritten =
-                      () -> {
-                        service.append(KEY, 602);
-                        appendMeanwhile(service, 601);
-                      });
-          commit(
-              service.jdbcBean,
-              () -> {
-                service.publish(KEY, 604);
-                service.append(KEY, 605);
-                appendMeanwhile(service, 603);
-              });
-          assertEquals(LongStream.rangeClosed(1, 605).boxed().toList(), service.awaitSent());
-        });
+    run(service -> {
+      commit(
+          service.jpaBean,
+          () -> {
+            LongStream.rangeClosed(2, 600).forEach(id -> service.append(KEY, id));
+            appendMeanwhile(service, 1);
+          });
+      commit(
+          service.jpaBean,
+          () ->
+              service.persist(1).whenWritten =
+                  () -> {
+                    service.append(KEY, 602);
+                    appendMeanwhile(service, 601);
+                  });
+      commit(
+          service.jdbcBean,
+          () -> {
+            service.publish(KEY, 604);
+            service.append(KEY, 605);
+            appendMeanwhile(service, 603);
+          });
+      assertEquals(LongStream.rangeClosed(1, 605).boxed().toList(), service.awaitSent());
+    });
   }
 
   @Test
   void aManagerThatIsNoBeanLocksAtOnceAndAWaitingCommitTimesOut() {
     shop.property("bowline.outbox.lock-timeout", "3s");
-    run(
-        service -> {
-          commit(
-              service.ofLibrary,
-              () -> {
-                service.append(KEY, 1);
-                Runnable waiting =
-                    () -> {
-                      service.persist(2);
-                      service.append(KEY, 2);
-                    };
-                assertThatThrownBy(startCommit(service.jpaBean, waiting)::join)
-                    .hasCauseInstanceOf(QueryTimeoutException.class);
-              });
-          assertEquals(List.of(), service.stored());
-          assertEquals(List.of(1L), service.awaitSent());
-        });
+    run(service -> {
+      commit(
+          service.ofLibrary,
+          () -> {
+            service.append(KEY, 1);
+            Runnable waiting =
+                () -> {
+                  service.persist(2);
+                  service.append(KEY, 2);
+                };
+            assertThatThrownBy(startCommit(service.jpaBean, waiting)::join)
+                .hasCauseInstanceOf(QueryTimeoutException.class);
+          });
+      assertEquals(List.of(), service.stored());
+      assertEquals(List.of(1L), service.awaitSent());
+    });
   }
 
   @Test
@@ -195,53 +190,49 @@ final class AppendTransactionsIT {
             ? "select 1 from pg_stat_activity where state = 'active' and query like 'update stock"
                 + " %'"
             : "select 1 from information_schema.processlist where info like 'update stock %'";
-    run(
-        service -> {
-          service.jdbc.update("insert into stock (id, version, reserved) values (1, 0, 0)");
-          var holder = service.jdbcBean.getTransaction(null);
-          service.jdbc.queryForList("select id from stock for update");
-          var incrementing =
-              startCommit(
-                  service.jpaBean,
-                  () -> {
-                    service.entities.find(Stock.class, 1L, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
-                    service.append(KEY, 2);
-                  });
-          try {
-            // In a transaction, PostgreSQL would keep showing the same activity.
-            CompletableFuture.runAsync(
-                    () ->
-                        Patience.until(
-                            "it waits", () -> !service.jdbc.queryForList(waiting).isEmpty()))
-                .join();
-            service.append(KEY, 1);
-          } finally {
-            service.jdbcBean.commit(holder);
-          }
-          incrementing.join();
-          assertEquals(List.of(1L, 2L), service.awaitSent());
-        });
+    run(service -> {
+      service.jdbc.update("insert into stock (id, version, reserved) values (1, 0, 0)");
+      var holder = service.jdbcBean.getTransaction(null);
+      service.jdbc.queryForList("select id from stock for update");
+      var incrementing =
+          startCommit(
+              service.jpaBean,
+              () -> {
+                service.entities.find(Stock.class, 1L, LockModeType.OPTIMISTIC_FORCE_INCREMENT);
+                service.append(KEY, 2);
+              });
+      try {
+        // In a transaction, PostgreSQL would keep showing the same activity.
+        CompletableFuture.runAsync(() ->
+                Patience.until("it waits", () -> !service.jdbc.queryForList(waiting).isEmpty()))
+            .join();
+        service.append(KEY, 1);
+      } finally {
+        service.jdbcBean.commit(holder);
+      }
+      incrementing.join();
+      assertEquals(List.of(1L, 2L), service.awaitSent());
+    });
   }
 
   @Test
   void aCommittedRowThatTheRelayTakesFromASlowTransactionIsSentOnce() {
     useSnapshotIsolation();
-    run(
-        service -> {
-          commit(
-              service.jpaBean,
-              () -> {
-                service.append(KEY, 1);
-                service.jdbc.execute(
-                    postgres ? "commit" : "start transaction with consistent snapshot");
-                commit(
-                    service.jpaBean,
-                    () -> service.jdbc.update("update bowline_outbox set appended_at = 1"));
-                assertEquals(List.of(1L), service.awaitSent());
-                service.append(KEY, 2);
-              });
-          assertEquals(List.of(1L, 2L), service.awaitSent());
-        });
+    run(service -> {
+      commit(
+          service.jpaBean,
+          () -> {
+            service.append(KEY, 1);
+            service.jdbc.execute(
+                postgres ? "commit" : "start transaction with consistent snapshot");
+            commit(
+                service.jpaBean,
+                () -> service.jdbc.update("update bowline_outbox set appended_at = 1"));
+            assertEquals(List.of(1L), service.awaitSent());
+            service.append(KEY, 2);
+          });
+      assertEquals(List.of(1L, 2L), service.awaitSent());
+    });
   }
 
   private void useSnapshotIsolation() {
@@ -256,71 +247,67 @@ final class AppendTransactionsIT {
   @Test
   void serializableTransactionsWithDifferentKeysDoNotConflict() {
     shop.property("spring.datasource.hikari.transaction-isolation", "TRANSACTION_SERIALIZABLE");
-    run(
-        service -> {
-          commit(service.jdbcBean, () -> service.append(KEY, 1));
-          commit(
-              service.jdbcBean,
-              () -> {
-                service.append("bert", 2);
-                service.append("bert", 3);
-                appendMeanwhile(service, 4);
-              });
-          assertEquals(4, service.awaitSent().size());
-        });
+    run(service -> {
+      commit(service.jdbcBean, () -> service.append(KEY, 1));
+      commit(
+          service.jdbcBean,
+          () -> {
+            service.append("bert", 2);
+            service.append("bert", 3);
+            appendMeanwhile(service, 4);
+          });
+      assertEquals(4, service.awaitSent().size());
+    });
   }
 
   @Test
   void aRowThatItsCommitCannotReachFailsItAndTheRepetitionLocksAtOnce() {
     assumeTrue(postgres, "only it finds rows by their address");
-    run(
-        service -> {
-          Runnable changingTheRow =
-              () -> {
-                service.jdbc.execute("savepoint kept");
-                service.append(KEY, 1);
-                service.jdbc.update("update bowline_outbox set key_name = key_name");
-              };
-          assertThatThrownBy(() -> commit(service.jdbcBean, changingTheRow))
-              .hasMessageContaining(IMMEDIATE);
-          commit(service.jdbcBean, changingTheRow);
-          commit(service.jdbcBean, () -> service.append(KEY, 2));
-          assertEquals(List.of(1L, 2L), service.awaitSent());
-        });
+    run(service -> {
+      Runnable changingTheRow =
+          () -> {
+            service.jdbc.execute("savepoint kept");
+            service.append(KEY, 1);
+            service.jdbc.update("update bowline_outbox set key_name = key_name");
+          };
+      assertThatThrownBy(() -> commit(service.jdbcBean, changingTheRow))
+          .hasMessageContaining(IMMEDIATE);
+      commit(service.jdbcBean, changingTheRow);
+      commit(service.jdbcBean, () -> service.append(KEY, 2));
+      assertEquals(List.of(1L, 2L), service.awaitSent());
+    });
   }
 
   @Test
   void aRefusedFirstMessageDoesNotMakeLaterOnesLockAtOnce() {
     assumeTrue(postgres, "only it tries the move with a message");
-    run(
-        service -> {
-          service.jdbc.execute("alter table bowline_outbox add check (key_name <> 'bad')");
-          assertThatThrownBy(() -> commit(service.jdbcBean, () -> service.append("bad", 0)))
-              .hasMessageContaining("check constraint");
-          commit(
-              service.jdbcBean,
-              () -> {
-                service.append(KEY, 2);
-                appendMeanwhile(service, 1);
-              });
-          assertEquals(List.of(1L, 2L), service.awaitSent());
-        });
+    run(service -> {
+      service.jdbc.execute("alter table bowline_outbox add check (key_name <> 'bad')");
+      assertThatThrownBy(() -> commit(service.jdbcBean, () -> service.append("bad", 0)))
+          .hasMessageContaining("check constraint");
+      commit(
+          service.jdbcBean,
+          () -> {
+            service.append(KEY, 2);
+            appendMeanwhile(service, 1);
+          });
+      assertEquals(List.of(1L, 2L), service.awaitSent());
+    });
   }
 
   @Test
   void aLaterAppendDoesNotHideThatTheFirstWasRolledBack() {
-    run(
-        service -> {
-          Runnable continuing =
-              () -> {
-                service.append(KEY, 1);
-                service.jdbc.execute("rollback");
-                service.append(KEY, 2);
-              };
-          assertThatThrownBy(() -> commit(service.jdbcBean, continuing))
-              .hasMessageContaining("Committing messages");
-          assertEquals(List.of(), service.awaitSent());
-        });
+    run(service -> {
+      Runnable continuing =
+          () -> {
+            service.append(KEY, 1);
+            service.jdbc.execute("rollback");
+            service.append(KEY, 2);
+          };
+      assertThatThrownBy(() -> commit(service.jdbcBean, continuing))
+          .hasMessageContaining("Committing messages");
+      assertEquals(List.of(), service.awaitSent());
+    });
   }
 
   @Test
@@ -330,85 +317,79 @@ final class AppendTransactionsIT {
         Servers.mariaDb().address().startsWith("jdbc:mysql"),
         "there, the first check of the tables does");
     useSnapshotIsolation();
-    run(
-        service ->
-            commit(
-                service.jdbcBean,
-                () -> {
-                  service.append(KEY, 1);
-                  startCommit(service.jdbcBean, () -> service.insert(2)).join();
-                  assertEquals(List.of(2L), service.stored());
-                }));
+    run(service ->
+        commit(
+            service.jdbcBean,
+            () -> {
+              service.append(KEY, 1);
+              startCommit(service.jdbcBean, () -> service.insert(2)).join();
+              assertEquals(List.of(2L), service.stored());
+            }));
   }
 
   @Test
   void theTimeoutOfATransactionEndsItsWaitForAKeyAndRefusesALateAppend() {
-    run(
-        service -> {
-          DataSource database = service.context.getBean(DataSource.class);
-          LongConsumer setTimeLeft =
-              millis ->
-                  ((ConnectionHolder)
-                          Objects.requireNonNull(
-                              TransactionSynchronizationManager.getResource(database)))
-                      .setTimeoutInMillis(millis);
-          commit(
-              service.ofLibrary,
-              () -> {
-                service.append(KEY, 1);
-                Runnable waiting =
-                    () -> {
-                      service.append(KEY, 2);
-                      setTimeLeft.accept(1);
-                    };
-                assertThatThrownBy(startCommit(service.jdbcBean, waiting)::join)
-                    .hasMessageContaining("within 1 s (timeout of the transaction)");
-              });
-          // After a TransactionException of a callback, Spring would store the parcel.
-          TransactionSynchronization lateAppend =
-              new TransactionSynchronization() {
-                @Override
-                public void beforeCommit(boolean readOnly) {
-                  service.insert(3);
-                  setTimeLeft.accept(-1);
-                  service.append(KEY, 3);
-                }
-              };
-          assertThatThrownBy(
-                  () ->
-                      commit(
-                          service.jdbcBean,
-                          () ->
-                              TransactionSynchronizationManager.registerSynchronization(
-                                  lateAppend)))
-              .isInstanceOf(QueryTimeoutException.class);
-          assertEquals(List.of(), service.stored());
-          assertEquals(List.of(1L), service.awaitSent());
-        });
+    run(service -> {
+      DataSource database = service.context.getBean(DataSource.class);
+      LongConsumer setTimeLeft =
+          millis ->
+              ((ConnectionHolder)
+                      Objects.requireNonNull(
+                          TransactionSynchronizationManager.getResource(database)))
+                  .setTimeoutInMillis(millis);
+      commit(
+          service.ofLibrary,
+          () -> {
+            service.append(KEY, 1);
+            Runnable waiting =
+                () -> {
+                  service.append(KEY, 2);
+                  setTimeLeft.accept(1);
+                };
+            assertThatThrownBy(startCommit(service.jdbcBean, waiting)::join)
+                .hasMessageContaining("within 1 s (timeout of the transaction)");
+          });
+      // After a TransactionException of a callback, Spring would store the parcel.
+      TransactionSynchronization lateAppend =
+          new TransactionSynchronization() {
+            @Override
+            public void beforeCommit(boolean readOnly) {
+              service.insert(3);
+              setTimeLeft.accept(-1);
+              service.append(KEY, 3);
+            }
+          };
+      assertThatThrownBy(() ->
+              commit(
+                  service.jdbcBean,
+                  () -> TransactionSynchronizationManager.registerSynchronization(lateAppend)))
+          .isInstanceOf(QueryTimeoutException.class);
+      assertEquals(List.of(), service.stored());
+      assertEquals(List.of(1L), service.awaitSent());
+    });
   }
 
   @Test
   void anInboxKeepsALevelOfThePoolThatPreventsLostUpdates() {
     useSnapshotIsolation();
     shop.property("spring.datasource.hikari.transaction-isolation", "TRANSACTION_REPEATABLE_READ");
-    run(
-        service -> {
-          assumeTrue(
-              postgres
-                  || !service
-                      .jdbc
-                      .queryForList("show variables like 'innodb_snapshot_isolation'")
-                      .isEmpty(),
-              "this level loses updates on MySQL");
-          service.jdbc.update("insert into stock (id, version, reserved) values (1, 0, 0)");
-          DataSource database = service.context.getBean(DataSource.class);
-          reserveBesideOtherTransaction(service, JdbcInbox.in(database, "plain"));
-          reserveBesideOtherTransaction(
-              service,
-              JdbcInbox.in(database, "managed")
-                  .transactions(SpringTransactions.ofInbox(service.jpaBean, database)));
-          assertEquals(4, service.jdbc.queryForObject("select reserved from stock", Long.class));
-        });
+    run(service -> {
+      assumeTrue(
+          postgres
+              || !service
+                  .jdbc
+                  .queryForList("show variables like 'innodb_snapshot_isolation'")
+                  .isEmpty(),
+          "this level loses updates on MySQL");
+      service.jdbc.update("insert into stock (id, version, reserved) values (1, 0, 0)");
+      DataSource database = service.context.getBean(DataSource.class);
+      reserveBesideOtherTransaction(service, JdbcInbox.in(database, "plain"));
+      reserveBesideOtherTransaction(
+          service,
+          JdbcInbox.in(database, "managed")
+              .transactions(SpringTransactions.ofInbox(service.jpaBean, database)));
+      assertEquals(4, service.jdbc.queryForObject("select reserved from stock", Long.class));
+    });
   }
 
   private static void reserveBesideOtherTransaction(
@@ -435,26 +416,25 @@ final class AppendTransactionsIT {
 
   @Test
   void aSessionThatOutlivesItsTransactionNumbersEachMessageOnce() {
-    run(
-        service -> {
-          var factory = service.context.getBean(EntityManagerFactory.class);
-          try (EntityManager openInView = factory.createEntityManager()) {
-            TransactionSynchronizationManager.bindResource(
-                factory, new EntityManagerHolder(openInView));
-            Runnable undone =
-                () -> {
-                  service.append(KEY, 0);
-                  service.jdbc.execute("rollback");
-                };
-            assertThatThrownBy(() -> commit(service.jpaBean, undone))
-                .hasMessageContaining("Committing messages");
-            commit(service.jpaBean, () -> service.append(KEY, 1));
-            commit(service.jpaBean, () -> service.append(KEY, 2));
-          } finally {
-            TransactionSynchronizationManager.unbindResource(factory);
-          }
-          assertEquals(List.of(1L, 2L), service.awaitSent());
-        });
+    run(service -> {
+      var factory = service.context.getBean(EntityManagerFactory.class);
+      try (EntityManager openInView = factory.createEntityManager()) {
+        TransactionSynchronizationManager.bindResource(
+            factory, new EntityManagerHolder(openInView));
+        Runnable undone =
+            () -> {
+              service.append(KEY, 0);
+              service.jdbc.execute("rollback");
+            };
+        assertThatThrownBy(() -> commit(service.jpaBean, undone))
+            .hasMessageContaining("Committing messages");
+        commit(service.jpaBean, () -> service.append(KEY, 1));
+        commit(service.jpaBean, () -> service.append(KEY, 2));
+      } finally {
+        TransactionSynchronizationManager.unbindResource(factory);
+      }
+      assertEquals(List.of(1L, 2L), service.awaitSent());
+    });
   }
 
   /** Stores an entity that every flush writes again. */
@@ -484,31 +464,28 @@ final class AppendTransactionsIT {
     shop.with(Forwarder.class)
         .property("bowline.topics[1].name", "arrivals")
         .property("bowline.topics[1].groups", "depot");
-    run(
-        service -> {
-          commit(service.jpaBean, () -> service.outbox.append("arrivals", KEY, "x"));
-          Patience.until("it is handled", () -> !service.stored().isEmpty());
-          assertEquals(List.of(1L), service.awaitSent());
-        });
+    run(service -> {
+      commit(service.jpaBean, () -> service.outbox.append("arrivals", KEY, "x"));
+      Patience.until("it is handled", () -> !service.stored().isEmpty());
+      assertEquals(List.of(1L), service.awaitSent());
+    });
   }
 
   @Test
   void anEventInATransactionOfAnotherDatabaseIsRefused() {
     var other = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
-    run(
-        service -> {
-          for (var own :
-              List.of(service.jpaBean, service.jdbcBean, service.createHibernateManager())) {
-            commit(
-                own,
-                () -> {
-                  assertThatThrownBy(() -> commit(other, () -> service.publish(KEY, 1)))
-                      .hasMessageContaining("not one of the database of outbox");
-                  commit(service.ofLibrary, () -> service.publish(KEY, 2));
-                });
-          }
-          assertEquals(List.of(2L, 2L, 2L), service.awaitSent());
-        });
+    run(service -> {
+      for (var own : List.of(service.jpaBean, service.jdbcBean, service.createHibernateManager())) {
+        commit(
+            own,
+            () -> {
+              assertThatThrownBy(() -> commit(other, () -> service.publish(KEY, 1)))
+                  .hasMessageContaining("not one of the database of outbox");
+              commit(service.ofLibrary, () -> service.publish(KEY, 2));
+            });
+      }
+      assertEquals(List.of(2L, 2L, 2L), service.awaitSent());
+    });
   }
 
   /** Reads and publishes while it is created. */
@@ -555,43 +532,41 @@ final class AppendTransactionsIT {
   void furtherAppendsDoNotListTheCallbacksOfTheTransaction() {
     assumeTrue(postgres, "it does not depend on the database");
     AtomicInteger asked = new AtomicInteger();
-    run(
-        service ->
-            commit(
-                service.jdbcBean,
-                () -> {
-                  service.publish(KEY, 1);
-                  TransactionSynchronizationManager.registerSynchronization(
-                      new TransactionSynchronization() {
-                        @Override
-                        public int getOrder() {
-                          asked.incrementAndGet();
-                          return 0;
-                        }
-                      });
-                  service.publish(KEY, 2);
-                  assertEquals(0, asked.get());
-                }));
+    run(service ->
+        commit(
+            service.jdbcBean,
+            () -> {
+              service.publish(KEY, 1);
+              TransactionSynchronizationManager.registerSynchronization(
+                  new TransactionSynchronization() {
+                    @Override
+                    public int getOrder() {
+                      asked.incrementAndGet();
+                      return 0;
+                    }
+                  });
+              service.publish(KEY, 2);
+              assertEquals(0, asked.get());
+            }));
   }
 
   @Test
   void largeAppendsKeepTheirOrderAcrossASavepoint() {
     byte[] mebibyte = new byte[1 << 20];
-    run(
-        service -> {
-          commit(
-              service.jpaBean,
-              () -> {
-                service.append(KEY, 1);
-                service.jdbc.execute("savepoint large");
-                for (int count = 0; count < 8; count++) {
-                  service.outbox.append(Shop.TOPIC, KEY, mebibyte);
-                }
-                service.jdbc.execute("rollback to savepoint large");
-                service.append(KEY, 2);
-                service.append(KEY, 3);
-              });
-          assertEquals(List.of(1L, 2L, 3L), service.awaitSent());
-        });
+    run(service -> {
+      commit(
+          service.jpaBean,
+          () -> {
+            service.append(KEY, 1);
+            service.jdbc.execute("savepoint large");
+            for (int count = 0; count < 8; count++) {
+              service.outbox.append(Shop.TOPIC, KEY, mebibyte);
+            }
+            service.jdbc.execute("rollback to savepoint large");
+            service.append(KEY, 2);
+            service.append(KEY, 3);
+          });
+      assertEquals(List.of(1L, 2L, 3L), service.awaitSent());
+    });
   }
 }

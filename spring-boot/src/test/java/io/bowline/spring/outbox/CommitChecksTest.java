@@ -28,11 +28,10 @@ final class CommitChecksTest {
   private static void rollBackNested(AppendingService service, Runnable work) {
     TransactionTemplate nested = new TransactionTemplate(service.jdbcBean);
     nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
-    nested.executeWithoutResult(
-        status -> {
-          work.run();
-          status.setRollbackOnly();
-        });
+    nested.executeWithoutResult(status -> {
+      work.run();
+      status.setRollbackOnly();
+    });
   }
 
   private static void assertCommitFails(AppendingService service, Runnable work) {
@@ -44,33 +43,31 @@ final class CommitChecksTest {
 
   @Test
   void aLaterAppendDoesNotClearACaughtRefusal() {
-    run(
-        service ->
-            assertCommitFails(
-                service,
-                () -> {
-                  storeWithRefusedMessage(service, 1);
-                  service.append("anna", 2);
-                }));
+    run(service ->
+        assertCommitFails(
+            service,
+            () -> {
+              storeWithRefusedMessage(service, 1);
+              service.append("anna", 2);
+            }));
   }
 
   @Test
   void aNestedRollbackUndoesOnlyItsOwnRefusals() {
-    run(
-        service -> {
-          assertCommitFails(
-              service,
-              () -> {
-                storeWithRefusedMessage(service, 1);
-                rollBackNested(service, () -> {});
-              });
-          commit(
-              service.jdbcBean,
-              () -> {
-                service.insert(2);
-                rollBackNested(service, () -> storeWithRefusedMessage(service, 3));
-              });
-          assertEquals(List.of(2L), service.stored());
-        });
+    run(service -> {
+      assertCommitFails(
+          service,
+          () -> {
+            storeWithRefusedMessage(service, 1);
+            rollBackNested(service, () -> {});
+          });
+      commit(
+          service.jdbcBean,
+          () -> {
+            service.insert(2);
+            rollBackNested(service, () -> storeWithRefusedMessage(service, 3));
+          });
+      assertEquals(List.of(2L), service.stored());
+    });
   }
 }

@@ -70,31 +70,28 @@ final class DirectSendInTransactionTest {
   @ValueSource(strings = {"JDBC", "JPA", "no bean"})
   void onlyAnOpenWritableTransactionRefuses(String kind) {
     Shop shop = new Shop(kind.equals("JPA"));
-    shop.run(
-        context -> {
-          Runnable send = sendOf(context);
-          PlatformTransactionManager manager =
-              kind.equals("no bean")
-                  ? new JdbcTransactionManager(context.getBean(DataSource.class))
-                  : context.getBean(PlatformTransactionManager.class);
-          TransactionTemplate suspending = new TransactionTemplate(manager);
-          suspending.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
-          ReliableProducer plain = context.getBean(Bowline.class).producer("plain").open();
-          new TransactionTemplate(manager)
-              .executeWithoutResult(
-                  status -> {
-                    assertRefused(send);
-                    assertRefused(() -> plain.send(ORDER).join());
-                    OutsideTransaction.send(
-                        () -> context.getBean(BowlineSender.class).send(ORDER).join());
-                    suspending.executeWithoutResult(none -> send.run());
-                    runAfterTheEnd(send);
-                  });
-          TransactionTemplate readOnly = new TransactionTemplate(manager);
-          readOnly.setReadOnly(true);
-          readOnly.executeWithoutResult(status -> send.run());
-          assertEquals(5, shop.broker.stored(Shop.TOPIC).size());
-        });
+    shop.run(context -> {
+      Runnable send = sendOf(context);
+      PlatformTransactionManager manager =
+          kind.equals("no bean")
+              ? new JdbcTransactionManager(context.getBean(DataSource.class))
+              : context.getBean(PlatformTransactionManager.class);
+      TransactionTemplate suspending = new TransactionTemplate(manager);
+      suspending.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+      ReliableProducer plain = context.getBean(Bowline.class).producer("plain").open();
+      new TransactionTemplate(manager)
+          .executeWithoutResult(status -> {
+            assertRefused(send);
+            assertRefused(() -> plain.send(ORDER).join());
+            OutsideTransaction.send(() -> context.getBean(BowlineSender.class).send(ORDER).join());
+            suspending.executeWithoutResult(none -> send.run());
+            runAfterTheEnd(send);
+          });
+      TransactionTemplate readOnly = new TransactionTemplate(manager);
+      readOnly.setReadOnly(true);
+      readOnly.executeWithoutResult(status -> send.run());
+      assertEquals(5, shop.broker.stored(Shop.TOPIC).size());
+    });
   }
 
   static class Forwarder {
@@ -114,12 +111,11 @@ final class DirectSendInTransactionTest {
   @Test
   void aListenerWithAnInboxMaySendAfterItsCommit() {
     Shop shop = new Shop(false).with(Forwarder.class).property("bowline.topics[1].name", "copies");
-    shop.run(
-        context -> {
-          sendOf(context).run();
-          Patience.until("it is handled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
-          assertEquals(2, shop.broker.stored("copies").size());
-        });
+    shop.run(context -> {
+      sendOf(context).run();
+      Patience.until("it is handled", () -> shop.broker.unaccepted(Shop.TOPIC, "beans") == 0);
+      assertEquals(2, shop.broker.stored("copies").size());
+    });
   }
 
   static class TransactionalTest {
@@ -148,22 +144,21 @@ final class DirectSendInTransactionTest {
   @Test
   void theTransactionOfATestRefusesOnlyInATransactionalMethod() {
     Shop shop = new Shop(false);
-    shop.run(
-        context -> {
-          TransactionManager manager = context.getBean(PlatformTransactionManager.class);
-          ProxyFactory service = new ProxyFactory(sendOf(context));
-          service.addAdvice(
-              new TransactionInterceptor(manager, new MatchAlwaysTransactionAttributeSource()));
-          TestContext test = assertDoesNotThrow(() -> testContextOf(context));
-          var listener = new TransactionalTestExecutionListener();
-          assertDoesNotThrow(() -> listener.beforeTestMethod(test));
-          try {
-            sendOf(context).run();
-            assertRefused((Runnable) Objects.requireNonNull(service.getProxy()));
-          } finally {
-            assertDoesNotThrow(() -> listener.afterTestMethod(test));
-          }
-          assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
-        });
+    shop.run(context -> {
+      TransactionManager manager = context.getBean(PlatformTransactionManager.class);
+      ProxyFactory service = new ProxyFactory(sendOf(context));
+      service.addAdvice(
+          new TransactionInterceptor(manager, new MatchAlwaysTransactionAttributeSource()));
+      TestContext test = assertDoesNotThrow(() -> testContextOf(context));
+      var listener = new TransactionalTestExecutionListener();
+      assertDoesNotThrow(() -> listener.beforeTestMethod(test));
+      try {
+        sendOf(context).run();
+        assertRefused((Runnable) Objects.requireNonNull(service.getProxy()));
+      } finally {
+        assertDoesNotThrow(() -> listener.afterTestMethod(test));
+      }
+      assertEquals(1, shop.broker.stored(Shop.TOPIC).size());
+    });
   }
 }

@@ -86,12 +86,11 @@ final class GeneratedTransactionsIT {
                   .toList();
           assertAll(
               comparable.stream()
-                  .map(
-                      at ->
-                          () ->
-                              assertThat(all.get(at).describe(appended))
-                                  .as(all.get(at).steps.toString())
-                                  .isEqualTo(controls.get(at).describe(inserted))));
+                  .map(at ->
+                      () ->
+                          assertThat(all.get(at).describe(appended))
+                              .as(all.get(at).steps.toString())
+                              .isEqualTo(controls.get(at).describe(inserted))));
           assertThat(comparable).hasSizeGreaterThan(TRANSACTIONS / 2);
           assertThat(appended.stored).hasSizeGreaterThan(TRANSACTIONS / 2);
         });
@@ -184,9 +183,8 @@ final class GeneratedTransactionsIT {
             jpa ? service.jpaBean : service.jdbcBean,
             () -> {
               if (way == Way.UNNUMBERED_ROWS) {
-                service.jdbc.execute(
-                    (Connection own) ->
-                        DataSourceUtils.getTargetConnection(own).unwrap(Connection.class));
+                service.jdbc.execute((Connection own) ->
+                    DataSourceUtils.getTargetConnection(own).unwrap(Connection.class));
               }
               runSteps(jpa, 0);
               addLastCallback(jpa);

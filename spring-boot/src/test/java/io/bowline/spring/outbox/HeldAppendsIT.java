@@ -162,28 +162,26 @@ final class HeldAppendsIT {
 
   @Test
   void anEntityAndAnOrderInPlainJavaTakeNoMoreRoundTripsThanAStatement() {
-    run(
-        service -> {
-          Runnable entity =
-              () -> {
-                service.persist(nextId);
-                service.append(KEY, nextId++);
-              };
-          awaitRoundTrips(byDriver(2, 3, 7), () -> commit(service.jpaBean, entity));
-          assertOrders(service, (int) nextId - 1);
+    run(service -> {
+      Runnable entity =
+          () -> {
+            service.persist(nextId);
+            service.append(KEY, nextId++);
+          };
+      awaitRoundTrips(byDriver(2, 3, 7), () -> commit(service.jpaBean, entity));
+      assertOrders(service, (int) nextId - 1);
 
-          JdbcOutbox plain = JdbcOutbox.in(poolOf(service), "plain");
-          awaitRoundTrips(byDriver(2, 3, 7), () -> assertDoesNotThrow(() -> commitOrder(plain)));
-          assertThat(numbers(service)).hasSameSizeAs(service.stored());
-        });
+      JdbcOutbox plain = JdbcOutbox.in(poolOf(service), "plain");
+      awaitRoundTrips(byDriver(2, 3, 7), () -> assertDoesNotThrow(() -> commitOrder(plain)));
+      assertThat(numbers(service)).hasSameSizeAs(service.stored());
+    });
   }
 
   private void commitOrder(JdbcOutbox plain) throws Exception {
-    plain.inTransaction(
-        connection -> {
-          order(plain, connection);
-          return true;
-        });
+    plain.inTransaction(connection -> {
+      order(plain, connection);
+      return true;
+    });
   }
 
   private static Received message(String id) {
@@ -192,25 +190,24 @@ final class HeldAppendsIT {
 
   /** Runs a test with an inbox in its own transactions, and with one for each manager. */
   private void runWithInboxes(BiConsumer<AppendingService, JdbcInbox> test) {
-    run(
-        service -> {
-          DataSource pool = poolOf(service);
-          for (JdbcInboxBuilder builder :
-              List.of(
-                  JdbcInbox.in(pool, "own"),
-                  JdbcInbox.in(pool, "jdbc")
-                      .transactions(SpringTransactions.ofInbox(service.jdbcBean, pool)),
-                  JdbcInbox.in(pool, "jpa")
-                      .transactions(SpringTransactions.ofInbox(service.jpaBean, pool)))) {
-            try (JdbcInbox inbox = builder.purgeByHand().open()) {
-              JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
-              InboxHandler ordering = (message, connection) -> order(outbox, connection);
-              awaitRoundTrips(
-                  byDriver(3, 4, 0), () -> assertDoesNotThrow(() -> handle(inbox, ordering)));
-              test.accept(service, inbox);
-            }
-          }
-        });
+    run(service -> {
+      DataSource pool = poolOf(service);
+      for (JdbcInboxBuilder builder :
+          List.of(
+              JdbcInbox.in(pool, "own"),
+              JdbcInbox.in(pool, "jdbc")
+                  .transactions(SpringTransactions.ofInbox(service.jdbcBean, pool)),
+              JdbcInbox.in(pool, "jpa")
+                  .transactions(SpringTransactions.ofInbox(service.jpaBean, pool)))) {
+        try (JdbcInbox inbox = builder.purgeByHand().open()) {
+          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+          InboxHandler ordering = (message, connection) -> order(outbox, connection);
+          awaitRoundTrips(
+              byDriver(3, 4, 0), () -> assertDoesNotThrow(() -> handle(inbox, ordering)));
+          test.accept(service, inbox);
+        }
+      }
+    });
   }
 
   private static void handle(JdbcInbox inbox, InboxHandler handler) throws Exception {
@@ -224,25 +221,24 @@ final class HeldAppendsIT {
   @Test
   void aHandlerWhoseAppendIsRefusedFailsWithThatCause() {
     assumeFalse(isOn("mysql"), "it has no scripts");
-    runWithInboxes(
-        (service, inbox) -> {
-          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
-          service.jdbc.execute(
-              "alter table bowline_outbox add constraint no_bad_key check (key_name <> 'bad')");
-          int before = service.stored().size();
-          InboxHandler refused =
-              (message, connection) -> {
-                order(outbox, connection);
-                outbox.append(connection, AppendingService.message("bad", 0));
-              };
+    runWithInboxes((service, inbox) -> {
+      JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+      service.jdbc.execute(
+          "alter table bowline_outbox add constraint no_bad_key check (key_name <> 'bad')");
+      int before = service.stored().size();
+      InboxHandler refused =
+          (message, connection) -> {
+            order(outbox, connection);
+            outbox.append(connection, AppendingService.message("bad", 0));
+          };
 
-          assertThatThrownBy(() -> handle(inbox, refused))
-              .isNotInstanceOf(Postponed.class)
-              .hasStackTraceContaining("no_bad_key");
+      assertThatThrownBy(() -> handle(inbox, refused))
+          .isNotInstanceOf(Postponed.class)
+          .hasStackTraceContaining("no_bad_key");
 
-          assertOrders(service, before);
-          service.jdbc.execute("alter table bowline_outbox drop constraint no_bad_key");
-        });
+      assertOrders(service, before);
+      service.jdbc.execute("alter table bowline_outbox drop constraint no_bad_key");
+    });
   }
 
   @Test
@@ -261,95 +257,91 @@ final class HeldAppendsIT {
                   !before.equals(jdbc.queryForList("select n from seen")),
                   jdbc.queryForObject("select @@wait_timeout = 777", Boolean.class));
         };
-    runWithInboxes(
-        (service, inbox) -> {
-          List<String> seen = new ArrayList<>();
-          Runnable lookInNextTransaction =
-              () -> commit(service.ofLibrary, () -> seen.add(describeSession.apply(service.jdbc)));
-          InboxHandler looking =
-              (message, connection) ->
-                  seen.add(
-                      describeSession.apply(
-                          new JdbcTemplate(new SingleConnectionDataSource(connection, true))));
-          for (int delivery = 0; delivery < 2; delivery++) {
-            assertDoesNotThrow(() -> inbox.handler(looking).handle(message("twice")));
-            lookInNextTransaction.run();
-          }
-          InboxHandler failing =
-              (message, connection) -> {
-                throw new UnsupportedOperationException("The handler fails");
-              };
-          assertThrows(UnsupportedOperationException.class, () -> handle(inbox, failing));
-          lookInNextTransaction.run();
+    runWithInboxes((service, inbox) -> {
+      List<String> seen = new ArrayList<>();
+      Runnable lookInNextTransaction =
+          () -> commit(service.ofLibrary, () -> seen.add(describeSession.apply(service.jdbc)));
+      InboxHandler looking =
+          (message, connection) ->
+              seen.add(
+                  describeSession.apply(
+                      new JdbcTemplate(new SingleConnectionDataSource(connection, true))));
+      for (int delivery = 0; delivery < 2; delivery++) {
+        assertDoesNotThrow(() -> inbox.handler(looking).handle(message("twice")));
+        lookInNextTransaction.run();
+      }
+      InboxHandler failing =
+          (message, connection) -> {
+            throw new UnsupportedOperationException("The handler fails");
+          };
+      assertThrows(UnsupportedOperationException.class, () -> handle(inbox, failing));
+      lookInNextTransaction.run();
 
-          String asItCame = "reads commits: false, own timeout: true";
-          assertEquals(
-              List.of("reads commits: true, own timeout: false", asItCame, asItCame, asItCame),
-              seen);
-        });
+      String asItCame = "reads commits: false, own timeout: true";
+      assertEquals(
+          List.of("reads commits: true, own timeout: false", asItCame, asItCame, asItCame), seen);
+    });
   }
 
   @Test
   void aHandlerWhoseTransactionWasRolledBackCommitsNothingAndIsRepeated() {
     assumeTrue(isOn("mariadb"), "only there does the commit check that");
-    runWithInboxes(
-        (service, inbox) -> {
-          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
-          int before = service.stored().size();
-          AtomicInteger calls = new AtomicInteger();
-          InboxHandler rollingBackOnce =
-              (message, connection) -> {
-                if (calls.incrementAndGet() == 1) {
-                  execute(connection, "call roll_back()");
-                }
-                order(outbox, connection);
-              };
-          service.jdbc.execute("create or replace procedure roll_back() rollback");
+    runWithInboxes((service, inbox) -> {
+      JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+      int before = service.stored().size();
+      AtomicInteger calls = new AtomicInteger();
+      InboxHandler rollingBackOnce =
+          (message, connection) -> {
+            if (calls.incrementAndGet() == 1) {
+              execute(connection, "call roll_back()");
+            }
+            order(outbox, connection);
+          };
+      service.jdbc.execute("create or replace procedure roll_back() rollback");
 
-          assertDoesNotThrow(() -> handle(inbox, rollingBackOnce));
+      assertDoesNotThrow(() -> handle(inbox, rollingBackOnce));
 
-          assertEquals(2, calls.get());
-          assertOrders(service, before + 1);
-        });
+      assertEquals(2, calls.get());
+      assertOrders(service, before + 1);
+    });
   }
 
   @Test
   void severalAppendsShareTheCommitAndStoreTheRowsOfTheFallback() {
-    run(
-        service -> {
-          List<Message> messages =
-              List.of(
-                  Message.to("orders").key("b'?\\😀").id("1").body(new byte[] {0, -1, '\'', '?'}),
-                  Message.to("orders").key(KEY).id("2").header("kind", "; commit"),
-                  Message.to("orders").key(KEY).id("3"));
-          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
-          List<List<Map<String, Object>>> rows = new ArrayList<>();
-          for (boolean isHeld : List.of(true, false)) {
-            Runnable transaction =
-                () -> {
-                  service.jdbc.update("delete from bowline_outbox");
-                  service.jdbc.update("delete from bowline_key_sequence");
-                  Connection connection = DataSourceUtils.getConnection(poolOf(service));
-                  for (Message message : messages) {
-                    assertDoesNotThrow(() -> outbox.append(connection, message));
-                  }
-                  if (!isHeld) {
-                    service.jdbc.execute("select 1");
-                  }
-                };
-            if (isHeld && !isOn("mysql")) {
-              awaitRoundTrips(byDriver(3, 4, 0), () -> commit(service.jdbcBean, transaction));
-            } else {
-              commit(service.jdbcBean, transaction);
-            }
-            rows.add(service.jdbc.queryForList("select * from bowline_outbox order by message_id"));
-          }
+    run(service -> {
+      List<Message> messages =
+          List.of(
+              Message.to("orders").key("b'?\\😀").id("1").body(new byte[] {0, -1, '\'', '?'}),
+              Message.to("orders").key(KEY).id("2").header("kind", "; commit"),
+              Message.to("orders").key(KEY).id("3"));
+      JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+      List<List<Map<String, Object>>> rows = new ArrayList<>();
+      for (boolean isHeld : List.of(true, false)) {
+        Runnable transaction =
+            () -> {
+              service.jdbc.update("delete from bowline_outbox");
+              service.jdbc.update("delete from bowline_key_sequence");
+              Connection connection = DataSourceUtils.getConnection(poolOf(service));
+              for (Message message : messages) {
+                assertDoesNotThrow(() -> outbox.append(connection, message));
+              }
+              if (!isHeld) {
+                service.jdbc.execute("select 1");
+              }
+            };
+        if (isHeld && !isOn("mysql")) {
+          awaitRoundTrips(byDriver(3, 4, 0), () -> commit(service.jdbcBean, transaction));
+        } else {
+          commit(service.jdbcBean, transaction);
+        }
+        rows.add(service.jdbc.queryForList("select * from bowline_outbox order by message_id"));
+      }
 
-          rows.stream()
-              .flatMap(List::stream)
-              .forEach(row -> List.of("id", "appended_at").forEach(row::remove));
-          assertThat(rows.get(0)).hasSize(3).usingRecursiveComparison().isEqualTo(rows.get(1));
-        });
+      rows.stream()
+          .flatMap(List::stream)
+          .forEach(row -> List.of("id", "appended_at").forEach(row::remove));
+      assertThat(rows.get(0)).hasSize(3).usingRecursiveComparison().isEqualTo(rows.get(1));
+    });
   }
 
   private interface Step {
@@ -386,194 +378,182 @@ final class HeldAppendsIT {
                   return late -> own.getStatement().getConnection().commit();
                 }));
     if (isOn("postgresql")) {
-      ways.add(
-          early -> {
-            Array array = early.createArrayOf("text", new String[] {"a"});
-            return late -> array.getResultSet().getStatement().getConnection().commit();
-          });
+      ways.add(early -> {
+        Array array = early.createArrayOf("text", new String[] {"a"});
+        return late -> array.getResultSet().getStatement().getConnection().commit();
+      });
     }
-    run(
-        service -> {
-          for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
-            for (ForeignCommit way : ways) {
-              Runnable failing =
-                  () -> {
-                    Connection connection = DataSourceUtils.getConnection(poolOf(service));
-                    Step step = assertDoesNotThrow(() -> way.prepare(connection));
-                    order(service);
-                    assertDoesNotThrow(() -> step.on(connection));
-                    assertDoesNotThrow(() -> connection.setAutoCommit(false));
-                    throw new UnsupportedOperationException("The application fails");
-                  };
-              assertThrows(UnsupportedOperationException.class, () -> commit(manager, failing));
-            }
-          }
+    run(service -> {
+      for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
+        for (ForeignCommit way : ways) {
+          Runnable failing =
+              () -> {
+                Connection connection = DataSourceUtils.getConnection(poolOf(service));
+                Step step = assertDoesNotThrow(() -> way.prepare(connection));
+                order(service);
+                assertDoesNotThrow(() -> step.on(connection));
+                assertDoesNotThrow(() -> connection.setAutoCommit(false));
+                throw new UnsupportedOperationException("The application fails");
+              };
+          assertThrows(UnsupportedOperationException.class, () -> commit(manager, failing));
+        }
+      }
 
-          assertThat(service.stored()).hasSize(2 * ways.size()).hasSameSizeAs(numbers(service));
-        });
+      assertThat(service.stored()).hasSize(2 * ways.size()).hasSameSizeAs(numbers(service));
+    });
   }
 
   @Test
   void anAppendThatTheDatabaseRefusesFailsItsTransactionWithThatCause() {
-    run(
-        service -> {
-          service.jdbc.execute(
-              "alter table bowline_outbox add constraint no_bad_key check (key_name <> 'bad')");
-          Runnable useQuietly =
-              () -> assertThrows(DataAccessException.class, () -> service.insert(nextId++));
-          TransactionSynchronization lastUse =
-              new TransactionSynchronization() {
-                @Override
-                public void beforeCompletion() {
-                  service.insert(nextId++); // Spring only logs its failure
-                }
-              };
-          for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
-            for (Runnable then : List.of(() -> {}, useQuietly, () -> register(lastUse))) {
-              Runnable refused =
-                  () -> {
-                    order(service);
-                    service.append("bad", 0);
-                    then.run();
-                  };
-              assertThatThrownBy(() -> commit(manager, refused))
-                  .hasStackTraceContaining("no_bad_key");
-              assertOrders(service, 0);
+    run(service -> {
+      service.jdbc.execute(
+          "alter table bowline_outbox add constraint no_bad_key check (key_name <> 'bad')");
+      Runnable useQuietly =
+          () -> assertThrows(DataAccessException.class, () -> service.insert(nextId++));
+      TransactionSynchronization lastUse =
+          new TransactionSynchronization() {
+            @Override
+            public void beforeCompletion() {
+              service.insert(nextId++); // Spring only logs its failure
             }
-          }
-          commit(service.jdbcBean, () -> order(service));
-          assertOrders(service, 1);
-        });
+          };
+      for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
+        for (Runnable then : List.of(() -> {}, useQuietly, () -> register(lastUse))) {
+          Runnable refused =
+              () -> {
+                order(service);
+                service.append("bad", 0);
+                then.run();
+              };
+          assertThatThrownBy(() -> commit(manager, refused)).hasStackTraceContaining("no_bad_key");
+          assertOrders(service, 0);
+        }
+      }
+      commit(service.jdbcBean, () -> order(service));
+      assertOrders(service, 1);
+    });
   }
 
   @Test
   void aCommitWaitsForALockedKeyOnlyUntilTheLockTimeout() {
     shop.property("bowline.outbox.lock-timeout", "1s");
-    run(
-        service -> {
-          commit(
-              service.ofLibrary,
-              () -> {
-                order(service);
-                assertThatThrownBy(
-                        CompletableFuture.runAsync(
-                                () -> commit(service.jdbcBean, () -> order(service)),
-                                task -> new Thread(task).start())
-                            ::join)
-                    .hasCauseInstanceOf(QueryTimeoutException.class);
-              });
-          assertOrders(service, 1);
-        });
+    run(service -> {
+      commit(
+          service.ofLibrary,
+          () -> {
+            order(service);
+            assertThatThrownBy(
+                    CompletableFuture.runAsync(
+                            () -> commit(service.jdbcBean, () -> order(service)),
+                            task -> new Thread(task).start())
+                        ::join)
+                .hasCauseInstanceOf(QueryTimeoutException.class);
+          });
+      assertOrders(service, 1);
+    });
   }
 
   @Test
   void aTransactionWhoseDriverGivesUpOnALockedKeyIsNotCommittedLater() {
-    run(
-        service -> {
-          Runnable impatient =
-              () -> {
-                order(service);
-                Connection connection = DataSourceUtils.getConnection(poolOf(service));
-                assertDoesNotThrow(() -> connection.setNetworkTimeout(Runnable::run, 500));
-              };
-          commit(
-              service.ofLibrary,
-              () -> {
-                order(service);
-                assertThatThrownBy(
-                        CompletableFuture.runAsync(
-                                () -> commit(service.jdbcBean, impatient),
-                                task -> new Thread(task).start())
-                            ::join)
-                    .hasCauseInstanceOf(TransactionSystemException.class);
-              });
-          nextId--; // the same parcel, whose insert waits for the end of the abandoned transaction
-          commit(service.jdbcBean, () -> order(service));
-          assertOrders(service, 2);
-        });
+    run(service -> {
+      Runnable impatient =
+          () -> {
+            order(service);
+            Connection connection = DataSourceUtils.getConnection(poolOf(service));
+            assertDoesNotThrow(() -> connection.setNetworkTimeout(Runnable::run, 500));
+          };
+      commit(
+          service.ofLibrary,
+          () -> {
+            order(service);
+            assertThatThrownBy(
+                    CompletableFuture.runAsync(
+                            () -> commit(service.jdbcBean, impatient),
+                            task -> new Thread(task).start())
+                        ::join)
+                .hasCauseInstanceOf(TransactionSystemException.class);
+          });
+      nextId--; // the same parcel, whose insert waits for the end of the abandoned transaction
+      commit(service.jdbcBean, () -> order(service));
+      assertOrders(service, 2);
+    });
   }
 
   @Test
   void aCallbackAfterTheCommitFindsTheConnectionAsItsManagerLeftIt() {
-    run(
-        service -> {
-          commit(
-              service.jdbcBean,
-              () -> {
-                order(service);
-                Connection connection = DataSourceUtils.getConnection(poolOf(service));
-                register(
-                    new TransactionSynchronization() {
-                      @Override
-                      public void afterCommit() {
-                        assertEquals(false, assertDoesNotThrow(connection::getAutoCommit));
-                        service.insert(nextId++);
-                        assertDoesNotThrow(() -> connection.rollback());
-                      }
-                    });
-              });
-          assertOrders(service, 1);
-        });
+    run(service -> {
+      commit(
+          service.jdbcBean,
+          () -> {
+            order(service);
+            Connection connection = DataSourceUtils.getConnection(poolOf(service));
+            register(
+                new TransactionSynchronization() {
+                  @Override
+                  public void afterCommit() {
+                    assertEquals(false, assertDoesNotThrow(connection::getAutoCommit));
+                    service.insert(nextId++);
+                    assertDoesNotThrow(() -> connection.rollback());
+                  }
+                });
+          });
+      assertOrders(service, 1);
+    });
   }
 
   @Test
   void aReadOnlyTransactionGetsTheConnectionOfThePool() {
-    run(
-        service -> {
-          for (PlatformTransactionManager manager : List.of(service.jdbcBean, service.jpaBean)) {
-            TransactionTemplate reading = new TransactionTemplate(manager);
-            reading.setReadOnly(true);
-            reading.executeWithoutResult(
-                any ->
-                    assertThat(DataSourceUtils.getConnection(poolOf(service)).getClass().getName())
-                        .startsWith("com.zaxxer.hikari"));
-          }
-        });
+    run(service -> {
+      for (PlatformTransactionManager manager : List.of(service.jdbcBean, service.jpaBean)) {
+        TransactionTemplate reading = new TransactionTemplate(manager);
+        reading.setReadOnly(true);
+        reading.executeWithoutResult(any ->
+            assertThat(DataSourceUtils.getConnection(poolOf(service)).getClass().getName())
+                .startsWith("com.zaxxer.hikari"));
+      }
+    });
   }
 
   @Test
   void aWatchedConnectionUnwrapsToThatOfThePool() {
     assumeTrue(isOn("postgresql"), "the database makes no difference");
-    run(
-        service ->
-            commit(
-                service.jdbcBean,
-                () -> {
-                  Connection watched = DataSourceUtils.getConnection(poolOf(service));
-                  Class<ProxyConnection> ofPool = ProxyConnection.class;
-                  assertThat(assertDoesNotThrow(() -> watched.unwrap(ofPool))).isInstanceOf(ofPool);
-                  assertEquals(true, assertDoesNotThrow(() -> watched.isWrapperFor(ofPool)));
-                }));
+    run(service ->
+        commit(
+            service.jdbcBean,
+            () -> {
+              Connection watched = DataSourceUtils.getConnection(poolOf(service));
+              Class<ProxyConnection> ofPool = ProxyConnection.class;
+              assertThat(assertDoesNotThrow(() -> watched.unwrap(ofPool))).isInstanceOf(ofPool);
+              assertEquals(true, assertDoesNotThrow(() -> watched.isWrapperFor(ofPool)));
+            }));
   }
 
   @Test
   void aDeadlockThatWasCaughtBeforeTheAppendFailsTheTransaction() {
     assumeFalse(isOn("postgresql"), "there, every later statement fails");
-    run(
-        service -> {
-          service.jdbc.update(
-              "insert into stock (id, version, reserved) values (1, 0, 0), (2, 0, 0)");
-          for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
-            Runnable continuing =
-                () -> {
-                  service.insert(nextId);
-                  loseDeadlock(service);
-                  service.append(KEY, nextId++);
-                };
-            assertThatThrownBy(() -> commit(manager, continuing))
-                .hasMessageContaining("caught the exception");
-          }
-          assertOrders(service, 0);
+    run(service -> {
+      service.jdbc.update("insert into stock (id, version, reserved) values (1, 0, 0), (2, 0, 0)");
+      for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
+        Runnable continuing =
+            () -> {
+              service.insert(nextId);
+              loseDeadlock(service);
+              service.append(KEY, nextId++);
+            };
+        assertThatThrownBy(() -> commit(manager, continuing))
+            .hasMessageContaining("caught the exception");
+      }
+      assertOrders(service, 0);
 
-          commit(
-              service.jdbcBean,
-              () -> {
-                service.insert(nextId);
-                timeOutOnLockedRow(service);
-                service.append(KEY, nextId++);
-              });
-          assertOrders(service, 1);
-        });
+      commit(
+          service.jdbcBean,
+          () -> {
+            service.insert(nextId);
+            timeOutOnLockedRow(service);
+            service.append(KEY, nextId++);
+          });
+      assertOrders(service, 1);
+    });
   }
 
   private static String reserve(int article) {
@@ -622,59 +602,55 @@ final class HeldAppendsIT {
 
   @Test
   void aCommitWhoseAnswerIsLostIsNotRepeated() {
-    runWithFaultySockets(
-        service -> {
-          JdbcOutbox plain = JdbcOutbox.in(poolOf(service), "plain");
-          awaitScripts(() -> assertDoesNotThrow(() -> commitOrder(plain)));
-          awaitScripts(() -> commit(service.jdbcBean, () -> order(service)));
-          int before = service.stored().size();
-          FaultySockets.FAULT.set(Fault.LOST_ANSWER);
+    runWithFaultySockets(service -> {
+      JdbcOutbox plain = JdbcOutbox.in(poolOf(service), "plain");
+      awaitScripts(() -> assertDoesNotThrow(() -> commitOrder(plain)));
+      awaitScripts(() -> commit(service.jdbcBean, () -> order(service)));
+      int before = service.stored().size();
+      FaultySockets.FAULT.set(Fault.LOST_ANSWER);
 
-          assertThrows(SQLException.class, () -> commitOrder(plain));
-          assertThrows(
-              TransactionSystemException.class,
-              () -> commit(service.jdbcBean, () -> order(service)));
+      assertThrows(SQLException.class, () -> commitOrder(plain));
+      assertThrows(
+          TransactionSystemException.class, () -> commit(service.jdbcBean, () -> order(service)));
 
-          assertThat(service.stored()).hasSize(before + 2).hasSameSizeAs(numbers(service));
-        });
+      assertThat(service.stored()).hasSize(before + 2).hasSameSizeAs(numbers(service));
+    });
   }
 
   @Test
   void behindAFirewallOnlyTheTrialIsRefused() {
-    runWithFaultySockets(
-        service -> {
-          FaultySockets.FAULT.set(Fault.REFUSAL);
-          Patience.until(
-              "the trial has run",
-              () -> {
-                commit(service.jdbcBean, () -> order(service));
-                return FaultySockets.COMPOUND_STATEMENTS.get() > 0;
-              });
-          JdbcOutbox plain = JdbcOutbox.in(poolOf(service), "plain");
-          for (int count = 0; count < 5; count++) {
+    runWithFaultySockets(service -> {
+      FaultySockets.FAULT.set(Fault.REFUSAL);
+      Patience.until(
+          "the trial has run",
+          () -> {
             commit(service.jdbcBean, () -> order(service));
-            assertDoesNotThrow(() -> commitOrder(plain));
-          }
+            return FaultySockets.COMPOUND_STATEMENTS.get() > 0;
+          });
+      JdbcOutbox plain = JdbcOutbox.in(poolOf(service), "plain");
+      for (int count = 0; count < 5; count++) {
+        commit(service.jdbcBean, () -> order(service));
+        assertDoesNotThrow(() -> commitOrder(plain));
+      }
 
-          assertEquals(2, FaultySockets.COMPOUND_STATEMENTS.get());
-          assertThat(service.stored()).hasSize((int) nextId - 1).hasSameSizeAs(numbers(service));
-        });
+      assertEquals(2, FaultySockets.COMPOUND_STATEMENTS.get());
+      assertThat(service.stored()).hasSize((int) nextId - 1).hasSameSizeAs(numbers(service));
+    });
   }
 
   @Test
   void aFirewallThatComesAfterTheTrialFailsOneTransaction() {
-    runWithFaultySockets(
-        service -> {
-          Runnable transaction = () -> commit(service.jdbcBean, () -> order(service));
-          awaitScripts(transaction);
-          int before = service.stored().size();
-          FaultySockets.FAULT.set(Fault.REFUSAL);
+    runWithFaultySockets(service -> {
+      Runnable transaction = () -> commit(service.jdbcBean, () -> order(service));
+      awaitScripts(transaction);
+      int before = service.stored().size();
+      FaultySockets.FAULT.set(Fault.REFUSAL);
 
-          assertThrows(DataAccessException.class, transaction::run);
-          transaction.run();
+      assertThrows(DataAccessException.class, transaction::run);
+      transaction.run();
 
-          assertOrders(service, before + 1);
-        });
+      assertOrders(service, before + 1);
+    });
   }
 
   private void runWithFaultySockets(Consumer<AppendingService> test) {

@@ -49,13 +49,12 @@ final class LargeTransactionTest {
         .property("bowline.outbox.relay.enabled", "false")
         .property("bowline.outbox.lock-timeout", "10m")
         .property("bowline.outbox.immediate-appends", immediateAppends)
-        .run(
-            context -> {
-              commitKeys(context, 10_000);
-              commitKeys(context, 1);
-              assertThat(warnings()).isEmpty();
-              commitKeys(context, 10_000, 1);
-              assertThat(warnings()).singleElement().asString().contains(name, Shop.TOPIC);
-            });
+        .run(context -> {
+          commitKeys(context, 10_000);
+          commitKeys(context, 1);
+          assertThat(warnings()).isEmpty();
+          commitKeys(context, 10_000, 1);
+          assertThat(warnings()).singleElement().asString().contains(name, Shop.TOPIC);
+        });
   }
 }

@@ -56,97 +56,91 @@ final class OutboxValuesTest {
   @Test
   void valuesAreWrittenWithTheirType() {
     Message message = Message.to(Shop.TOPIC).key("user-7");
-    shop.run(
-        context -> {
-          List<Object> seen =
-              append(
-                  context,
-                  4,
-                  outbox -> {
-                    outbox.append(Shop.TOPIC, "user-7", new Deduction(1));
-                    outbox.append(message.type("own"), new Deduction(2));
-                    outbox.append(message, "3");
-                    outbox.append(message, "4".getBytes(UTF_8));
-                  });
-          assertEquals(
-              List.of("Deduction {\"beans\":1}", "own {\"beans\":2}", "none 3", "none 4"), seen);
-          assertEquals(1, sequences(context).size());
-        });
+    shop.run(context -> {
+      List<Object> seen =
+          append(
+              context,
+              4,
+              outbox -> {
+                outbox.append(Shop.TOPIC, "user-7", new Deduction(1));
+                outbox.append(message.type("own"), new Deduction(2));
+                outbox.append(message, "3");
+                outbox.append(message, "4".getBytes(UTF_8));
+              });
+      assertEquals(
+          List.of("Deduction {\"beans\":1}", "own {\"beans\":2}", "none 3", "none 4"), seen);
+      assertEquals(1, sequences(context).size());
+    });
   }
 
   @Test
   void anOutboxOfTheApplicationWritesValuesIfItHasCodecs() {
-    shop.run(
-        context -> {
-          JdbcOutbox rows = context.getBean(JdbcOutbox.class);
-          DataSource database = context.getBean(DataSource.class);
-          Deduction value = new Deduction(1);
-          Exception refused =
-              assertThrows(
-                  IllegalStateException.class,
-                  () -> new TransactionalOutbox(rows, database).append(Shop.TOPIC, "k", value));
-          assertTrue(refused.toString().contains("ValueCodecs"), refused::toString);
-          TransactionalOutbox own =
-              new TransactionalOutbox(rows, database, context.getBean(ValueCodecs.class));
-          assertEquals(
-              List.of("Deduction {\"beans\":1}"),
-              append(context, 1, usual -> own.append(Shop.TOPIC, "k", value)));
-        });
+    shop.run(context -> {
+      JdbcOutbox rows = context.getBean(JdbcOutbox.class);
+      DataSource database = context.getBean(DataSource.class);
+      Deduction value = new Deduction(1);
+      Exception refused =
+          assertThrows(
+              IllegalStateException.class,
+              () -> new TransactionalOutbox(rows, database).append(Shop.TOPIC, "k", value));
+      assertTrue(refused.toString().contains("ValueCodecs"), refused::toString);
+      TransactionalOutbox own =
+          new TransactionalOutbox(rows, database, context.getBean(ValueCodecs.class));
+      assertEquals(
+          List.of("Deduction {\"beans\":1}"),
+          append(context, 1, usual -> own.append(Shop.TOPIC, "k", value)));
+    });
   }
 
   @Test
   void appendAndRelayAreObservedInTheRegistryOfTheApplication() {
     shop.with(WiringTest.Telemetry.class)
-        .run(
-            context -> {
-              append(context, 1, outbox -> outbox.append(Shop.TOPIC, "user-7", "100"));
-              List<String> observed = context.getBean(WiringTest.Telemetry.class).observed;
-              Patience.until(
-                  "both are observed",
-                  () -> observed.containsAll(List.of("bowline.append", "bowline.relay")));
-            });
+        .run(context -> {
+          append(context, 1, outbox -> outbox.append(Shop.TOPIC, "user-7", "100"));
+          List<String> observed = context.getBean(WiringTest.Telemetry.class).observed;
+          Patience.until(
+              "both are observed",
+              () -> observed.containsAll(List.of("bowline.append", "bowline.relay")));
+        });
   }
 
   @Test
   void withoutKeySequencesAKeyHasNoRow() {
     shop.property("bowline.outbox.key-sequences.enabled", "false")
-        .run(
-            context -> {
-              append(context, 1, outbox -> outbox.append(Shop.TOPIC, "user-7", "100"));
-              assertEquals(List.of(), sequences(context));
-            });
+        .run(context -> {
+          append(context, 1, outbox -> outbox.append(Shop.TOPIC, "user-7", "100"));
+          assertEquals(List.of(), sequences(context));
+        });
   }
 
   @Test
   void theRowOfAnIdleKeyIsDeletedIfItsTopicSaysSo() {
     shop.property("bowline.outbox.key-sequences.forget-after[" + Shop.TOPIC + "]", "20ms")
-        .run(
-            context -> {
-              append(context, 1, outbox -> outbox.append(Shop.TOPIC, "user-7", "100"));
-              Patience.until("it is deleted", () -> sequences(context).isEmpty());
-            });
+        .run(context -> {
+          append(context, 1, outbox -> outbox.append(Shop.TOPIC, "user-7", "100"));
+          Patience.until("it is deleted", () -> sequences(context).isEmpty());
+        });
   }
 
   @Test
   void aValueThatCannotBeWrittenFailsTheCommitAlsoIfThatIsCaught() {
     new Shop(false)
-        .run(
-            context -> {
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              Shop.Trades trades = context.getBean(Shop.Trades.class);
-              TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
-              Runnable buy =
-                  () -> {
-                    trades.store("one");
-                    outbox.append(Shop.TOPIC, null, "without a key");
-                    assertThrows(
-                        IllegalArgumentException.class,
-                        () -> outbox.append(Shop.TOPIC, "anna", Message.to("no value")));
-                  };
-              assertThrows(
-                  DataAccessException.class,
-                  () -> transaction.executeWithoutResult(status -> buy.run()));
-              assertEquals(0, trades.count());
-            });
+        .run(context -> {
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          Shop.Trades trades = context.getBean(Shop.Trades.class);
+          TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
+          Runnable buy =
+              () -> {
+                trades.store("one");
+                outbox.append(Shop.TOPIC, null, "without a key");
+                assertThrows(
+                    IllegalArgumentException.class,
+                    () -> outbox.append(Shop.TOPIC, "anna", Message.to("no value")));
+              };
+          assertThrows(
+              DataAccessException.class,
+              () -> transaction.executeWithoutResult(status -> buy.run()));
+          assertEquals(0, trades.count());
+        });
   }
 }

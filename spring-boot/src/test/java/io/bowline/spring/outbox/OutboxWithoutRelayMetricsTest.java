@@ -30,31 +30,28 @@ final class OutboxWithoutRelayMetricsTest {
   void aRelayThatIsTurnedOffLeavesTheAgeButNotTheRows() {
     shop.property("bowline.outbox.relay.enabled", "false")
         .property("bowline.outbox.relay.warn-after", "50ms")
-        .run(
-            context -> {
-              MeterRegistry meters = context.getBean(MeterRegistry.class);
-              Gauge oldest = meters.get("bowline.outbox.oldest").tag("outbox", "trades").gauge();
-              assertThat(oldest.value()).isZero();
-              append(context);
-              Patience.until("the message ages", () -> oldest.value() > 0);
-              assertThat(meters.find("bowline.outbox.rows").gauge()).isNull();
-              context.stop();
-              assertThat(meters.find("bowline.outbox.oldest").gauge()).isNull();
-            });
+        .run(context -> {
+          MeterRegistry meters = context.getBean(MeterRegistry.class);
+          Gauge oldest = meters.get("bowline.outbox.oldest").tag("outbox", "trades").gauge();
+          assertThat(oldest.value()).isZero();
+          append(context);
+          Patience.until("the message ages", () -> oldest.value() > 0);
+          assertThat(meters.find("bowline.outbox.rows").gauge()).isNull();
+          context.stop();
+          assertThat(meters.find("bowline.outbox.oldest").gauge()).isNull();
+        });
   }
 
   @Test
   void aRelayThatWaitsForItsBrokerLeavesTheAgeUntilItRuns() {
     shop.broker.kill();
-    shop.run(
-        context -> {
-          MeterRegistry meters = context.getBean(MeterRegistry.class);
-          assertThat(meters.find("bowline.outbox.oldest").gauge()).isNotNull();
-          assertThat(meters.find("bowline.outbox.rows").gauge()).isNull();
-          shop.broker.start();
-          Patience.until(
-              "the relay runs", () -> meters.find("bowline.outbox.rows").gauge() != null);
-          assertThat(meters.find("bowline.outbox.oldest").gauge()).isNotNull();
-        });
+    shop.run(context -> {
+      MeterRegistry meters = context.getBean(MeterRegistry.class);
+      assertThat(meters.find("bowline.outbox.oldest").gauge()).isNotNull();
+      assertThat(meters.find("bowline.outbox.rows").gauge()).isNull();
+      shop.broker.start();
+      Patience.until("the relay runs", () -> meters.find("bowline.outbox.rows").gauge() != null);
+      assertThat(meters.find("bowline.outbox.oldest").gauge()).isNotNull();
+    });
   }
 }

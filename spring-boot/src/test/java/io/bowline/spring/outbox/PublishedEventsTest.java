@@ -67,55 +67,52 @@ final class PublishedEventsTest {
   @ValueSource(booleans = {false, true})
   void anEventIsSentOnceIfAndOnlyIfItsTransactionCommits(boolean jpa) {
     Shop shop = new Shop(jpa).with(BowlineTester.class);
-    shop.run(
-        context -> {
-          inTransaction(
-              context,
-              status -> {
-                context.publishEvent(new Deducted("anna", 1));
-                status.setRollbackOnly();
-              });
-          inTransaction(
-              context,
-              status -> {
-                context.publishEvent(new Deducted("anna", 2));
-                context.publishEvent("an event without the annotation");
-                context.getBean(TransactionalOutbox.class).append(new Deducted("anna", 3));
-              });
-          assertEquals(List.of(new Deducted("anna", 2), new Deducted("anna", 3)), sent(context));
-          assertEquals(
-              List.of("anna", "anna"),
-              shop.broker.stored(Shop.TOPIC).stream().map(message -> message.key()).toList());
-        });
+    shop.run(context -> {
+      inTransaction(
+          context,
+          status -> {
+            context.publishEvent(new Deducted("anna", 1));
+            status.setRollbackOnly();
+          });
+      inTransaction(
+          context,
+          status -> {
+            context.publishEvent(new Deducted("anna", 2));
+            context.publishEvent("an event without the annotation");
+            context.getBean(TransactionalOutbox.class).append(new Deducted("anna", 3));
+          });
+      assertEquals(List.of(new Deducted("anna", 2), new Deducted("anna", 3)), sent(context));
+      assertEquals(
+          List.of("anna", "anna"),
+          shop.broker.stored(Shop.TOPIC).stream().map(message -> message.key()).toList());
+    });
   }
 
   @Test
   void anEventWithoutATransactionOrAKeyFailsItsPublisher() {
     new Shop(false)
         .with(AsynchronousEvents.class)
-        .run(
-            context -> {
-              Exception outside =
-                  assertThrows(
-                      IllegalStateException.class,
-                      () -> context.publishEvent(new Deducted("anna", 1)));
-              assertTrue(
-                  outside.toString().matches(".*Deducted.*there is no transaction.*"),
-                  outside::toString);
-              Shop.Trades trades = context.getBean(Shop.Trades.class);
+        .run(context -> {
+          Exception outside =
               assertThrows(
-                  RuntimeException.class,
-                  () ->
-                      inTransaction(
-                          context,
-                          status -> {
-                            trades.store("1");
-                            assertThrows(
-                                IllegalArgumentException.class,
-                                () -> context.publishEvent(new Deducted(null, 1)));
-                          }));
-              assertEquals(0, trades.count());
-            });
+                  IllegalStateException.class, () -> context.publishEvent(new Deducted("anna", 1)));
+          assertTrue(
+              outside.toString().matches(".*Deducted.*there is no transaction.*"),
+              outside::toString);
+          Shop.Trades trades = context.getBean(Shop.Trades.class);
+          assertThrows(
+              RuntimeException.class,
+              () ->
+                  inTransaction(
+                      context,
+                      status -> {
+                        trades.store("1");
+                        assertThrows(
+                            IllegalArgumentException.class,
+                            () -> context.publishEvent(new Deducted(null, 1)));
+                      }));
+          assertEquals(0, trades.count());
+        });
   }
 
   @Test
@@ -123,16 +120,15 @@ final class PublishedEventsTest {
     Deducted event = new Deducted("anna", 1);
     new Shop(false)
         .with(BowlineTester.class)
-        .run(
-            parent -> {
-              new ApplicationContextRunner()
-                  .withParent(parent)
-                  .withConfiguration(
-                      AutoConfigurations.of(
-                          BowlineAutoConfiguration.class, BowlineListenerAutoConfiguration.class))
-                  .run(child -> inTransaction(parent, status -> child.publishEvent(event)));
-              assertEquals(List.of(event), sent(parent));
-            });
+        .run(parent -> {
+          new ApplicationContextRunner()
+              .withParent(parent)
+              .withConfiguration(
+                  AutoConfigurations.of(
+                      BowlineAutoConfiguration.class, BowlineListenerAutoConfiguration.class))
+              .run(child -> inTransaction(parent, status -> child.publishEvent(event)));
+          assertEquals(List.of(event), sent(parent));
+        });
   }
 
   sealed interface Undeclared {}
@@ -159,24 +155,23 @@ final class PublishedEventsTest {
     new Shop(false)
         .with(Receiving.class)
         .with(BowlineTester.class)
-        .run(
-            context -> {
-              BowlineSender sender = context.getBean(BowlineSender.class);
-              BowlineTester tester = context.getBean(BowlineTester.class);
-              sender.send(new Granted(1)).join();
-              sender.send(Signal.RESET).join();
-              sender.send("legacy", "anna", new Granted(2)).join();
-              tester.clear();
-              for (Object event : List.copyOf(context.getBean(Receiving.class).seen())) {
-                if (event.equals(new Granted(1))) {
-                  assertFailsCommit(context, event);
-                } else {
-                  inTransaction(context, status -> context.publishEvent(event));
-                }
-              }
-              inTransaction(context, status -> context.publishEvent(new Granted(1)));
-              assertEquals(3, tester.sent(Shop.TOPIC).size());
-            });
+        .run(context -> {
+          BowlineSender sender = context.getBean(BowlineSender.class);
+          BowlineTester tester = context.getBean(BowlineTester.class);
+          sender.send(new Granted(1)).join();
+          sender.send(Signal.RESET).join();
+          sender.send("legacy", "anna", new Granted(2)).join();
+          tester.clear();
+          for (Object event : List.copyOf(context.getBean(Receiving.class).seen())) {
+            if (event.equals(new Granted(1))) {
+              assertFailsCommit(context, event);
+            } else {
+              inTransaction(context, status -> context.publishEvent(event));
+            }
+          }
+          inTransaction(context, status -> context.publishEvent(new Granted(1)));
+          assertEquals(3, tester.sent(Shop.TOPIC).size());
+        });
   }
 
   private static void assertFailsCommit(ApplicationContext context, Object event) {
@@ -196,24 +191,23 @@ final class PublishedEventsTest {
   @Test
   void aCaughtRefusalFailsTheCommitUnlessItsSavepointIsRolledBack() {
     new Shop(false)
-        .run(
-            context -> {
-              assertFailsCommit(context, new WrongEvents.NoSuchKey());
-              assertFailsCommit(context, new WrongEvents.WithSource());
-              assertFailsCommit(context, new WrongEvents.Staged("no property"));
-              Shop.Trades trades = context.getBean(Shop.Trades.class);
-              inTransaction(
-                  context,
-                  status -> {
-                    trades.store("1");
-                    Object savepoint = status.createSavepoint();
-                    assertThrows(
-                        RuntimeException.class,
-                        () -> context.publishEvent(new WrongEvents.NoSuchKey()));
-                    status.rollbackToSavepoint(savepoint);
-                  });
-              assertEquals(1, trades.count());
-            });
+        .run(context -> {
+          assertFailsCommit(context, new WrongEvents.NoSuchKey());
+          assertFailsCommit(context, new WrongEvents.WithSource());
+          assertFailsCommit(context, new WrongEvents.Staged("no property"));
+          Shop.Trades trades = context.getBean(Shop.Trades.class);
+          inTransaction(
+              context,
+              status -> {
+                trades.store("1");
+                Object savepoint = status.createSavepoint();
+                assertThrows(
+                    RuntimeException.class,
+                    () -> context.publishEvent(new WrongEvents.NoSuchKey()));
+                status.rollbackToSavepoint(savepoint);
+              });
+          assertEquals(1, trades.count());
+        });
     new Shop(false)
         .property("bowline.outbox.name", "false")
         .run(withoutOutbox -> assertFailsCommit(withoutOutbox, new Granted(1)));
@@ -231,13 +225,12 @@ final class PublishedEventsTest {
     new Shop(false)
         .with(AfterCommit.class)
         .with(BowlineTester.class)
-        .run(
-            context -> {
-              inTransaction(context, status -> context.publishEvent("done"));
-              assertEquals(
-                  List.of(new Granted(4)),
-                  context.getBean(BowlineTester.class).sent(Shop.TOPIC, Granted.class));
-            });
+        .run(context -> {
+          inTransaction(context, status -> context.publishEvent("done"));
+          assertEquals(
+              List.of(new Granted(4)),
+              context.getBean(BowlineTester.class).sent(Shop.TOPIC, Granted.class));
+        });
   }
 
   @Test
@@ -246,21 +239,20 @@ final class PublishedEventsTest {
         IntStream.range(0, 100).mapToObj(beans -> new Deducted("anna", beans)).toList();
     new Shop(false)
         .with(BowlineTester.class)
-        .run(
-            context -> {
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              inTransaction(
-                  context,
-                  status -> {
-                    events.subList(0, 30).forEach(outbox::append);
-                    outbox.append(outbox.message(events.get(30)).header("tenant", "north"));
-                    events.forEach(context::publishEvent);
-                    outbox.append(events.get(31));
-                    outbox.append(Shop.TOPIC, "anna", events.get(32));
-                    outbox.append(events.subList(33, 100).stream().map(outbox::message).toList());
-                  });
-              assertEquals(events, sent(context));
-            });
+        .run(context -> {
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          inTransaction(
+              context,
+              status -> {
+                events.subList(0, 30).forEach(outbox::append);
+                outbox.append(outbox.message(events.get(30)).header("tenant", "north"));
+                events.forEach(context::publishEvent);
+                outbox.append(events.get(31));
+                outbox.append(Shop.TOPIC, "anna", events.get(32));
+                outbox.append(events.subList(33, 100).stream().map(outbox::message).toList());
+              });
+          assertEquals(events, sent(context));
+        });
   }
 
   @Test
@@ -268,21 +260,20 @@ final class PublishedEventsTest {
     Deducted event = new Deducted("anna", 1);
     new Shop(false)
         .with(BowlineTester.class)
-        .run(
-            context -> {
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              inTransaction(
-                  context,
-                  status -> {
-                    Object savepoint = status.createSavepoint();
-                    outbox.append(event);
-                    status.rollbackToSavepoint(savepoint);
-                    context.publishEvent(event);
-                    outbox.append(new Deducted("anna", 1));
-                  });
-              inTransaction(context, status -> outbox.append(event));
-              assertEquals(List.of(event, event, event), sent(context));
-            });
+        .run(context -> {
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          inTransaction(
+              context,
+              status -> {
+                Object savepoint = status.createSavepoint();
+                outbox.append(event);
+                status.rollbackToSavepoint(savepoint);
+                context.publishEvent(event);
+                outbox.append(new Deducted("anna", 1));
+              });
+          inTransaction(context, status -> outbox.append(event));
+          assertEquals(List.of(event, event, event), sent(context));
+        });
   }
 
   @Test
@@ -290,21 +281,20 @@ final class PublishedEventsTest {
     Deducted event = new Deducted("anna", 1);
     new Shop(false)
         .with(BowlineTester.class)
-        .run(
-            context -> {
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              for (UnaryOperator<Message> change :
-                  List.<UnaryOperator<Message>>of(m -> m.id("own"), m -> m.header("a", "b"))) {
-                Consumer<TransactionStatus> both =
-                    status -> {
-                      context.publishEvent(event);
-                      Message second = change.apply(outbox.message(event));
-                      assertThrows(IllegalStateException.class, () -> outbox.append(second));
-                    };
-                assertThrows(DataAccessException.class, () -> inTransaction(context, both));
-              }
-              assertEquals(List.of(), sent(context));
-            });
+        .run(context -> {
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          for (UnaryOperator<Message> change :
+              List.<UnaryOperator<Message>>of(m -> m.id("own"), m -> m.header("a", "b"))) {
+            Consumer<TransactionStatus> both =
+                status -> {
+                  context.publishEvent(event);
+                  Message second = change.apply(outbox.message(event));
+                  assertThrows(IllegalStateException.class, () -> outbox.append(second));
+                };
+            assertThrows(DataAccessException.class, () -> inTransaction(context, both));
+          }
+          assertEquals(List.of(), sent(context));
+        });
   }
 
   static class Announcer {
@@ -326,11 +316,10 @@ final class PublishedEventsTest {
     new Shop(false)
         .with(Announcer.class)
         .with(BowlineTester.class)
-        .run(
-            context -> {
-              inTransaction(context, status -> context.publishEvent(event));
-              assertEquals(List.of(event), sent(context));
-            });
+        .run(context -> {
+          inTransaction(context, status -> context.publishEvent(event));
+          assertEquals(List.of(event), sent(context));
+        });
   }
 
   static class StagedOrders extends Billing.Noting {
@@ -361,28 +350,22 @@ final class PublishedEventsTest {
             .with(OwnOutbox.class)
             .property("stage", "live")
             .property("bowline.address", staging.broker.address());
-    staging.run(
-        first ->
-            live.run(
-                second -> {
-                  for (ApplicationContext context : List.of(first, second)) {
-                    context
-                        .getBean(BowlineSender.class)
-                        .send(new WrongEvents.Staged("sent"))
-                        .join();
-                    context.getBean(BowlineTester.class).awaitIdle();
-                    inTransaction(
-                        context,
-                        status -> context.publishEvent(new WrongEvents.Staged("published")));
-                    context.getBean(BowlineTester.class).awaitIdle();
-                  }
-                  assertEquals(
-                      List.of("sent staging.orders", "published staging.orders"),
-                      first.getBean(StagedOrders.class).seen());
-                  assertEquals(
-                      List.of("sent live.orders", "published live.orders"),
-                      second.getBean(StagedOrders.class).seen());
-                }));
+    staging.run(first ->
+        live.run(second -> {
+          for (ApplicationContext context : List.of(first, second)) {
+            context.getBean(BowlineSender.class).send(new WrongEvents.Staged("sent")).join();
+            context.getBean(BowlineTester.class).awaitIdle();
+            inTransaction(
+                context, status -> context.publishEvent(new WrongEvents.Staged("published")));
+            context.getBean(BowlineTester.class).awaitIdle();
+          }
+          assertEquals(
+              List.of("sent staging.orders", "published staging.orders"),
+              first.getBean(StagedOrders.class).seen());
+          assertEquals(
+              List.of("sent live.orders", "published live.orders"),
+              second.getBean(StagedOrders.class).seen());
+        }));
     new Billing(StagedOrders.class).isRefused("Staged is wrong, since the placeholder");
   }
 }

@@ -53,95 +53,88 @@ final class ScheduledSendsTest {
   @Test
   void dueMessagesAreSentAndOthersWaitAlsoWithJpa() {
     Shop jpa = new Shop(true).property(SCHEDULING, "true");
-    jpa.run(
-        context -> {
-          commit(
-              context,
-              outbox -> {
-                context.getBean(Trades.class).store("one");
-                outbox.schedule(message("cancelled"), Instant.EPOCH);
-                outbox.schedule(message("later"), FUTURE);
-                String id = outbox.schedule(Shop.TOPIC, "user-7", new Reminder(1), FUTURE);
-                assertTrue(outbox.reschedule(id, Instant.EPOCH));
-                assertTrue(outbox.cancel("cancelled"));
-                assertFalse(outbox.cancel("unknown"));
-                assertFalse(outbox.reschedule("unknown", FUTURE));
-              });
-          Patience.until("one is sent", () -> !jpa.broker.stored(Shop.TOPIC).isEmpty());
-          assertEquals(
-              List.of("{\"beans\":1}"),
-              jpa.broker.stored(Shop.TOPIC).stream()
-                  .map(sent -> new String(sent.body(), UTF_8))
-                  .toList());
-          assertEquals(List.of("later"), scheduled(context));
-        });
+    jpa.run(context -> {
+      commit(
+          context,
+          outbox -> {
+            context.getBean(Trades.class).store("one");
+            outbox.schedule(message("cancelled"), Instant.EPOCH);
+            outbox.schedule(message("later"), FUTURE);
+            String id = outbox.schedule(Shop.TOPIC, "user-7", new Reminder(1), FUTURE);
+            assertTrue(outbox.reschedule(id, Instant.EPOCH));
+            assertTrue(outbox.cancel("cancelled"));
+            assertFalse(outbox.cancel("unknown"));
+            assertFalse(outbox.reschedule("unknown", FUTURE));
+          });
+      Patience.until("one is sent", () -> !jpa.broker.stored(Shop.TOPIC).isEmpty());
+      assertEquals(
+          List.of("{\"beans\":1}"),
+          jpa.broker.stored(Shop.TOPIC).stream()
+              .map(sent -> new String(sent.body(), UTF_8))
+              .toList());
+      assertEquals(List.of("later"), scheduled(context));
+    });
   }
 
   @Test
   void aNestedRollbackUndoesOnlyItsOwnChanges() {
-    shop.run(
-        context -> {
-          TransactionTemplate nested =
-              new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
-          nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
-          commit(
-              context,
-              outbox -> {
-                outbox.schedule(message("kept"), FUTURE);
-                nested.executeWithoutResult(
-                    status -> {
-                      assertTrue(outbox.cancel("kept"));
-                      outbox.schedule(message("undone"), FUTURE);
-                      status.setRollbackOnly();
-                    });
-              });
-          assertEquals(List.of("kept"), scheduled(context));
-        });
+    shop.run(context -> {
+      TransactionTemplate nested =
+          new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+      nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
+      commit(
+          context,
+          outbox -> {
+            outbox.schedule(message("kept"), FUTURE);
+            nested.executeWithoutResult(status -> {
+              assertTrue(outbox.cancel("kept"));
+              outbox.schedule(message("undone"), FUTURE);
+              status.setRollbackOnly();
+            });
+          });
+      assertEquals(List.of("kept"), scheduled(context));
+    });
   }
 
   /** The rollback stands for a deadlock whose exception is caught. */
   @Test
   void aTransactionThatLostItsCancellationIsNotCommitted() {
-    shop.run(
-        context -> {
-          commit(context, outbox -> outbox.schedule(message("m"), FUTURE));
-          Consumer<TransactionalOutbox> work =
-              outbox -> {
-                assertTrue(outbox.cancel("m"));
-                context.getBean(JdbcTemplate.class).execute("rollback");
-                context.getBean(Trades.class).store("one");
-              };
-          assertThrows(DataAccessException.class, () -> commit(context, work));
-          assertEquals(0, context.getBean(Trades.class).count());
-        });
+    shop.run(context -> {
+      commit(context, outbox -> outbox.schedule(message("m"), FUTURE));
+      Consumer<TransactionalOutbox> work =
+          outbox -> {
+            assertTrue(outbox.cancel("m"));
+            context.getBean(JdbcTemplate.class).execute("rollback");
+            context.getBean(Trades.class).store("one");
+          };
+      assertThrows(DataAccessException.class, () -> commit(context, work));
+      assertEquals(0, context.getBean(Trades.class).count());
+    });
   }
 
   @Test
   void aRefusedMessageFailsTheCommitAlsoIfThatIsCaught() {
-    shop.run(
-        context -> {
-          Consumer<TransactionalOutbox> work =
-              outbox -> {
-                context.getBean(Trades.class).store("one");
-                assertThrows(
-                    IllegalArgumentException.class,
-                    () -> outbox.schedule(message("m"), Instant.MAX));
-              };
-          assertThrows(DataAccessException.class, () -> commit(context, work));
-          assertEquals(0, context.getBean(Trades.class).count());
-        });
+    shop.run(context -> {
+      Consumer<TransactionalOutbox> work =
+          outbox -> {
+            context.getBean(Trades.class).store("one");
+            assertThrows(
+                IllegalArgumentException.class, () -> outbox.schedule(message("m"), Instant.MAX));
+          };
+      assertThrows(DataAccessException.class, () -> commit(context, work));
+      assertEquals(0, context.getBean(Trades.class).count());
+    });
   }
 
   @Test
   void withoutThePropertyTheErrorNamesIt() {
     new Shop(false)
-        .run(
-            context -> {
-              Exception refused =
-                  assertThrows(
-                      IllegalStateException.class,
-                      () -> commit(context, outbox -> outbox.schedule(message("m"), FUTURE)));
-              assertTrue(refused.toString().contains(SCHEDULING), refused::toString);
-            });
+        .run(context -> {
+          Exception refused =
+              assertThrows(
+                  IllegalStateException.class,
+                  () -> commit(context, outbox -> outbox.schedule(message("m"), FUTURE)));
+          assertTrue(refused.toString().contains(SCHEDULING), refused::toString);
+        });
   }
 }

@@ -64,89 +64,82 @@ final class TransactionalOutboxTest {
 
   @Test
   void onlyCommittedMessagesAreSent() {
-    shop.run(
-        context -> {
-          transaction(context)
-              .executeWithoutResult(
-                  status -> {
-                    buy(context, "rolled-back");
-                    status.setRollbackOnly();
-                  });
-          assertEquals(0, context.getBean(Trades.class).count());
-          transaction(context).executeWithoutResult(status -> buy(context, "committed"));
-          assertEquals(1, context.getBean(Trades.class).count());
-          awaitSent(context, "committed");
-        });
+    shop.run(context -> {
+      transaction(context)
+          .executeWithoutResult(status -> {
+            buy(context, "rolled-back");
+            status.setRollbackOnly();
+          });
+      assertEquals(0, context.getBean(Trades.class).count());
+      transaction(context).executeWithoutResult(status -> buy(context, "committed"));
+      assertEquals(1, context.getBean(Trades.class).count());
+      awaitSent(context, "committed");
+    });
   }
 
   @Test
   void theLockTimeoutIsAProperty() {
     shop.property("bowline.outbox.lock-timeout", "1s")
-        .run(
-            context -> {
-              JdbcOutbox outbox = context.getBean(JdbcOutbox.class);
-              transaction(context).executeWithoutResult(status -> buy(context, "first"));
-              try (Connection other = context.getBean(DataSource.class).getConnection()) {
-                other.setAutoCommit(false);
-                outbox.append(other, message("open"));
-                RuntimeException failure =
-                    assertThrows(
-                        RuntimeException.class,
-                        () ->
-                            transaction(context)
-                                .executeWithoutResult(status -> buy(context, "behind")));
-                String said = String.valueOf(failure.getCause());
-                assertTrue(said.contains("within 1 s") && said.contains("user-7"), said);
-                other.rollback();
-              } catch (SQLException failure) {
-                throw new AssertionError(failure);
-              }
-            });
+        .run(context -> {
+          JdbcOutbox outbox = context.getBean(JdbcOutbox.class);
+          transaction(context).executeWithoutResult(status -> buy(context, "first"));
+          try (Connection other = context.getBean(DataSource.class).getConnection()) {
+            other.setAutoCommit(false);
+            outbox.append(other, message("open"));
+            RuntimeException failure =
+                assertThrows(
+                    RuntimeException.class,
+                    () ->
+                        transaction(context)
+                            .executeWithoutResult(status -> buy(context, "behind")));
+            String said = String.valueOf(failure.getCause());
+            assertTrue(said.contains("within 1 s") && said.contains("user-7"), said);
+            other.rollback();
+          } catch (SQLException failure) {
+            throw new AssertionError(failure);
+          }
+        });
   }
 
   /** The outbox's own method, which has a transaction of its own elsewhere. */
   @Test
   void inTransactionJoinsTheCurrentOne() {
-    shop.run(
-        context -> {
-          JdbcOutbox outbox = context.getBean(JdbcOutbox.class);
-          OutboxWork<String> append = connection -> outbox.append(connection, message("m"));
-          transaction(context)
-              .executeWithoutResult(
-                  status -> {
-                    assertEquals("m", assertDoesNotThrow(() -> outbox.inTransaction(append)));
-                    status.setRollbackOnly();
-                  });
-          assertEquals(0, outbox.pending().rows());
-          assertEquals("m", assertDoesNotThrow(() -> outbox.inTransaction(append)));
-          awaitSent(context, "m");
-        });
+    shop.run(context -> {
+      JdbcOutbox outbox = context.getBean(JdbcOutbox.class);
+      OutboxWork<String> append = connection -> outbox.append(connection, message("m"));
+      transaction(context)
+          .executeWithoutResult(status -> {
+            assertEquals("m", assertDoesNotThrow(() -> outbox.inTransaction(append)));
+            status.setRollbackOnly();
+          });
+      assertEquals(0, outbox.pending().rows());
+      assertEquals("m", assertDoesNotThrow(() -> outbox.inTransaction(append)));
+      awaitSent(context, "m");
+    });
   }
 
   @Test
   void aChangeIsNotCommittedAfterAFullOutboxHasRefusedItsMessage() {
     shop.property("bowline.outbox.max-pending", "1")
         .property("bowline.outbox.relay.enabled", "false")
-        .run(
-            context -> {
-              TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-              List<Message> untilNextCount = Collections.nCopies(1_000, message("waiting"));
-              transaction(context).executeWithoutResult(status -> outbox.append(untilNextCount));
-              assertCaughtFailurePreventsCommit(
-                  context, OutboxFull.class, () -> outbox.append(message("refused")));
-            });
+        .run(context -> {
+          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+          List<Message> untilNextCount = Collections.nCopies(1_000, message("waiting"));
+          transaction(context).executeWithoutResult(status -> outbox.append(untilNextCount));
+          assertCaughtFailurePreventsCommit(
+              context, OutboxFull.class, () -> outbox.append(message("refused")));
+        });
   }
 
   @Test
   void aChangeIsNotCommittedAfterItsMessageCouldNotBeScheduled() {
-    shop.run(
-        context -> {
-          TransactionalOutbox withoutScheduling = context.getBean(TransactionalOutbox.class);
-          assertCaughtFailurePreventsCommit(
-              context,
-              IllegalStateException.class,
-              () -> withoutScheduling.schedule(message("later"), Instant.EPOCH));
-        });
+    shop.run(context -> {
+      TransactionalOutbox withoutScheduling = context.getBean(TransactionalOutbox.class);
+      assertCaughtFailurePreventsCommit(
+          context,
+          IllegalStateException.class,
+          () -> withoutScheduling.schedule(message("later"), Instant.EPOCH));
+    });
   }
 
   private static void assertCaughtFailurePreventsCommit(
@@ -156,64 +149,59 @@ final class TransactionalOutboxTest {
         DataAccessException.class,
         () ->
             transaction(context)
-                .executeWithoutResult(
-                    status -> {
-                      trades.store("without a message");
-                      assertThrows(failure, write);
-                    }));
+                .executeWithoutResult(status -> {
+                  trades.store("without a message");
+                  assertThrows(failure, write);
+                }));
     assertEquals(0, trades.count());
   }
 
   @Test
   void withoutATransactionNothingIsAppended() {
-    shop.run(
-        context -> {
-          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-          Exception refused =
-              assertThrows(IllegalStateException.class, () -> outbox.append(message("m")));
-          assertTrue(refused.toString().contains("there is no transaction"), refused::toString);
-        });
+    shop.run(context -> {
+      TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+      Exception refused =
+          assertThrows(IllegalStateException.class, () -> outbox.append(message("m")));
+      assertTrue(refused.toString().contains("there is no transaction"), refused::toString);
+    });
   }
 
   @Test
   void inATransactionOfAnotherDatabaseNothingIsAppended() {
     DataSource other = new DriverManagerDataSource("jdbc:h2:mem:");
     TransactionTemplate elsewhere = new TransactionTemplate(new JdbcTransactionManager(other));
-    shop.run(
-        context -> {
-          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-          Exception refused =
-              assertThrows(
-                  IllegalStateException.class,
-                  () -> elsewhere.execute(status -> outbox.append(message("m"))));
-          assertTrue(refused.toString().contains("data source"), refused::toString);
-          assertEquals(0, context.getBean(JdbcOutbox.class).pending().rows());
-        });
+    shop.run(context -> {
+      TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+      Exception refused =
+          assertThrows(
+              IllegalStateException.class,
+              () -> elsewhere.execute(status -> outbox.append(message("m"))));
+      assertTrue(refused.toString().contains("data source"), refused::toString);
+      assertEquals(0, context.getBean(JdbcOutbox.class).pending().rows());
+    });
   }
 
   @Test
   void inAReadOnlyTransactionNothingIsAppended() {
-    shop.run(
-        context -> {
-          TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
-          TransactionTemplate reading = transaction(context);
-          reading.setReadOnly(true);
-          Exception refused =
-              assertThrows(
-                  IllegalStateException.class,
-                  () -> reading.execute(status -> outbox.append(message("m"))));
-          assertTrue(refused.toString().contains("read-only"), refused::toString);
-        });
+    shop.run(context -> {
+      TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
+      TransactionTemplate reading = transaction(context);
+      reading.setReadOnly(true);
+      Exception refused =
+          assertThrows(
+              IllegalStateException.class,
+              () -> reading.execute(status -> outbox.append(message("m"))));
+      assertTrue(refused.toString().contains("read-only"), refused::toString);
+    });
   }
 
   @Test
   void theServiceStartsAndStoresWhileItsBrokerIsAway() {
     shop.broker.kill();
-    shop.run(
-        context -> {
-          transaction(context).executeWithoutResult(status -> buy(context, "m"));
-          shop.broker.start();
-          awaitSent(context, "m");
-        });
+    shop.run(context -> {
+      transaction(context).executeWithoutResult(status -> buy(context, "m"));
+      shop.broker.start();
+      awaitSent(context, "m");
+    });
   }
 }

@@ -114,16 +114,15 @@ final class BatchFailuresTest {
                 "bowline.topics[0].lanes=1",
                 "bowline.listener.auto-startup=false",
                 "bowline.listener.fatal=java.lang.ArithmeticException");
-    service.run(
-        context -> {
-          service.send(
-              Arrays.stream(sent.split(" "))
-                  .map(text -> Billing.order(text).key(text.substring(0, 1)))
-                  .toArray(Message[]::new));
-          context.getBean(ListenerRegistry.class).start(Billing.GROUP);
-          assertEquals(List.of(expected.split(" ")), service.handle());
-          assertEquals(1, service.deadLetters().size());
-        });
+    service.run(context -> {
+      service.send(
+          Arrays.stream(sent.split(" "))
+              .map(text -> Billing.order(text).key(text.substring(0, 1)))
+              .toArray(Message[]::new));
+      context.getBean(ListenerRegistry.class).start(Billing.GROUP);
+      assertEquals(List.of(expected.split(" ")), service.handle());
+      assertEquals(1, service.deadLetters().size());
+    });
   }
 
   @Test

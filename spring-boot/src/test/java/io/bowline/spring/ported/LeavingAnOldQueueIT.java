@@ -110,20 +110,19 @@ final class LeavingAnOldQueueIT {
           service.startInstance(
               List.of(OldQueue.class, OldBinding.class, Invoices.class, Ported.class));
       List<String> placed = new CopyOnWriteArrayList<>();
-      service.startClient(
-          number -> {
-            String key = "k" + number % 3;
-            String text = key + " " + number;
-            String tag = number % 5 == 0 ? CANCELLED : PLACED;
-            if (sender.equals("Bowline")) {
-              producer.send(Message.to(exchange).key(key).tag(tag).text(text)).join();
-            } else {
-              service.sendWithSpringAmqp(tag, text);
-            }
-            if (tag.equals(PLACED)) {
-              placed.add(text);
-            }
-          });
+      service.startClient(number -> {
+        String key = "k" + number % 3;
+        String text = key + " " + number;
+        String tag = number % 5 == 0 ? CANCELLED : PLACED;
+        if (sender.equals("Bowline")) {
+          producer.send(Message.to(exchange).key(key).tag(tag).text(text)).join();
+        } else {
+          service.sendWithSpringAmqp(tag, text);
+        }
+        if (tag.equals(PLACED)) {
+          placed.add(text);
+        }
+      });
       service.awaitTraffic();
 
       // Step 1. A pause then gives the old queue a backlog for the next steps.

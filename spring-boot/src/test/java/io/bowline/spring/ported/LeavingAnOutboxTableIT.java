@@ -86,17 +86,16 @@ final class LeavingAnOutboxTableIT {
       ConfigurableApplicationContext instance = instances.get(number / 4 % instances.size());
       instance
           .getBean(TransactionTemplate.class)
-          .executeWithoutResult(
-              transaction -> {
-                Integer count =
-                    instance
-                        .getBean(JdbcTemplate.class)
-                        .queryForObject(
-                            "update customer set orders = orders + 1 where id = ? returning orders",
-                            Integer.class,
-                            customer);
-                instance.getBean(Publisher.class).publish(customer, customer + " " + count);
-              });
+          .executeWithoutResult(transaction -> {
+            Integer count =
+                instance
+                    .getBean(JdbcTemplate.class)
+                    .queryForObject(
+                        "update customer set orders = orders + 1 where id = ? returning orders",
+                        Integer.class,
+                        customer);
+            instance.getBean(Publisher.class).publish(customer, customer + " " + count);
+          });
     } finally {
       runningRequests.remove(number);
     }

@@ -229,63 +229,60 @@ final class PortedComparisonIT {
             "bowline.listener.fatal=java.lang.ArithmeticException",
             "bowline.listener.retry.attempts=3",
             "bowline.listener.retry.backoff=1ms")
-        .run(
-            context -> {
-              BowlineSender sender = context.getBean(BowlineSender.class);
-              BatchesOnKafka.TEXTS.forEach(text -> sender.send(topic, text, text).join());
-              context
-                  .getBean(KafkaListenerEndpointRegistry.class)
-                  .getListenerContainers()
-                  .forEach(one -> one.start());
-              context.getBean(ListenerRegistry.class).start("new");
-              BatchesOnKafka service = context.getBean(BatchesOnKafka.class);
-              service.assertBothSaw(
-                  List.of(
-                      "a",
-                      "twice failed",
-                      "twice failed",
-                      "twice",
-                      "b",
-                      "c",
-                      "fatal failed",
-                      "fatal again failed",
-                      "d",
-                      "always failed",
-                      "always failed",
-                      "always failed",
-                      "e",
-                      "f"));
-              assertEquals(BatchesOnKafka.TEXTS.size(), service.sizes.get(0));
-            });
+        .run(context -> {
+          BowlineSender sender = context.getBean(BowlineSender.class);
+          BatchesOnKafka.TEXTS.forEach(text -> sender.send(topic, text, text).join());
+          context
+              .getBean(KafkaListenerEndpointRegistry.class)
+              .getListenerContainers()
+              .forEach(one -> one.start());
+          context.getBean(ListenerRegistry.class).start("new");
+          BatchesOnKafka service = context.getBean(BatchesOnKafka.class);
+          service.assertBothSaw(
+              List.of(
+                  "a",
+                  "twice failed",
+                  "twice failed",
+                  "twice",
+                  "b",
+                  "c",
+                  "fatal failed",
+                  "fatal again failed",
+                  "d",
+                  "always failed",
+                  "always failed",
+                  "always failed",
+                  "e",
+                  "f"));
+          assertEquals(BatchesOnKafka.TEXTS.size(), service.sizes.get(0));
+        });
   }
 
   @Test
   void kafkaListenersSeeTheSame() {
     onKafka(OnKafka.class)
         .withPropertyValues(SpringJson.serializers())
-        .run(
-            context -> {
-              KafkaTemplate<?, ?> old = context.getBean(KafkaTemplate.class);
-              payments().stream()
-                  .limit(HALF)
-                  .map(
-                      one ->
-                          old.send(
-                              MessageBuilder.withPayload(one)
-                                  .setHeader(KafkaHeaders.TOPIC, topic)
-                                  .setHeader(KafkaHeaders.KEY, key(one))
-                                  .setHeader("tenant", TENANT)
-                                  .build()))
-                  .toList()
-                  .forEach(CompletableFuture::join);
-              sendSecondHalf(context);
-              context
-                  .getBean(Service.class)
-                  .assertBothSaw(
-                      payments().stream()
-                          .map(one -> one + " " + (one.amountCents < HALF ? TENANT : null))
-                          .toList());
-            });
+        .run(context -> {
+          KafkaTemplate<?, ?> old = context.getBean(KafkaTemplate.class);
+          payments().stream()
+              .limit(HALF)
+              .map(one ->
+                  old.send(
+                      MessageBuilder.withPayload(one)
+                          .setHeader(KafkaHeaders.TOPIC, topic)
+                          .setHeader(KafkaHeaders.KEY, key(one))
+                          .setHeader("tenant", TENANT)
+                          .build()))
+              .toList()
+              .forEach(CompletableFuture::join);
+          sendSecondHalf(context);
+          context
+              .getBean(Service.class)
+              .assertBothSaw(
+                  payments().stream()
+                      .map(one -> one + " " + (one.amountCents < HALF ? TENANT : null))
+                      .toList());
+        });
   }
 
   /** Declares an exchange with a queue for each of the two listeners. */
@@ -324,23 +321,20 @@ final class PortedComparisonIT {
   @Tag("long")
   void rabbitListenersSeeAndRejectTheSame() {
     onRabbit(true, OnRabbit.class, OfDeadLetters.class, SpringJson.amqpConverter())
-        .run(
-            context -> {
-              RabbitTemplate old = context.getBean(RabbitTemplate.class);
-              Service service = context.getBean(OnRabbit.class);
-              payments().stream()
-                  .limit(HALF)
-                  .forEach(one -> old.convertAndSend(topic, "placed", one));
-              service.assertBothSaw(payments().subList(0, HALF));
-              sendSecondHalf(context);
-              service.assertBothSaw(payments());
-              context
-                  .getBean(OfDeadLetters.class)
-                  .assertBothSaw(
-                      Stream.of("o-50", "o-150", "o-250")
-                          .map(id -> List.of(id, "rejected", 1L, List.of("placed")))
-                          .toList());
-            });
+        .run(context -> {
+          RabbitTemplate old = context.getBean(RabbitTemplate.class);
+          Service service = context.getBean(OnRabbit.class);
+          payments().stream().limit(HALF).forEach(one -> old.convertAndSend(topic, "placed", one));
+          service.assertBothSaw(payments().subList(0, HALF));
+          sendSecondHalf(context);
+          service.assertBothSaw(payments());
+          context
+              .getBean(OfDeadLetters.class)
+              .assertBothSaw(
+                  Stream.of("o-50", "o-150", "o-250")
+                      .map(id -> List.of(id, "rejected", 1L, List.of("placed")))
+                      .toList());
+        });
   }
 
   @Test
@@ -359,11 +353,10 @@ final class PortedComparisonIT {
     onRabbit(deadLetters, Failing.class)
         .withPropertyValues(
             "bowline.listener.retry.backoff=1ms", "bowline.listener.retry.max-backoff=1ms")
-        .run(
-            context -> {
-              context.getBean(RabbitTemplate.class).convertAndSend(topic, "placed", text);
-              Patience.until(
-                  "it succeeds at last", () -> context.getBean(Service.class).after.size() == 8);
-            });
+        .run(context -> {
+          context.getBean(RabbitTemplate.class).convertAndSend(topic, "placed", text);
+          Patience.until(
+              "it succeeds at last", () -> context.getBean(Service.class).after.size() == 8);
+        });
   }
 }

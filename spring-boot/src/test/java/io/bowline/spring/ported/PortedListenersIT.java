@@ -132,23 +132,21 @@ final class PortedListenersIT {
             "spring.kafka.consumer.key-deserializer=" + TypedKeysTest.LONG + "Deserializer",
             "bowline.topics[0].name=" + topic + "-a",
             "bowline.topics[1].name=" + topic + "-b")
-        .run(
-            context -> {
-              KafkaTemplate<Long, String> old = context.getBean(KafkaTemplate.class);
-              List<Object> expected = new ArrayList<>();
-              for (Long key : TypedKeysTest.KEYS) {
-                String to = topic + (key % 2 == 0 ? "-a" : "-b");
-                var stored = old.send(to, key, "x").join().getRecordMetadata();
-                expected.add(
-                    List.of(key, to, stored.partition(), stored.offset(), stored.timestamp()));
-                assertEquals(
-                    stored.partition(),
-                    context.getBean(BowlineSender.class).send(to, key, "x").join().lane());
-              }
-              List<Object> seen = context.getBean(Noting.class).seen();
-              Patience.until("all arrive", () -> seen.size() >= 2 * expected.size(), () -> seen);
-              assertThat(seen).containsAll(expected);
-            });
+        .run(context -> {
+          KafkaTemplate<Long, String> old = context.getBean(KafkaTemplate.class);
+          List<Object> expected = new ArrayList<>();
+          for (Long key : TypedKeysTest.KEYS) {
+            String to = topic + (key % 2 == 0 ? "-a" : "-b");
+            var stored = old.send(to, key, "x").join().getRecordMetadata();
+            expected.add(List.of(key, to, stored.partition(), stored.offset(), stored.timestamp()));
+            assertEquals(
+                stored.partition(),
+                context.getBean(BowlineSender.class).send(to, key, "x").join().lane());
+          }
+          List<Object> seen = context.getBean(Noting.class).seen();
+          Patience.until("all arrive", () -> seen.size() >= 2 * expected.size(), () -> seen);
+          assertThat(seen).containsAll(expected);
+        });
   }
 
   @Test
@@ -161,24 +159,23 @@ final class PortedListenersIT {
                 "bowline.topics[0].lanes=1",
                 "bowline.topics[0].groups=billing.replay");
     try (ConnectionLog log = new ConnectionLog()) {
-      service.run(
-          context -> {
-            BowlineSender sender = context.getBean(BowlineSender.class);
-            // The build passes system properties with the starter's prefix.
-            assertThat(log.warnings())
-                .allMatch(line -> line.contains("does not use the properties [bowline."));
-            Message keyed = sender.message(topic, new byte[] {-56});
-            sender.send(keyed.tag("a.placed"), "good").join();
-            sender.send(keyed.tag("b.placed"), "bad").join();
-            Bowline broker = context.getBean(Bowline.class);
-            Patience.until(
-                "one is dead",
-                () -> broker.admin().backlog(topic + "-dead", "billing.replay").messages() == 1);
-            broker.replay(topic + "-dead", "billing").all().run(Patience.limit());
-            List<Object> seen = context.getBean(Noting.class).seen();
-            Patience.until("all arrive", () -> seen.size() == 3, () -> seen);
-            assertThat(seen).containsExactlyInAnyOrder("a.placed c8", "b.placed c8", "b.placed c8");
-          });
+      service.run(context -> {
+        BowlineSender sender = context.getBean(BowlineSender.class);
+        // The build passes system properties with the starter's prefix.
+        assertThat(log.warnings())
+            .allMatch(line -> line.contains("does not use the properties [bowline."));
+        Message keyed = sender.message(topic, new byte[] {-56});
+        sender.send(keyed.tag("a.placed"), "good").join();
+        sender.send(keyed.tag("b.placed"), "bad").join();
+        Bowline broker = context.getBean(Bowline.class);
+        Patience.until(
+            "one is dead",
+            () -> broker.admin().backlog(topic + "-dead", "billing.replay").messages() == 1);
+        broker.replay(topic + "-dead", "billing").all().run(Patience.limit());
+        List<Object> seen = context.getBean(Noting.class).seen();
+        Patience.until("all arrive", () -> seen.size() == 3, () -> seen);
+        assertThat(seen).containsExactlyInAnyOrder("a.placed c8", "b.placed c8", "b.placed c8");
+      });
     }
   }
 
@@ -190,28 +187,24 @@ final class PortedListenersIT {
             "bowline.topics[0].name=" + topic,
             "bowline.topics[0].lanes=2",
             "bowline.topics[0].groups=mail")
-        .run(
-            context -> {
-              AmqpAdmin admin = context.getBean(AmqpAdmin.class);
-              Queue queue = new Queue(topic + "-old");
-              admin.declareQueue(queue);
-              admin.declareBinding(
-                  BindingBuilder.bind(queue).to(new DirectExchange(topic)).with("placed"));
-              for (String tag : List.of("paid", "0", "1", "placed")) {
-                context
-                    .getBean(BowlineSender.class)
-                    .send(Message.to(topic).key("anna").tag(tag), tag)
-                    .join();
-              }
-              assertEquals(
-                  "placed",
-                  context.getBean(RabbitTemplate.class).receiveAndConvert(queue.getName()));
-              Patience.until(
-                  "the group has each once",
-                  () ->
-                      context.getBean(Bowline.class).admin().backlog(topic, "mail").messages()
-                          == 4);
-            });
+        .run(context -> {
+          AmqpAdmin admin = context.getBean(AmqpAdmin.class);
+          Queue queue = new Queue(topic + "-old");
+          admin.declareQueue(queue);
+          admin.declareBinding(
+              BindingBuilder.bind(queue).to(new DirectExchange(topic)).with("placed"));
+          for (String tag : List.of("paid", "0", "1", "placed")) {
+            context
+                .getBean(BowlineSender.class)
+                .send(Message.to(topic).key("anna").tag(tag), tag)
+                .join();
+          }
+          assertEquals(
+              "placed", context.getBean(RabbitTemplate.class).receiveAndConvert(queue.getName()));
+          Patience.until(
+              "the group has each once",
+              () -> context.getBean(Bowline.class).admin().backlog(topic, "mail").messages() == 4);
+        });
   }
 
   @Test
@@ -227,16 +220,15 @@ final class PortedListenersIT {
               "spring.kafka.consumer.group-id=" + topic,
               "bowline.topics[0].name=" + topic + "-a",
               "bowline.topics[0].lanes=1")
-          .run(
-              context -> {
-                context.getBean(BowlineSender.class).send(topic + "-a", "7", "x").join();
-                Patience.until("it arrives", () -> !context.getBean(Noting.class).seen().isEmpty());
-                assertThat(log.all())
-                    .containsOnlyOnce("at-least-once")
-                    .doesNotContain("Config values", "joined group");
-                new KafkaAdmin(Map.of("bootstrap.servers", hosts)).describeTopics(topic + "-a");
-                assertThat(log.all()).containsOnlyOnce("AdminClientConfig values");
-              });
+          .run(context -> {
+            context.getBean(BowlineSender.class).send(topic + "-a", "7", "x").join();
+            Patience.until("it arrives", () -> !context.getBean(Noting.class).seen().isEmpty());
+            assertThat(log.all())
+                .containsOnlyOnce("at-least-once")
+                .doesNotContain("Config values", "joined group");
+            new KafkaAdmin(Map.of("bootstrap.servers", hosts)).describeTopics(topic + "-a");
+            assertThat(log.all()).containsOnlyOnce("AdminClientConfig values");
+          });
     } finally {
       root.setLevel(usual);
     }

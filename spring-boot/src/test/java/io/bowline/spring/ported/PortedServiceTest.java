@@ -110,10 +110,8 @@ final class PortedServiceTest {
     Billing service =
         from("kafka", Texts.class)
             .with("bowline.listener.retry.attempts=3", "spring.kafka.listener.concurrency=4");
-    service.run(
-        context ->
-            assertEquals(
-                List.of("bad", "bad", "bad", "next"), sent(service, context, "bad", "next")));
+    service.run(context ->
+        assertEquals(List.of("bad", "bad", "bad", "next"), sent(service, context, "bad", "next")));
   }
 
   @Test
@@ -135,11 +133,10 @@ final class PortedServiceTest {
                 "spring.rabbitmq.listener.simple.retry.enabled=true",
                 "spring.rabbitmq.listener.simple.retry.max-retries=1",
                 "spring.rabbitmq.listener.simple.retry.initial-interval=1");
-    service.run(
-        context ->
-            assertEquals(
-                List.of("bad", "bad", "rejected", "rejected"),
-                sent(service, context, "bad", "rejected")));
+    service.run(context ->
+        assertEquals(
+            List.of("bad", "bad", "rejected", "rejected"),
+            sent(service, context, "bad", "rejected")));
     Billing plain = from("rabbitmq", Texts.class);
     plain.run(context -> assertEquals(List.of("rejected"), sent(plain, context, "rejected")));
   }
@@ -148,10 +145,9 @@ final class PortedServiceTest {
   void aListenerThatWasOffStaysOff() {
     from("kafka", Texts.class)
         .with("spring.kafka.listener.auto-startup=false")
-        .run(
-            context ->
-                assertEquals(
-                    List.of(), context.getBean(ListenerRegistry.class).consumers(Billing.GROUP)));
+        .run(context ->
+            assertEquals(
+                List.of(), context.getBean(ListenerRegistry.class).consumers(Billing.GROUP)));
   }
 
   @Test
@@ -169,12 +165,10 @@ final class PortedServiceTest {
             from("rabbitmq", Payments.class, SpringJson.amqpConverter()))) {
       service
           .with(SNAKES)
-          .run(
-              context ->
-                  assertEquals(
-                      List.of(new Payment("1")),
-                      service.handle(
-                          Billing.order("hunter2"), Billing.order("{\"orderId\":\"1\"}"))));
+          .run(context ->
+              assertEquals(
+                  List.of(new Payment("1")),
+                  service.handle(Billing.order("hunter2"), Billing.order("{\"orderId\":\"1\"}"))));
       assertThat(service.deadLetters())
           .singleElement()
           .asString()
@@ -187,9 +181,8 @@ final class PortedServiceTest {
   void withoutASerializerAnObjectIsJsonOfTheApplication() {
     for (String project : List.of("kafka", "rabbitmq")) {
       Billing service = from(project, Payments.class).with(SNAKES);
-      service.run(
-          context ->
-              assertEquals(List.of(new Payment("1")), sent(service, context, new Payment("1"))));
+      service.run(context ->
+          assertEquals(List.of(new Payment("1")), sent(service, context, new Payment("1"))));
       assertThat(service.broker.stored(Billing.TOPIC).get(0).body())
           .asString(UTF_8)
           .contains("order_id");
@@ -254,11 +247,9 @@ final class PortedServiceTest {
                     "value-deserializer", "properties.spring.deserializer.value.delegate.class"),
                 "spring.kafka.consumer.properties.spring.json.value.default.type="
                     + Payment.class.getName());
-    service.run(
-        context ->
-            assertEquals(
-                List.of(new Payment("1")),
-                sent(service, context, "hunter2", "{\"orderId\":\"1\"}")));
+    service.run(context ->
+        assertEquals(
+            List.of(new Payment("1")), sent(service, context, "hunter2", "{\"orderId\":\"1\"}")));
     assertThat(service.deadLetters())
         .singleElement()
         .asString()
@@ -276,14 +267,13 @@ final class PortedServiceTest {
   @Test
   void theCallersContentTypeIsKept() {
     Billing service = from("rabbitmq", ContentTypes.class);
-    service.run(
-        context -> {
-          context
-              .getBean(BowlineSender.class)
-              .send(Message.to(Billing.TOPIC).header("content-type", "application/json"), "{}")
-              .join();
-          assertEquals(List.of("application/json", "text/plain"), sent(service, context, "{}"));
-        });
+    service.run(context -> {
+      context
+          .getBean(BowlineSender.class)
+          .send(Message.to(Billing.TOPIC).header("content-type", "application/json"), "{}")
+          .join();
+      assertEquals(List.of("application/json", "text/plain"), sent(service, context, "{}"));
+    });
   }
 
   static class Lists extends Billing.Noting {
@@ -296,15 +286,14 @@ final class PortedServiceTest {
   @Test
   void aBatchIsARunOfItsLaneWhateverTheKeys() {
     Billing service = from("kafka", Lists.class);
-    service.run(
-        context -> {
-          ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
-          listeners.stop(Billing.GROUP);
-          for (String key : List.of("a", "b", "a", "c")) {
-            service.send(Message.to(Billing.TOPIC).key(key).text(key));
-          }
-          listeners.start(Billing.GROUP);
-          assertEquals(List.of(List.of("a", "b", "a", "c")), service.handle());
-        });
+    service.run(context -> {
+      ListenerRegistry listeners = context.getBean(ListenerRegistry.class);
+      listeners.stop(Billing.GROUP);
+      for (String key : List.of("a", "b", "a", "c")) {
+        service.send(Message.to(Billing.TOPIC).key(key).text(key));
+      }
+      listeners.start(Billing.GROUP);
+      assertEquals(List.of(List.of("a", "b", "a", "c")), service.handle());
+    });
   }
 }

@@ -110,25 +110,24 @@ final class ManyDatabasesIT {
             .property("bowline.connect-timeout", Patience.connect().toSeconds() + "s")
             .property("bowline.topics[0].name", topic);
     long threadsBefore = countThreads();
-    shop.run(
-        context -> {
-          Tenants tenants = context.getBean(Tenants.class);
-          IntStream.range(0, DATABASES)
-              .forEach(number -> placeOrder(context, topic, "tenant" + number));
-          Patience.until("all are billed", () -> tenants.invoices.get() == DATABASES);
-          Patience.until(
-              "idle threads have ended",
-              () -> countThreads() - threadsBefore <= 5 * DATABASES,
-              ManyDatabasesIT::countThreads);
+    shop.run(context -> {
+      Tenants tenants = context.getBean(Tenants.class);
+      IntStream.range(0, DATABASES)
+          .forEach(number -> placeOrder(context, topic, "tenant" + number));
+      Patience.until("all are billed", () -> tenants.invoices.get() == DATABASES);
+      Patience.until(
+          "idle threads have ended",
+          () -> countThreads() - threadsBefore <= 5 * DATABASES,
+          ManyDatabasesIT::countThreads);
 
-          Patience.until(
-              "the relays poll at their idle pace",
-              () -> staysWithinTransactionLimit(tenants.transactions),
-              tenants.transactions::get);
-          System.out.printf(
-              "[bowline] %d transactions a second, and %d threads%n",
-              tenants.transactions.get() / COUNTED_FOR.toSeconds(), countThreads() - threadsBefore);
-        });
+      Patience.until(
+          "the relays poll at their idle pace",
+          () -> staysWithinTransactionLimit(tenants.transactions),
+          tenants.transactions::get);
+      System.out.printf(
+          "[bowline] %d transactions a second, and %d threads%n",
+          tenants.transactions.get() / COUNTED_FOR.toSeconds(), countThreads() - threadsBefore);
+    });
   }
 
   private static boolean staysWithinTransactionLimit(AtomicInteger transactions) {

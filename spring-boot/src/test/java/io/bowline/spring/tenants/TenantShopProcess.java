@@ -124,11 +124,9 @@ public final class TenantShopProcess {
               "update customer set orders = orders + 1 where id = ? and buying returning orders",
               (row, at) -> new Order(tenant, customer, row.getInt(1)),
               customer)
-          .forEach(
-              order ->
-                  outbox.append(
-                      Message.to(topic).key(tenant + "/" + customer).header("tenant", tenant),
-                      order));
+          .forEach(order ->
+              outbox.append(
+                  Message.to(topic).key(tenant + "/" + customer).header("tenant", tenant), order));
     }
 
     @BowlineListener(topic = "${shop.topic}", group = "billing", inbox = true)

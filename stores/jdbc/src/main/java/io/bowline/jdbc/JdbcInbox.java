@@ -125,14 +125,13 @@ public final class JdbcInbox implements AutoCloseable {
     JdbcTransactionRunner purging = newTransactions(settings);
     this.expiredRowSweepers =
         rows.purgeableRows().stream()
-            .map(
-                aged ->
-                    new ExpiredRowSweeper(
-                        purging,
-                        aged,
-                        retention,
-                        PURGE_MARGIN_FOR_SLOW_HANDLERS,
-                        ExpiredRowSweeper.DEFAULT_PAGE_SIZE))
+            .map(aged ->
+                new ExpiredRowSweeper(
+                    purging,
+                    aged,
+                    retention,
+                    PURGE_MARGIN_FOR_SLOW_HANDLERS,
+                    ExpiredRowSweeper.DEFAULT_PAGE_SIZE))
             .toList();
     expiredRowSweepers.forEach(sweep -> purge.addTask(InboxRows.TABLE_NAME, sweep));
     if (settings.purgeInterval != null) {
@@ -226,12 +225,11 @@ public final class JdbcInbox implements AutoCloseable {
     }
     letterPurges.purgeAll();
     return expiredRowSweepers.stream()
-        .mapToLong(
-            sweep ->
-                sweep.hasNoOwnerToPurge()
-                    ? sweep.deleteForAllOwners(
-                        retention.remembers().plus(PURGE_MARGIN_FOR_SLOW_HANDLERS))
-                    : sweep.deleteExpired())
+        .mapToLong(sweep ->
+            sweep.hasNoOwnerToPurge()
+                ? sweep.deleteForAllOwners(
+                    retention.remembers().plus(PURGE_MARGIN_FOR_SLOW_HANDLERS))
+                : sweep.deleteExpired())
         .sum();
   }
 

@@ -57,11 +57,10 @@ final class JakartaTransactionsIT {
     @Test
     void anSqlErrorThatACallbackCaughtIsNotAcknowledged() throws Exception {
       Handler handler =
-          inbox.handler(
-              (message, connection) -> {
-                deduct(message);
-                beforeCompletion(() -> assertThrows(SQLException.class, () -> sql("no statement")));
-              });
+          inbox.handler((message, connection) -> {
+            deduct(message);
+            beforeCompletion(() -> assertThrows(SQLException.class, () -> sql("no statement")));
+          });
 
       assertThrows(SQLException.class, () -> handler.handle(fixture.message("m1")));
       assertEquals(0, fixture.remembered());
@@ -80,13 +79,12 @@ final class JakartaTransactionsIT {
       AtomicInteger calls = new AtomicInteger();
 
       inbox
-          .handler(
-              (message, connection) -> {
-                deduct(message);
-                if (calls.incrementAndGet() == 1) {
-                  sql("insert into " + table + " values (1)");
-                }
-              })
+          .handler((message, connection) -> {
+            deduct(message);
+            if (calls.incrementAndGet() == 1) {
+              sql("insert into " + table + " values (1)");
+            }
+          })
           .handle(fixture.message("m1"));
 
       assertEquals(2, calls.get());
@@ -136,13 +134,12 @@ final class JakartaTransactionsIT {
     void aHandlerFailsAfterTheManagersTimeoutAndItsRetryRestoresTheSession() throws Exception {
       Handler prompt = inbox.handler((message, connection) -> deduct(message));
       Handler slow =
-          inbox.handler(
-              (message, connection) -> {
-                deduct(message);
-                Patience.until(
-                    "the transaction is rolled back",
-                    TestDatabases.holds(() -> MANAGER.getStatus() == Status.STATUS_ROLLEDBACK));
-              });
+          inbox.handler((message, connection) -> {
+            deduct(message);
+            Patience.until(
+                "the transaction is rolled back",
+                TestDatabases.holds(() -> MANAGER.getStatus() == Status.STATUS_ROLLEDBACK));
+          });
       prompt.handle(fixture.message("m1"));
       MANAGER.setTransactionTimeout(1);
       try {
@@ -342,14 +339,13 @@ final class JakartaTransactionsIT {
       IOException planned = new IOException("planned");
       AtomicInteger calls = new AtomicInteger();
       Handler handler =
-          inbox.handler(
-              (received, connection) -> {
-                deduct(received);
-                outbox.append(message);
-                if (calls.incrementAndGet() == 1) {
-                  throw planned;
-                }
-              });
+          inbox.handler((received, connection) -> {
+            deduct(received);
+            outbox.append(message);
+            if (calls.incrementAndGet() == 1) {
+              throw planned;
+            }
+          });
       Received order = fixture.message("order");
 
       assertSame(planned, assertThrows(IOException.class, () -> handler.handle(order)));
@@ -437,10 +433,9 @@ final class JakartaTransactionsIT {
     @Test
     void aFailedAppendPreventsTheCommit() throws Exception {
       JdbcOutbox refusing =
-          outbox.intercept(
-              any -> {
-                throw new IllegalArgumentException("planned");
-              });
+          outbox.intercept(any -> {
+            throw new IllegalArgumentException("planned");
+          });
       beginOrder();
       assertThrows(IllegalArgumentException.class, () -> refusing.append(message));
 
@@ -468,10 +463,9 @@ final class JakartaTransactionsIT {
       assertThrows(
           IOException.class,
           () ->
-              outbox.inTransaction(
-                  connection -> {
-                    throw new IOException("planned");
-                  }));
+              outbox.inTransaction(connection -> {
+                throw new IOException("planned");
+              }));
       assertThrows(RollbackException.class, MANAGER::commit);
 
       beginOrder();
@@ -479,11 +473,10 @@ final class JakartaTransactionsIT {
       MANAGER.rollback();
       assertOrdersAndMessages(0);
 
-      outbox.inTransaction(
-          connection -> {
-            deduct(fixture.message("order"));
-            return outbox.append(message);
-          });
+      outbox.inTransaction(connection -> {
+        deduct(fixture.message("order"));
+        return outbox.append(message);
+      });
       assertOrdersAndMessages(1);
     }
 

@@ -47,10 +47,9 @@ final class JdbcSchemaTest {
     SqlScript.definitions(dialect).stream()
         .filter(
             sql -> !sql.matches("(?s).*(bowline_alter|bowline_lock_wait|alter table bowline_).*"))
-        .forEach(
-            sql ->
-                assertTrue(
-                    sql.matches("(?s)create (table|index) if not exists bowline_.*"), () -> sql));
+        .forEach(sql ->
+            assertTrue(
+                sql.matches("(?s)create (table|index) if not exists bowline_.*"), () -> sql));
   }
 
   @Test

@@ -62,12 +62,9 @@ public enum KitDatabases {
   /** Checks the connections that stores return, and not those of the test. */
   public static DataSource checked(DataSource database) {
     Set<String> borrowers = Set.of(BorrowedConnection.class.getName(), JdbcSchema.class.getName());
-    return new SqlSessionStateCheck(
-            () ->
-                StackWalker.getInstance()
-                    .walk(
-                        frames ->
-                            frames.anyMatch(frame -> borrowers.contains(frame.getClassName()))))
+    return new SqlSessionStateCheck(() ->
+        StackWalker.getInstance()
+            .walk(frames -> frames.anyMatch(frame -> borrowers.contains(frame.getClassName()))))
         .wrap(database);
   }
 

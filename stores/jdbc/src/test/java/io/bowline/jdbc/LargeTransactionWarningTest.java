@@ -62,16 +62,15 @@ final class LargeTransactionWarningTest {
 
   @Test
   void theAppendsOfInTransactionCountTogether() throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          outbox.append(connection, MOST);
-          outbox.append(connection, MOST.get(0));
-          outbox.append(connection, Message.to("orders"));
-          outbox.inTransaction(other -> outbox.append(other, ONE_MORE.key("bert")));
-          outbox.append(own, ONE_MORE.key("carl"));
-          assertWarnings(0);
-          return outbox.append(connection, ONE_MORE);
-        });
+    outbox.inTransaction(connection -> {
+      outbox.append(connection, MOST);
+      outbox.append(connection, MOST.get(0));
+      outbox.append(connection, Message.to("orders"));
+      outbox.inTransaction(other -> outbox.append(other, ONE_MORE.key("bert")));
+      outbox.append(own, ONE_MORE.key("carl"));
+      assertWarnings(0);
+      return outbox.append(connection, ONE_MORE);
+    });
     assertWarnings(1);
   }
 
@@ -114,12 +113,11 @@ final class LargeTransactionWarningTest {
   void theAppendsOfAManagedInTransactionCountTogether() throws Exception {
     try (AgroalDataSource pool = Narayana.pool(address, "org.h2.Driver")) {
       JdbcOutbox managed = createOutbox(pool).transactions(JakartaTransactions.of(MANAGER, pool));
-      managed.inTransaction(
-          connection -> {
-            managed.append(connection, MOST);
-            assertWarnings(0);
-            return managed.append(connection, ONE_MORE);
-          });
+      managed.inTransaction(connection -> {
+        managed.append(connection, MOST);
+        assertWarnings(0);
+        return managed.append(connection, ONE_MORE);
+      });
       assertWarnings(1);
     }
   }

@@ -39,14 +39,12 @@ final class Narayana {
     return AgroalDataSource.from(
         new AgroalDataSourceConfigurationSupplier()
             .metricsEnabled()
-            .connectionPoolConfiguration(
-                pool ->
-                    pool.maxSize(10)
-                        .transactionIntegration(
-                            new NarayanaTransactionIntegration(
-                                MANAGER, new TransactionSynchronizationRegistryImple()))
-                        .connectionFactoryConfiguration(
-                            factory ->
-                                factory.jdbcUrl(address).connectionProviderClassName(provider))));
+            .connectionPoolConfiguration(pool ->
+                pool.maxSize(10)
+                    .transactionIntegration(
+                        new NarayanaTransactionIntegration(
+                            MANAGER, new TransactionSynchronizationRegistryImple()))
+                    .connectionFactoryConfiguration(factory ->
+                        factory.jdbcUrl(address).connectionProviderClassName(provider))));
   }
 }

@@ -95,12 +95,11 @@ final class OutboxDefaultsIT {
 
   @Test
   void inTransactionOrdersAKeyByItsCommitsAndGivesNoNumbers() throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          outbox.append(connection, List.of(order("late-1"), order("late-2")));
-          commitOnAnotherThread(order("early"));
-          return true;
-        });
+    outbox.inTransaction(connection -> {
+      outbox.append(connection, List.of(order("late-1"), order("late-2")));
+      commitOnAnotherThread(order("early"));
+      return true;
+    });
 
     assertEquals(List.of("early", "late-1", "late-2"), waitingIds());
   }
@@ -119,11 +118,10 @@ final class OutboxDefaultsIT {
           bowline
               .consumer("requests", name)
               .start(
-                  inbox.handler(
-                      (request, connection) -> {
-                        outbox.append(connection, order("late"));
-                        commitOnAnotherThread(order("early"));
-                      }));
+                  inbox.handler((request, connection) -> {
+                    outbox.append(connection, order("late"));
+                    commitOnAnotherThread(order("early"));
+                  }));
       bowline.producer("web").open().send(Message.to("requests").text("1")).join();
       Patience.until("both are committed", () -> waitingIds().size() == 2);
       consumer.close();
@@ -134,15 +132,14 @@ final class OutboxDefaultsIT {
 
   @Test
   void workThatEndsItsTransactionsItselfStoresWhatItCommits() throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          outbox.append(connection, order("committed"));
-          connection.commit();
-          assertEquals(List.of("committed"), waitingIds());
-          outbox.append(connection, order("undone"));
-          connection.rollback();
-          return outbox.append(connection, order("last"));
-        });
+    outbox.inTransaction(connection -> {
+      outbox.append(connection, order("committed"));
+      connection.commit();
+      assertEquals(List.of("committed"), waitingIds());
+      outbox.append(connection, order("undone"));
+      connection.rollback();
+      return outbox.append(connection, order("last"));
+    });
 
     assertEquals(List.of("committed", "last"), waitingIds());
   }
@@ -192,12 +189,11 @@ final class OutboxDefaultsIT {
         "insert into bowline_outbox_sent (outbox, lane, line_key, key_number, topic, key_name,"
             + " message_id, message, appended_at, sent_at) values (?, 0, ?, 0, 'orders', '', ?, ?,"
             + " 0, ?)";
-    run(
-        t ->
-            t.executeBatch(
-                insert,
-                IntStream.range(from, to).boxed().toList(),
-                n -> List.of(name, new byte[16], "" + n, new byte[1_200], firstSentAt + n / 3)));
+    run(t ->
+        t.executeBatch(
+            insert,
+            IntStream.range(from, to).boxed().toList(),
+            n -> List.of(name, new byte[16], "" + n, new byte[1_200], firstSentAt + n / 3)));
   }
 
   @Test

@@ -113,12 +113,10 @@ final class OutboxResendTest {
             gap("broker:retention", 2), "the broker revealed",
             gap("web", 2, two), "those of source trades",
             gap("trades", 3, two), "only 2 of its messages")
-        .forEach(
-            (gap, why) -> {
-              var error =
-                  assertThrows(IllegalArgumentException.class, () -> outbox.sent().resend(gap));
-              assertTrue(String.valueOf(error.getMessage()).contains(why), error::getMessage);
-            });
+        .forEach((gap, why) -> {
+          var error = assertThrows(IllegalArgumentException.class, () -> outbox.sent().resend(gap));
+          assertTrue(String.valueOf(error.getMessage()).contains(why), error::getMessage);
+        });
     assertEquals(0, outbox.pending().rows());
     assertEquals(List.of("a", "b"), outbox.sent().resend(gap("trades", 2, two)).resent());
   }
@@ -177,10 +175,9 @@ final class OutboxResendTest {
             .filter(message -> message.lane() == 2)
             .skip(10)
             .limit(OutboxLedger.ROWS_AT_ONCE + 20)
-            .map(
-                message ->
-                    StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))
-                        .orElseThrow())
+            .map(message ->
+                StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))
+                    .orElseThrow())
             .toList();
     assertTrue(lost.size() > OutboxLedger.ROWS_AT_ONCE);
     Gap.Chain chain = new Gap.Chain(TOPIC, "beans", "trades", lost.get(0).epoch(), 2);

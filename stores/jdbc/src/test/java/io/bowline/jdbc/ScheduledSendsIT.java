@@ -137,14 +137,13 @@ final class ScheduledSendsIT {
   }
 
   private void scheduleMail(List<String> ids) throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          for (String id : ids) {
-            Message mail = Message.to("mail").key(message(id).key().orElseThrow()).id(id);
-            outbox.schedule(connection, mail, PAST);
-          }
-          return true;
-        });
+    outbox.inTransaction(connection -> {
+      for (String id : ids) {
+        Message mail = Message.to("mail").key(message(id).key().orElseThrow()).id(id);
+        outbox.schedule(connection, mail, PAST);
+      }
+      return true;
+    });
   }
 
   @Test

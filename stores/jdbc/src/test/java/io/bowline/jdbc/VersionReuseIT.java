@@ -98,10 +98,9 @@ final class VersionReuseIT {
     assertTrue(guard().open().admit("new1"));
     assertTrue(guard.admit("new1"));
     Handler failing =
-        guard.handler(
-            (message, connection) -> {
-              throw new IllegalStateException("a test");
-            });
+        guard.handler((message, connection) -> {
+          throw new IllegalStateException("a test");
+        });
     assertThrows(IllegalStateException.class, () -> failing.handle(reused));
     handler.handle(reused);
     handler.handle(reused);

@@ -82,16 +82,15 @@ final class MongoConflictsIT {
   void aHandlerThatConflictsWithItselfEndsInTheDeadLettersAndItsKeyContinues() {
     transactionsLive(4);
     Handler handler =
-        inbox.handler(
-            (message, session) -> {
-              count(session);
-              if (message.text().equals("nested")) {
-                try (ClientSession second = client.startSession()) {
-                  second.startTransaction();
-                  count(second);
-                }
-              }
-            });
+        inbox.handler((message, session) -> {
+          count(session);
+          if (message.text().equals("nested")) {
+            try (ClientSession second = client.startSession()) {
+              second.startTransaction();
+              count(second);
+            }
+          }
+        });
     InMemoryBroker broker = InMemoryBroker.named(name);
     try (Bowline bowline = Bowline.connect(broker.address())) {
       bowline.admin().ensure(TopicSpec.of("orders").lanes(1).groups("billing"));
@@ -144,11 +143,10 @@ final class MongoConflictsIT {
     Handler handler =
         inbox
             .timeout(Duration.ofSeconds(2))
-            .handler(
-                (same, session) -> {
-                  count(session);
-                  sums.updateOne(eq(name), Updates.inc("calls", 1));
-                });
+            .handler((same, session) -> {
+              count(session);
+              sums.updateOne(eq(name), Updates.inc("calls", 1));
+            });
 
     Exception failure = assertThrows(MongoStoreException.class, () -> handler.handle(message));
 

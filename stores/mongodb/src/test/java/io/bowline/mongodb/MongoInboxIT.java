@@ -104,13 +104,12 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     Document twice = new Document("_id", 1);
     AtomicInteger calls = new AtomicInteger();
     Handler catching =
-        inbox.handler(
-            (message, session) -> {
-              calls.incrementAndGet();
-              apply(message, session);
-              assertThrows(
-                  MongoException.class, () -> effects.insertMany(session, List.of(twice, twice)));
-            });
+        inbox.handler((message, session) -> {
+          calls.incrementAndGet();
+          apply(message, session);
+          assertThrows(
+              MongoException.class, () -> effects.insertMany(session, List.of(twice, twice)));
+        });
     Exception failure =
         assertThrows(RuntimeException.class, () -> catching.handle(messageWithId("1")));
     assertTrue(calls.get() <= InboxFailureAction.MAX_ATTEMPTS, calls + " calls");
@@ -137,14 +136,13 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   /** Like a handler that looks a price up, while the shop keeps changing the product. */
   private Handler countingAfterAnotherWrite(Runnable inSecondCall, AtomicInteger calls) {
     effects.insertOne(new Document("_id", "sum").append("count", 0));
-    return inbox.handler(
-        (message, session) -> {
-          effects.updateOne(eq("sum"), Updates.inc("views", 1));
-          if (calls.incrementAndGet() == 2) {
-            inSecondCall.run();
-          }
-          effects.updateOne(session, eq("sum"), Updates.inc("count", 1));
-        });
+    return inbox.handler((message, session) -> {
+      effects.updateOne(eq("sum"), Updates.inc("views", 1));
+      if (calls.incrementAndGet() == 2) {
+        inSecondCall.run();
+      }
+      effects.updateOne(session, eq("sum"), Updates.inc("count", 1));
+    });
   }
 
   private int count() {
@@ -188,17 +186,16 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     Handler other = inbox("billing").handler(this::apply);
     AtomicInteger calls = new AtomicInteger();
     BatchHandler overtaken =
-        inbox.batchHandler(
-            (messages, session) -> {
-              int call = calls.incrementAndGet();
-              if (call == 1) { // after a conflict, the next call precedes the records
-                effects.updateOne(eq("busy"), Updates.inc("views", 1));
-                effects.updateOne(session, eq("busy"), Updates.inc("views", 1));
-              } else if (call == 2) {
-                other.handle(messageWithId("1"));
-              }
-              messages.forEach(one -> apply(one, session));
-            });
+        inbox.batchHandler((messages, session) -> {
+          int call = calls.incrementAndGet();
+          if (call == 1) { // after a conflict, the next call precedes the records
+            effects.updateOne(eq("busy"), Updates.inc("views", 1));
+            effects.updateOne(session, eq("busy"), Updates.inc("views", 1));
+          } else if (call == 2) {
+            other.handle(messageWithId("1"));
+          }
+          messages.forEach(one -> apply(one, session));
+        });
 
     assertTrue(
         handledLikeAConsumer(
@@ -212,11 +209,10 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     AtomicInteger transactions = new AtomicInteger();
     Handler successor =
         inbox
-            .transactions(
-                work -> {
-                  transactions.incrementAndGet();
-                  managed(WriteConcern.MAJORITY).run(work);
-                })
+            .transactions(work -> {
+              transactions.incrementAndGet();
+              managed(WriteConcern.MAJORITY).run(work);
+            })
             .handler(this::apply);
     inbox
         .handler((same, session) -> assertThrows(Postponed.class, () -> successor.handle(same)))
@@ -241,12 +237,11 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     Handler handler =
         inbox
             .transactions(managed(WriteConcern.MAJORITY))
-            .handler(
-                (message, session) -> {
-                  session.abortTransaction();
-                  session.startTransaction();
-                  apply(message, session);
-                });
+            .handler((message, session) -> {
+              session.abortTransaction();
+              session.startTransaction();
+              apply(message, session);
+            });
     assertThrows(IllegalStateException.class, () -> handler.handle(messageWithId("1")));
     assertEquals(List.of(), applied());
   }

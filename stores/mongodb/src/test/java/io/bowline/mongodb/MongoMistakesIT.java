@@ -177,13 +177,12 @@ final class MongoMistakesIT {
         assertThrows(
             MongoException.class,
             () ->
-                outbox.inTransaction(
-                    session -> {
-                      calls.incrementAndGet();
-                      return assertThrows(
-                          MongoException.class,
-                          () -> orders.insertMany(session, List.of(twice, twice)));
-                    }));
+                outbox.inTransaction(session -> {
+                  calls.incrementAndGet();
+                  return assertThrows(
+                      MongoException.class,
+                      () -> orders.insertMany(session, List.of(twice, twice)));
+                }));
     assertEquals(5, calls.get());
     assertTrue(failure.toString().contains("duplicate key"), failure::toString);
     assertFalse(failure.hasErrorLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL));

@@ -99,10 +99,9 @@ final class MongoOutboxIT {
 
   private List<Long> keyNumbers() {
     return broker.stored("orders").stream()
-        .map(
-            sent ->
-                StampCodec.read(Objects.requireNonNull(sent.headers().get(StampCodec.HEADER)))
-                    .orElseThrow())
+        .map(sent ->
+            StampCodec.read(Objects.requireNonNull(sent.headers().get(StampCodec.HEADER)))
+                .orElseThrow())
         .map(stamp -> stamp.keyNumber().orElseThrow().sequence())
         .toList();
   }
@@ -136,13 +135,12 @@ final class MongoOutboxIT {
         new FindOneAndUpdateOptions().returnDocument(ReturnDocument.AFTER);
     Callable<String> writer =
         () ->
-            shared.inTransaction(
-                session -> {
-                  Document order =
-                      Objects.requireNonNull(
-                          orders.findOneAndUpdate(session, eq(1), Updates.inc("count", 1), after));
-                  return shared.append(session, message("a", "" + order.getInteger("count")));
-                });
+            shared.inTransaction(session -> {
+              Document order =
+                  Objects.requireNonNull(
+                      orders.findOneAndUpdate(session, eq(1), Updates.inc("count", 1), after));
+              return shared.append(session, message("a", "" + order.getInteger("count")));
+            });
     ExecutorService threads = Executors.newFixedThreadPool(6);
     try {
       for (Future<String> done : threads.invokeAll(Collections.nCopies(60, writer))) {

@@ -206,10 +206,9 @@ final class ReleasedCollectionsWriter {
 
   private static void postponeExpiry(BsonDocument document) {
     long nextYear = System.currentTimeMillis() + YEAR.toMillis();
-    document.replaceAll(
-        (field, value) ->
-            value instanceof BsonDateTime time && time.getValue() > nextYear
-                ? new BsonDateTime(time.getValue() + YEAR.multipliedBy(100).toMillis())
-                : value);
+    document.replaceAll((field, value) ->
+        value instanceof BsonDateTime time && time.getValue() > nextYear
+            ? new BsonDateTime(time.getValue() + YEAR.multipliedBy(100).toMillis())
+            : value);
   }
 }

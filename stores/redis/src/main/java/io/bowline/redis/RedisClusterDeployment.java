@@ -144,12 +144,11 @@ final class RedisClusterDeployment implements RedisDeployment {
         CompletableFuture.completedFuture(client)
             .thenCompose(RedisClusterClient::refreshPartitionsAsync)
             .thenCompose(refreshed -> client.connectAsync(RedisAccess.CODEC))
-            .thenAccept(
-                next -> {
-                  connectionHolder.replace(
-                      failedConnection, new SharedRedisConnection<>(next, next.async()));
-                  probePrimariesInBackground(next);
-                })
+            .thenAccept(next -> {
+              connectionHolder.replace(
+                  failedConnection, new SharedRedisConnection<>(next, next.async()));
+              probePrimariesInBackground(next);
+            })
             .whenComplete((renewed, failure) -> endReconnect(failure));
   }
 
@@ -179,14 +178,13 @@ final class RedisClusterDeployment implements RedisDeployment {
             connection
                 .getConnectionAsync(node.host, node.port)
                 .thenCompose(open -> open.async().info())
-                .whenComplete(
-                    (info, failure) -> {
-                      if (failure == null
-                          || failure.getCause() instanceof RedisCommandExecutionException) {
-                        silentSinceNanosByNode.remove(node);
-                        durabilityWarnings.logNewRisks(failure == null ? info : "");
-                      }
-                    });
+                .whenComplete((info, failure) -> {
+                  if (failure == null
+                      || failure.getCause() instanceof RedisCommandExecutionException) {
+                    silentSinceNanosByNode.remove(node);
+                    durabilityWarnings.logNewRisks(failure == null ? info : "");
+                  }
+                });
       }
     }
   }

@@ -123,11 +123,10 @@ final class FailoverIT {
     assertTrue(store.done(claim(EARLY)));
     LockLease early = taken("early").orElseThrow();
     LockLease[] late = new LockLease[1];
-    partAndFail(
-        () -> {
-          assertTrue(store.done(claim(LATE)));
-          late[0] = taken("late").orElseThrow();
-        });
+    partAndFail(() -> {
+      assertTrue(store.done(claim(LATE)));
+      late[0] = taken("late").orElseThrow();
+    });
 
     Answer known = patiently("the replica takes over", () -> Optional.of(store.claim(EARLY)));
     assertInstanceOf(Answer.Done.class, known);

@@ -131,10 +131,9 @@ public abstract class DeadLetterConformance extends Conformance {
 
   private void deadLetterAll(TestTopics setup, int count) {
     ReliableConsumer consumer =
-        setup.startConsumer(
-            message -> {
-              throw new Unprocessable("not today");
-            });
+        setup.startConsumer(message -> {
+          throw new Unprocessable("not today");
+        });
     closeAfterDeadLetters(setup, consumer, count, () -> true);
   }
 
@@ -175,12 +174,11 @@ public abstract class DeadLetterConformance extends Conformance {
       TestTopics setup, int count, Predicate<Received> messageFilter) {
     ConcurrentLinkedQueue<String> texts = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
-        setup.startConsumer(
-            message -> {
-              if (messageFilter.test(message)) {
-                texts.add(message.text());
-              }
-            });
+        setup.startConsumer(message -> {
+          if (messageFilter.test(message)) {
+            texts.add(message.text());
+          }
+        });
     try {
       env().await(count + " to be handled", () -> texts.size() >= count, texts::size);
       boolean more =
@@ -201,10 +199,9 @@ public abstract class DeadLetterConformance extends Conformance {
     admin.ensure(new TopicSpec(later.topic, LANES, List.of(later.group)));
     env().sendByNewProducer("shop", NUMBERED_MESSAGES.messages(later.topic, 0, KEYS));
     ReliableConsumer failing =
-        later.startConsumer(
-            message -> {
-              throw new Unprocessable("not today");
-            });
+        later.startConsumer(message -> {
+          throw new Unprocessable("not today");
+        });
     closeAfterDeadLetters(first, failing, KEYS, () -> true);
 
     assertEquals(0, runReplay(newReplay(first).all()).replayed());
@@ -298,13 +295,12 @@ public abstract class DeadLetterConformance extends Conformance {
     assertKeyOrderSurvivesEarlyEnd(
         End.TROUBLE,
         replay ->
-            replay.where(
-                letter -> {
-                  if (isLetterThatEndsReplay(letter)) {
-                    throw new IllegalStateException("thrown by the test");
-                  }
-                  return false;
-                }));
+            replay.where(letter -> {
+              if (isLetterThatEndsReplay(letter)) {
+                throw new IllegalStateException("thrown by the test");
+              }
+              return false;
+            }));
   }
 
   @Test
@@ -313,13 +309,12 @@ public abstract class DeadLetterConformance extends Conformance {
     assertKeyOrderSurvivesEarlyEnd(
         End.TROUBLE,
         replay ->
-            replay.where(
-                letter -> {
-                  if (isLetterThatEndsReplay(letter)) {
-                    Thread.currentThread().interrupt();
-                  }
-                  return false;
-                }));
+            replay.where(letter -> {
+              if (isLetterThatEndsReplay(letter)) {
+                Thread.currentThread().interrupt();
+              }
+              return false;
+            }));
   }
 
   private static boolean isLetterThatEndsReplay(Received letter) {
@@ -349,11 +344,10 @@ public abstract class DeadLetterConformance extends Conformance {
     runReplay(
         newReplay(setup)
             .dryRun()
-            .where(
-                letter -> {
-                  oldest.putIfAbsent(letter.key().orElseThrow(), Integer.valueOf(letter.text()));
-                  return false;
-                }));
+            .where(letter -> {
+              oldest.putIfAbsent(letter.key().orElseThrow(), Integer.valueOf(letter.text()));
+              return false;
+            }));
     assertTrue(
         oldest.values().stream()
             .allMatch(i -> i % MIN_LETTERS_PER_LANE < KEYS && i < EARLY_END_LETTER_NUMBER),
@@ -410,12 +404,10 @@ public abstract class DeadLetterConformance extends Conformance {
         .sendByNewProducer(
             "shop",
             IntStream.range(0, count)
-                .mapToObj(
-                    i ->
-                        deadLetter(setup, "k" + i % 50, i)
-                            .id(Integer.toString(i))
-                            .header(
-                                DeadLetterHeaders.REASON, (i % 3 == 0 ? "price " : "user ") + i))
+                .mapToObj(i ->
+                    deadLetter(setup, "k" + i % 50, i)
+                        .id(Integer.toString(i))
+                        .header(DeadLetterHeaders.REASON, (i % 3 == 0 ? "price " : "user ") + i))
                 .toList());
     awaitDeadLetterBacklog(setup, count);
     return setup;
@@ -622,13 +614,12 @@ public abstract class DeadLetterConformance extends Conformance {
     env().sendByNewProducer("shop", sound);
     AtomicInteger handled = new AtomicInteger();
     ReliableConsumer consumer =
-        setup.startConsumer(
-            message -> {
-              if (message.text().equals("poison")) {
-                throw new Unprocessable("poison");
-              }
-              handled.incrementAndGet();
-            });
+        setup.startConsumer(message -> {
+          if (message.text().equals("poison")) {
+            throw new Unprocessable("poison");
+          }
+          handled.incrementAndGet();
+        });
     closeAfterDeadLetters(setup, consumer, LANES, () -> handled.get() >= sound.size());
     assertEquals(LANES, runReplay(newReplay(setup).all()).replayed());
   }

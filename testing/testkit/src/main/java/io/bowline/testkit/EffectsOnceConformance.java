@@ -156,11 +156,10 @@ public abstract class EffectsOnceConformance<T> {
   final void anExceptionOfTheEffectPropagatesAndRollsBack() throws Exception {
     IllegalStateException thrown = new IllegalStateException("a test");
     Handler failing =
-        billingGroupInboxHandler(
-            (message, transaction) -> {
-              applyEffect(message, transaction);
-              throw thrown;
-            });
+        billingGroupInboxHandler((message, transaction) -> {
+          applyEffect(message, transaction);
+          throw thrown;
+        });
     assertSame(
         thrown,
         assertThrows(IllegalStateException.class, () -> failing.handle(messageWithId("m"))));
@@ -173,10 +172,9 @@ public abstract class EffectsOnceConformance<T> {
   final void anUnprocessableMessageIsReportedAsUnprocessable() throws Exception {
     Unprocessable thrown = new Unprocessable("a test");
     Handler failing =
-        billingGroupInboxHandler(
-            (message, transaction) -> {
-              throw thrown;
-            });
+        billingGroupInboxHandler((message, transaction) -> {
+          throw thrown;
+        });
     assertSame(thrown, assertThrows(Unprocessable.class, () -> failing.handle(messageWithId("m"))));
     // The message comes again, as after a replay.
     handleWithRetries(billingGroupInboxHandler(this::applyEffect), messageWithId("m"));
@@ -242,15 +240,14 @@ public abstract class EffectsOnceConformance<T> {
     CountDownLatch inside = new CountDownLatch(1);
     CountDownLatch proceed = new CountDownLatch(1);
     Handler first =
-        billingGroupInboxHandler(
-            (message, transaction) -> {
-              applyEffect(message, transaction);
-              inside.countDown();
-              assertTrue(proceed.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
-              if (firstFails) {
-                throw new IllegalStateException("a test");
-              }
-            });
+        billingGroupInboxHandler((message, transaction) -> {
+          applyEffect(message, transaction);
+          inside.countDown();
+          assertTrue(proceed.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
+          if (firstFails) {
+            throw new IllegalStateException("a test");
+          }
+        });
     Handler second = billingGroupInboxHandler(this::applyEffect);
     CountDownLatch begun = new CountDownLatch(1);
     ExecutorService threads = Executors.newFixedThreadPool(2);
@@ -258,11 +255,10 @@ public abstract class EffectsOnceConformance<T> {
       Future<?> one = threads.submit(() -> callHandler(first, messageWithId("m")));
       assertTrue(inside.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
       Future<?> other =
-          threads.submit(
-              () -> {
-                begun.countDown();
-                return callHandler(second, messageWithId("m"));
-              });
+          threads.submit(() -> {
+            begun.countDown();
+            return callHandler(second, messageWithId("m"));
+          });
       assertTrue(begun.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
       assertFalse(
           returnsWithinOneSecond(other), "it was acknowledged before its effect was committed");

@@ -87,14 +87,13 @@ abstract class FaultConformance extends Conformance {
     TransportConfig direct = fixture().config();
     return fixture()
         .proxied()
-        .map(
-            way ->
-                new TransportConfig(
-                    BrokerAddress.parse(way.address()),
-                    direct.properties(),
-                    direct.connectTimeout(),
-                    direct.confirmTimeout(),
-                    direct.events()))
+        .map(way ->
+            new TransportConfig(
+                BrokerAddress.parse(way.address()),
+                direct.properties(),
+                direct.connectTimeout(),
+                direct.confirmTimeout(),
+                direct.events()))
         .orElse(direct);
   }
 }

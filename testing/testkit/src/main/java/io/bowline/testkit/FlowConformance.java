@@ -208,9 +208,8 @@ public abstract class FlowConformance extends Conformance {
     sendNumbered(setup, 0, MESSAGES);
     ConsumerBuilder builder = setup.consumerBuilder().stuckAfter(shortTimeout().dividedBy(2));
     try (ReliableConsumer consumer =
-        builder.start(
-            message ->
-                setup.handleWhenGateOpens(message, message.text().equals("0") ? answer : none))) {
+        builder.start(message ->
+            setup.handleWhenGateOpens(message, message.text().equals("0") ? answer : none))) {
       awaitHandled(setup, MESSAGES - MESSAGES / KEYS);
       awaitStatus(consumer, Status.STUCK);
       env()
@@ -242,13 +241,12 @@ public abstract class FlowConformance extends Conformance {
                     .backoff(shortTimeout().dividedBy(20), shortTimeout().dividedBy(5))
                     .on(IOException.class));
     try (ReliableConsumer consumer =
-        builder.start(
-            message -> {
-              if (down.get()) {
-                throw new IOException("the till does not answer");
-              }
-              setup.handledTexts.add(message.text());
-            })) {
+        builder.start(message -> {
+          if (down.get()) {
+            throw new IOException("the till does not answer");
+          }
+          setup.handledTexts.add(message.text());
+        })) {
       awaitStatus(consumer, Status.DEGRADED);
       boolean dies = env().becomesTrueWithin(shortTimeout(), () -> setup.deadLetteredCount() > 0);
       assertFalse(dies, "a message died while what its handler needs was away");

@@ -128,10 +128,9 @@ public abstract class GapStoreConformance {
     GapStore store = open();
     List<GapStore.Change> changes =
         IntStream.range(0, 3)
-            .mapToObj(
-                lane ->
-                    new GapStore.Change(
-                        store.claim(groupLane(lane)), List.of(chainState(1, lane + 5L))))
+            .mapToObj(lane ->
+                new GapStore.Change(
+                    store.claim(groupLane(lane)), List.of(chainState(1, lane + 5L))))
             .toList();
     open().claim(groupLane(1));
 

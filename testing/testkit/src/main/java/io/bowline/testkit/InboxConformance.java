@@ -129,11 +129,10 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   @Test
   final void aHandlerThatCatchesAnSqlErrorFailsOrTakesEffect() throws Exception {
     Handler careless =
-        billingGroupInboxHandler(
-            (message, connection) -> {
-              applyEffect(message, connection);
-              callAndSwallowFailure(InboxConformance::violateConstraint, connection);
-            });
+        billingGroupInboxHandler((message, connection) -> {
+          applyEffect(message, connection);
+          callAndSwallowFailure(InboxConformance::violateConstraint, connection);
+        });
     boolean returned = tryHandle(careless, messageWithId("m"));
     assertEquals(returned ? 1 : 0, countCommittedEffects(messageWithId("m")));
     handleWithRetries(billingGroupInboxHandler(this::applyEffect), messageWithId("m"));
@@ -211,14 +210,13 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   }
 
   private Handler handlerWithForbiddenCall(ConnectionCall forbiddenCall, boolean throwsAfterCall) {
-    return billingGroupInboxHandler(
-        (message, connection) -> {
-          applyEffect(message, connection);
-          callAndSwallowFailure(forbiddenCall, connection);
-          if (throwsAfterCall) {
-            throw new IllegalStateException("a test");
-          }
-        });
+    return billingGroupInboxHandler((message, connection) -> {
+      applyEffect(message, connection);
+      callAndSwallowFailure(forbiddenCall, connection);
+      if (throwsAfterCall) {
+        throw new IllegalStateException("a test");
+      }
+    });
   }
 
   private static void callAndSwallowFailure(ConnectionCall connectionCall, Connection connection) {

@@ -165,11 +165,10 @@ public abstract class KeySequencesConformance {
   @Test
   final void noNumberIsDrawnTwiceOrLeftOutByThreadsAndProcesses() throws Exception {
     List<List<Long>> drawn =
-        drawNumbersConcurrently(
-            store ->
-                IntStream.range(0, CALLS_PER_THREAD)
-                    .mapToObj(i -> nextNumber(store, sequenceKey("k")))
-                    .toList());
+        drawNumbersConcurrently(store ->
+            IntStream.range(0, CALLS_PER_THREAD)
+                .mapToObj(i -> nextNumber(store, sequenceKey("k")))
+                .toList());
     for (List<Long> one : drawn) {
       assertEquals(one.stream().sorted().toList(), one, "each sees them rise");
     }
@@ -186,16 +185,15 @@ public abstract class KeySequencesConformance {
   final void batchesWithCommonKeysDoNotDeadlock() throws Exception {
     List<SequenceKey> keys = IntStream.range(0, 20).mapToObj(i -> sequenceKey("k" + i)).toList();
     List<List<Long>> drawn =
-        drawNumbersConcurrently(
-            store -> {
-              List<SequenceKey> mine = new ArrayList<>(keys);
-              List<Long> ofTheFirst = new ArrayList<>();
-              for (int i = 0; i < CALLS_PER_THREAD; i++) {
-                Collections.shuffle(mine, random);
-                ofTheFirst.add(nextNumbers(store, mine).get(mine.indexOf(keys.get(0))));
-              }
-              return ofTheFirst;
-            });
+        drawNumbersConcurrently(store -> {
+          List<SequenceKey> mine = new ArrayList<>(keys);
+          List<Long> ofTheFirst = new ArrayList<>();
+          for (int i = 0; i < CALLS_PER_THREAD; i++) {
+            Collections.shuffle(mine, random);
+            ofTheFirst.add(nextNumbers(store, mine).get(mine.indexOf(keys.get(0))));
+          }
+          return ofTheFirst;
+        });
     List<Long> all = drawn.stream().flatMap(List::stream).sorted().toList();
     assertEquals(numbersUpTo((long) THREADS * CALLS_PER_THREAD), all);
     assertEquals(

@@ -391,11 +391,8 @@ public abstract class LongRetryConformance extends Conformance {
         raw.headers().stream()
             .filter(header -> !header.name().startsWith("bowline-"))
             .sorted(Comparator.comparing(RawMessage.Header::name))
-            .map(
-                header ->
-                    header.name()
-                        + "="
-                        + header.value().map(LongRetryConformance::describeWithType))
+            .map(header ->
+                header.name() + "=" + header.value().map(LongRetryConformance::describeWithType))
             .toList();
     return "key %s %s, headers %s, properties %s, body %s"
         .formatted(

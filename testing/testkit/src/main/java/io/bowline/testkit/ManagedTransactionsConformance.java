@@ -148,12 +148,11 @@ public abstract class ManagedTransactionsConformance {
     AtomicBoolean caught = new AtomicBoolean();
     boolean reported = false;
     try {
-      run(
-          connection -> {
-            writeInboxAndEffectRows(connection);
-            assertThrows(RuntimeException.class, this::fail);
-            caught.set(true);
-          });
+      run(connection -> {
+        writeInboxAndEffectRows(connection);
+        assertThrows(RuntimeException.class, this::fail);
+        caught.set(true);
+      });
     } catch (Exception rolledBack) {
       reported = true;
     }
@@ -169,10 +168,9 @@ public abstract class ManagedTransactionsConformance {
    */
   @Test
   final void theSameThreadWorksAfterABrokenConnection() throws SQLException {
-    runAndLoseConnection(
-        connection -> {
-          throw new SQLException("planned: the connection is broken", "08006");
-        });
+    runAndLoseConnection(connection -> {
+      throw new SQLException("planned: the connection is broken", "08006");
+    });
     assertDoesNotThrow(
         () -> run(this::writeInboxAndEffectRows),
         "The thread's next transaction, after a connection broke before its rollback");
@@ -193,12 +191,11 @@ public abstract class ManagedTransactionsConformance {
   private void runAndLoseConnection(Work afterwards) {
     AtomicBoolean begun = new AtomicBoolean();
     try {
-      run(
-          connection -> {
-            begun.set(true);
-            connection.close();
-            afterwards.in(connection);
-          });
+      run(connection -> {
+        begun.set(true);
+        connection.close();
+        afterwards.in(connection);
+      });
     } catch (Exception expected) {
       // Not required: a Jakarta transaction keeps its session when a connection is closed.
     }

@@ -88,11 +88,10 @@ public abstract class OutageConformance extends FaultConformance {
     assertNoSendCompleted(waiting);
     outage.heal();
     IntStream.range(0, burst.size())
-        .forEach(
-            i -> {
-              env().await("room in the window", () -> waiting.size() > i, waiting::size);
-              env().awaitReceipt(waiting.get(i));
-            });
+        .forEach(i -> {
+          env().await("room in the window", () -> waiting.size() > i, waiting::size);
+          env().awaitReceipt(waiting.get(i));
+        });
   }
 
   @Test

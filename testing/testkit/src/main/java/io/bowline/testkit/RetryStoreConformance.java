@@ -791,18 +791,14 @@ public abstract class RetryStoreConformance {
     AtomicLong tokens = new AtomicLong();
     Runnable runner =
         () ->
-            ids.forEach(
-                any ->
-                    handleDueQueues(tokens.incrementAndGet(), new Limits(5, 3, 1 << 20), handled));
+            ids.forEach(any ->
+                handleDueQueues(tokens.incrementAndGet(), new Limits(5, 3, 1 << 20), handled));
     runConcurrently(
         () -> ids.forEach(id -> appendToEachKey(0, id)),
         () -> ids.forEach(id -> appendToEachKey(1, id)),
         () ->
-            ids.forEach(
-                any ->
-                    storedKeys
-                        .waiting(2)
-                        .forEach(key -> storedKeys.retry(key.key().orElseThrow()))),
+            ids.forEach(any ->
+                storedKeys.waiting(2).forEach(key -> storedKeys.retry(key.key().orElseThrow()))),
         runner,
         runner);
     handleDueQueues(LEASE_TOKEN, GENEROUS_LEASE_LIMITS, handled);
@@ -821,12 +817,9 @@ public abstract class RetryStoreConformance {
     appendToLane(
         lane,
         keysOf(lane).stream()
-            .map(
-                key ->
-                    new Append(
-                        key,
-                        List.of(new Content(id, new byte[0], key.getBytes(UTF_8), 0, 0)),
-                        DUE_NOW))
+            .map(key ->
+                new Append(
+                    key, List.of(new Content(id, new byte[0], key.getBytes(UTF_8), 0, 0)), DUE_NOW))
             .toArray(Append[]::new));
   }
 

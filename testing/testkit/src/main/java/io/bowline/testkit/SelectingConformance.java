@@ -208,10 +208,9 @@ abstract class SelectingConformance extends CopyingConformance {
         consumerBuilder(place)
             .tags(tagFilter)
             .deadLetters(dead)
-            .start(
-                message -> {
-                  throw new Unprocessable("not today");
-                });
+            .start(message -> {
+              throw new Unprocessable("not today");
+            });
     env().addCleanup(failing::close);
     awaitBacklog(dead, letters, tags.size());
     failing.close();
@@ -244,10 +243,9 @@ abstract class SelectingConformance extends CopyingConformance {
   }
 
   private boolean setStartPositionIfNew(TopicAndGroups place, Optional<Instant> startTime) {
-    return startOrSkipIfUnsupported(
-        () ->
-            TransportCapabilityLookup.groupStarting(env().transport())
-                .start(place.subscriptionSpec(), startTime));
+    return startOrSkipIfUnsupported(() ->
+        TransportCapabilityLookup.groupStarting(env().transport())
+            .start(place.subscriptionSpec(), startTime));
   }
 
   @Test

@@ -149,10 +149,9 @@ final class BrokenConnections {
                   .deadLetters()
                   .map(dead -> provide(TopicSpec.of(dead), Provisioning.Mode.MAKE))
                   .filter(dead -> dead.lanes() != TopicSpec.DEFAULT_LANES)
-                  .ifPresent(
-                      dead -> {
-                        throw new TransportException(Verdict.REFUSED, "lanes");
-                      });
+                  .ifPresent(dead -> {
+                    throw new TransportException(Verdict.REFUSED, "lanes");
+                  });
               return provide(topic, Provisioning.Mode.MAKE);
             }
           };

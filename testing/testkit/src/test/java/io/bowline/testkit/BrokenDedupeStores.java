@@ -88,51 +88,48 @@ final class BrokenDedupeStores {
   @CaughtBy("ofThreadsAndProcessesAtOnceOneGetsTheClaim")
   static final class LosesRaces extends SharedStore {
     LosesRaces() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public Answer claim(DedupeKey message) {
-                  Answer answer = super.claim(message);
-                  if (answer instanceof Answer.Mine mine) {
-                    behind.release(mine.claim());
-                    LockSupport.parkNanos(2_000_000);
-                    behind.forget(message);
-                    return super.claim(message);
-                  }
-                  return answer;
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public Answer claim(DedupeKey message) {
+              Answer answer = super.claim(message);
+              if (answer instanceof Answer.Mine mine) {
+                behind.release(mine.claim());
+                LockSupport.parkNanos(2_000_000);
+                behind.forget(message);
+                return super.claim(message);
+              }
+              return answer;
+            }
+          });
     }
   }
 
   @CaughtBy({"aMessageIsClaimedByOneAtATime", "aClaimThatAnotherOneFollowedChangesNothing"})
   static final class ReportsBusyAsDone extends SharedStore {
     ReportsBusyAsDone() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public Answer claim(DedupeKey message) {
-                  Answer answer = super.claim(message);
-                  return answer instanceof Answer.Busy ? new Answer.Done() : answer;
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public Answer claim(DedupeKey message) {
+              Answer answer = super.claim(message);
+              return answer instanceof Answer.Busy ? new Answer.Done() : answer;
+            }
+          });
     }
   }
 
   @CaughtBy({"aDoneMessageIsDoneForAllProcesses", "idsMayBeLongAndOfAnyLetters"})
   static final class ReportsDoneAsBusy extends SharedStore {
     ReportsDoneAsBusy() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public Answer claim(DedupeKey message) {
-                  Answer answer = super.claim(message);
-                  return answer instanceof Answer.Done ? new Answer.Busy(Duration.ZERO) : answer;
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public Answer claim(DedupeKey message) {
+              Answer answer = super.claim(message);
+              return answer instanceof Answer.Done ? new Answer.Busy(Duration.ZERO) : answer;
+            }
+          });
     }
   }
 

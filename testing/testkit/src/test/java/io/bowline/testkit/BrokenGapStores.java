@@ -188,10 +188,9 @@ final class BrokenGapStores {
   static final class IgnoresCase extends SharedStore {
     IgnoresCase() {
       super(
-          new Renaming(
-              lane ->
-                  new GapStore.GroupLane(
-                      lane.topic(), lane.group().toLowerCase(Locale.ROOT), lane.lane())));
+          new Renaming(lane ->
+              new GapStore.GroupLane(
+                  lane.topic(), lane.group().toLowerCase(Locale.ROOT), lane.lane())));
     }
   }
 

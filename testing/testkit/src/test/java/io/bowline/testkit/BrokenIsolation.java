@@ -340,13 +340,11 @@ final class BrokenIsolation {
               transport
                   .send(message)
                   .thenAccept(answer::complete)
-                  .whenComplete(
-                      (done, failure) -> {
-                        if (failure != null) {
-                          answer.completeExceptionally(
-                              defect.apply(TransportException.of(failure)));
-                        }
-                      });
+                  .whenComplete((done, failure) -> {
+                    if (failure != null) {
+                      answer.completeExceptionally(defect.apply(TransportException.of(failure)));
+                    }
+                  });
           return answer;
         });
   }
@@ -400,12 +398,11 @@ final class BrokenIsolation {
           CompletableFuture<Receipt> answer = transport.send(message);
           if (message.key() != null && sends.incrementAndGet() % 50 == 0) {
             BrokenSends.later(10)
-                .execute(
-                    () -> {
-                      if (!answer.isDone()) {
-                        impatience.act(transport, message, answer);
-                      }
-                    });
+                .execute(() -> {
+                  if (!answer.isDone()) {
+                    impatience.act(transport, message, answer);
+                  }
+                });
           }
           return answer;
         });

@@ -47,10 +47,9 @@ final class BrokenIsolationTest {
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
     return broken()
-        .map(
-            type ->
-                DynamicTest.dynamicTest(
-                    type.getSimpleName(), () -> assertEquals(caughtBy(type), red.of(type))));
+        .map(type ->
+            DynamicTest.dynamicTest(
+                type.getSimpleName(), () -> assertEquals(caughtBy(type), red.of(type))));
   }
 
   @Test

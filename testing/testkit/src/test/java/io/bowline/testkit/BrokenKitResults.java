@@ -48,9 +48,8 @@ final class BrokenKitResults {
   /** Returns a test for each implementation: the tests in its {@link CaughtBy} have failed. */
   Stream<DynamicTest> eachFailsItsNamedTests() {
     return implementations.stream()
-        .map(
-            type ->
-                DynamicTest.dynamicTest(type.getSimpleName(), () -> assertNamedTestsFailed(type)));
+        .map(type ->
+            DynamicTest.dynamicTest(type.getSimpleName(), () -> assertNamedTestsFailed(type)));
   }
 
   private void assertNamedTestsFailed(Class<?> type) {

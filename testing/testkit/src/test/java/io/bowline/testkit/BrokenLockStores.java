@@ -62,15 +62,14 @@ final class BrokenLockStores {
   @CaughtBy("oneProcessHoldsANameAndTheOthersDoNot")
   static final class GrantsAHeldLock extends KitOnSharedStore {
     GrantsAHeldLock() {
-      super(
-          () ->
-              new CorrectStore() {
-                @Override
-                public Optional<LockLease> take(String name, String owner, Duration length) {
-                  return super.take(name, owner, length)
-                      .or(() -> Optional.of(new LockLease(name, owner, Long.MAX_VALUE)));
-                }
-              });
+      super(() ->
+          new CorrectStore() {
+            @Override
+            public Optional<LockLease> take(String name, String owner, Duration length) {
+              return super.take(name, owner, length)
+                  .or(() -> Optional.of(new LockLease(name, owner, Long.MAX_VALUE)));
+            }
+          });
     }
   }
 
@@ -90,93 +89,87 @@ final class BrokenLockStores {
   @CaughtBy("neverDoTwoHoldItAtOnce")
   static final class ChecksAndTakesInTwoSteps extends KitOnSharedStore {
     ChecksAndTakesInTwoSteps() {
-      super(
-          () ->
-              new CorrectStore() {
-                private final Map<String, String> owners = new ConcurrentHashMap<>();
+      super(() ->
+          new CorrectStore() {
+            private final Map<String, String> owners = new ConcurrentHashMap<>();
 
-                @Override
-                public Optional<LockLease> take(String name, String owner, Duration length) {
-                  if (owners.containsKey(name)) {
-                    return Optional.empty();
-                  }
-                  LockSupport.parkNanos(1_000_000);
-                  owners.put(name, owner);
-                  return Optional.of(new LockLease(name, owner, System.nanoTime()));
-                }
+            @Override
+            public Optional<LockLease> take(String name, String owner, Duration length) {
+              if (owners.containsKey(name)) {
+                return Optional.empty();
+              }
+              LockSupport.parkNanos(1_000_000);
+              owners.put(name, owner);
+              return Optional.of(new LockLease(name, owner, System.nanoTime()));
+            }
 
-                @Override
-                public boolean renew(LockLease lease, Duration length) {
-                  return owners.containsKey(lease.name());
-                }
+            @Override
+            public boolean renew(LockLease lease, Duration length) {
+              return owners.containsKey(lease.name());
+            }
 
-                @Override
-                public void giveBack(LockLease lease) {
-                  owners.remove(lease.name());
-                }
-              });
+            @Override
+            public void giveBack(LockLease lease) {
+              owners.remove(lease.name());
+            }
+          });
     }
   }
 
   @CaughtBy("tokensOnlyGrowFromOneHolderToTheNext")
   static final class RepeatsItsToken extends KitOnSharedStore {
     RepeatsItsToken() {
-      super(
-          () ->
-              new CorrectStore() {
-                @Override
-                public Optional<LockLease> take(String name, String owner, Duration length) {
-                  return super.take(name, owner, length)
-                      .map(lease -> new LockLease(name, owner, 7));
-                }
-              });
+      super(() ->
+          new CorrectStore() {
+            @Override
+            public Optional<LockLease> take(String name, String owner, Duration length) {
+              return super.take(name, owner, length).map(lease -> new LockLease(name, owner, 7));
+            }
+          });
     }
   }
 
   @CaughtBy("itIsHeldForLongerThanALeaseAsLongAsItsProcessLives")
   static final class PretendsToRenew extends KitOnSharedStore {
     PretendsToRenew() {
-      super(
-          () ->
-              new CorrectStore() {
-                @Override
-                public boolean renew(LockLease lease, Duration length) {
-                  return true;
-                }
-              });
+      super(() ->
+          new CorrectStore() {
+            @Override
+            public boolean renew(LockLease lease, Duration length) {
+              return true;
+            }
+          });
     }
   }
 
   @CaughtBy("aDisconnectedHolderNoticesBeforeAnotherHasTheLock")
   static final class NeverExpiresALease extends KitOnSharedStore {
     NeverExpiresALease() {
-      super(
-          () ->
-              new CorrectStore() {
-                @Override
-                public Optional<LockLease> take(String name, String owner, Duration length) {
-                  return super.take(name, owner, Duration.ofDays(1));
-                }
-              });
+      super(() ->
+          new CorrectStore() {
+            @Override
+            public Optional<LockLease> take(String name, String owner, Duration length) {
+              return super.take(name, owner, Duration.ofDays(1));
+            }
+          });
     }
   }
 
   @CaughtBy("aDisconnectedHolderNoticesBeforeAnotherHasTheLock")
   static final class ExpiresLeasesEarly extends KitOnSharedStore {
     ExpiresLeasesEarly() {
-      super(
-          () ->
-              new CorrectStore() {
-                @Override
-                public Optional<LockLease> take(String name, String owner, Duration length) {
-                  return super.take(name, owner, length.dividedBy(4));
-                }
+      super(() ->
+          new CorrectStore() {
+            @Override
+            public Optional<LockLease> take(String name, String owner, Duration length) {
+              return super.take(name, owner, length.dividedBy(4));
+            }
 
-                @Override
-                public boolean renew(LockLease lease, Duration length) {
-                  return super.renew(lease, length.dividedBy(4));
-                }
-              });
+            @Override
+            public boolean renew(LockLease lease, Duration length) {
+              return super.renew(lease, length.dividedBy(4));
+            }
+          });
     }
   }
 

@@ -56,14 +56,13 @@ final class BrokenOutages {
       }
       return healthy
           .send(message)
-          .whenComplete(
-              (receipt, failure) -> {
-                if (failure == null) {
-                  failing.remove(lane);
-                } else {
-                  failing.add(lane);
-                }
-              });
+          .whenComplete((receipt, failure) -> {
+            if (failure == null) {
+              failing.remove(lane);
+            } else {
+              failing.add(lane);
+            }
+          });
     }
   }
 
@@ -73,9 +72,8 @@ final class BrokenOutages {
     CompletableFuture<Receipt> send(Transport healthy, Outgoing message) {
       return healthy
           .send(message)
-          .exceptionallyCompose(
-              failure ->
-                  CompletableFuture.failedFuture(TransportException.ofMessage("refused", failure)));
+          .exceptionallyCompose(failure ->
+              CompletableFuture.failedFuture(TransportException.ofMessage("refused", failure)));
     }
   }
 

@@ -48,10 +48,8 @@ final class BrokenOutboxes {
     LanePages readWholeLanes(List<LaneSeek> lanes) {
       return behind.readFrom(
           lanes.stream()
-              .map(
-                  lane ->
-                      LaneSeek.fromStart(
-                          new LaneRead(lane.lease(), Map.of(), 0, Integer.MAX_VALUE)))
+              .map(lane ->
+                  LaneSeek.fromStart(new LaneRead(lane.lease(), Map.of(), 0, Integer.MAX_VALUE)))
               .toList(),
           Long.MAX_VALUE);
     }
@@ -198,15 +196,14 @@ final class BrokenOutboxes {
   })
   static final class TrustsZombies extends Shared {
     TrustsZombies() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
-                  confirmed.values().forEach(rows -> memory.lose(List.copyOf(rows.keySet())));
-                  return Set.of();
-                }
-              });
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+              confirmed.values().forEach(rows -> memory.lose(List.copyOf(rows.keySet())));
+              return Set.of();
+            }
+          });
     }
   }
 
@@ -214,15 +211,14 @@ final class BrokenOutboxes {
   @CaughtBy("aFinishLeavesARowWhoseIdWasAssignedAgain")
   static final class DeletesByRowIdAlone extends Shared {
     DeletesByRowIdAlone() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
-                  confirmed.values().forEach(rows -> memory.lose(List.copyOf(rows.keySet())));
-                  return Set.of();
-                }
-              });
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+              confirmed.values().forEach(rows -> memory.lose(List.copyOf(rows.keySet())));
+              return Set.of();
+            }
+          });
     }
   }
 
@@ -230,17 +226,16 @@ final class BrokenOutboxes {
   @CaughtBy("aReleaseEndsNeitherALaterLeaseNorThatOfAnotherLane")
   static final class ReleasesAnyEpoch extends Shared {
     ReleasesAnyEpoch() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public void giveBack(List<LaneLease> leases) {
-                  for (LaneLease old : leases) {
-                    super.giveBack(
-                        List.of(old, new LaneLease(old.lane(), old.relay(), old.epoch() + 1)));
-                  }
-                }
-              });
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public void giveBack(List<LaneLease> leases) {
+              for (LaneLease old : leases) {
+                super.giveBack(
+                    List.of(old, new LaneLease(old.lane(), old.relay(), old.epoch() + 1)));
+              }
+            }
+          });
     }
   }
 
@@ -248,16 +243,15 @@ final class BrokenOutboxes {
   @CaughtBy("aDropLeavesTheSameKeyOfAnotherTopicAndOfAnotherOutbox")
   static final class DropUnparksAllKeys extends Shared {
     DropUnparksAllKeys() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public boolean drop(String token, String messageId, String who) {
-                  boolean dropped = memory.drop(token, messageId, who);
-                  memory.parked(9).forEach(key -> memory.unpark(key.token()));
-                  return dropped;
-                }
-              });
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public boolean drop(String token, String messageId, String who) {
+              boolean dropped = memory.drop(token, messageId, who);
+              memory.parked(9).forEach(key -> memory.unpark(key.token()));
+              return dropped;
+            }
+          });
     }
   }
 
@@ -265,19 +259,18 @@ final class BrokenOutboxes {
   @CaughtBy("onlyTheRefusedMessageIsCorrectedOrDroppedAndNoNumberIsMissing")
   static final class DropsAnyMessage extends Shared {
     DropsAnyMessage() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public List<OutboxRow> parkedRows(String token, int most, long bytes) {
-                  return memory.parkedRows(token, most, bytes);
-                }
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public List<OutboxRow> parkedRows(String token, int most, long bytes) {
+              return memory.parkedRows(token, most, bytes);
+            }
 
-                @Override
-                public boolean drop(String token, String messageId, String who) {
-                  return memory.drop(token, memory.parked(1).get(0).messageId(), who);
-                }
-              });
+            @Override
+            public boolean drop(String token, String messageId, String who) {
+              return memory.drop(token, memory.parked(1).get(0).messageId(), who);
+            }
+          });
     }
   }
 
@@ -285,15 +278,13 @@ final class BrokenOutboxes {
   @CaughtBy("aLaneIsReadBehindAnId")
   static final class IgnoresPositions extends Shared {
     IgnoresPositions() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
-                  return behind.readFrom(
-                      lanes.stream().map(lane -> seekFrom(lane, 0)).toList(), bytes);
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+              return behind.readFrom(lanes.stream().map(lane -> seekFrom(lane, 0)).toList(), bytes);
+            }
+          });
     }
   }
 
@@ -301,19 +292,16 @@ final class BrokenOutboxes {
   @CaughtBy("theSumOfIdsIsThatOfTheWaitingRowsOfALane")
   static final class SumsOneTooFew extends Shared {
     SumsOneTooFew() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
-                  List<LaneSeek> earlier =
-                      lanes.stream()
-                          .map(lane -> seekFrom(lane, Math.max(0, lane.from() - 1)))
-                          .toList();
-                  return new LanePages(
-                      behind.readFrom(lanes, bytes).rows(), behind.readFrom(earlier, bytes).sums());
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+              List<LaneSeek> earlier =
+                  lanes.stream().map(lane -> seekFrom(lane, Math.max(0, lane.from() - 1))).toList();
+              return new LanePages(
+                  behind.readFrom(lanes, bytes).rows(), behind.readFrom(earlier, bytes).sums());
+            }
+          });
     }
   }
 
@@ -321,23 +309,22 @@ final class BrokenOutboxes {
   @CaughtBy("aReadFromAnIdLeavesKnownRowsOutOfItsRowsAndItsSum")
   static final class SumsKnownRows extends Shared {
     SumsKnownRows() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
-                  LaneSeek lane = lanes.get(0);
-                  LaneSeek all =
-                      new LaneSeek(
-                          new LaneRead(lane.lease(), Map.of(), 0, 1),
-                          lane.from(),
-                          Set.of(),
-                          LaneSeek.Sum.ALWAYS);
-                  return new LanePages(
-                      behind.readFrom(lanes, bytes).rows(),
-                      behind.readFrom(List.of(all), bytes).sums());
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+              LaneSeek lane = lanes.get(0);
+              LaneSeek all =
+                  new LaneSeek(
+                      new LaneRead(lane.lease(), Map.of(), 0, 1),
+                      lane.from(),
+                      Set.of(),
+                      LaneSeek.Sum.ALWAYS);
+              return new LanePages(
+                  behind.readFrom(lanes, bytes).rows(),
+                  behind.readFrom(List.of(all), bytes).sums());
+            }
+          });
     }
   }
 
@@ -345,29 +332,25 @@ final class BrokenOutboxes {
   @CaughtBy({"aKeyLiesInOneLaneInTheOrderOfAppending"})
   static final class ReadsWithACursor extends Shared {
     ReadsWithACursor() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                private final Map<Integer, Long> last = new HashMap<>();
+      super(behind ->
+          new Healthy(behind) {
+            private final Map<Integer, Long> last = new HashMap<>();
 
-                @Override
-                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
-                  LanePages pages =
-                      behind.readFrom(
-                          lanes.stream()
-                              .map(
-                                  lane ->
-                                      seekFrom(
-                                          lane, last.getOrDefault(lane.lease().lane(), 0L) + 1))
-                              .toList(),
-                          bytes);
-                  pages
-                      .rows()
-                      .forEach(
-                          (lease, rows) -> rows.forEach(row -> last.put(lease.lane(), row.id())));
-                  return pages;
-                }
-              });
+            @Override
+            public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+              LanePages pages =
+                  behind.readFrom(
+                      lanes.stream()
+                          .map(lane ->
+                              seekFrom(lane, last.getOrDefault(lane.lease().lane(), 0L) + 1))
+                          .toList(),
+                      bytes);
+              pages
+                  .rows()
+                  .forEach((lease, rows) -> rows.forEach(row -> last.put(lease.lane(), row.id())));
+              return pages;
+            }
+          });
     }
   }
 
@@ -375,23 +358,20 @@ final class BrokenOutboxes {
   @CaughtBy({"onlyRowsThatAreKnownWithTheirMessagesAreLeftOut"})
   static final class ReadsBehindKnownRows extends Shared {
     ReadsBehindKnownRows() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
-                  return behind.readFrom(
-                      lanes.stream()
-                          .map(
-                              lane ->
-                                  seekFrom(
-                                      lane,
-                                      lane.read().known().keySet().stream()
-                                          .reduce(lane.from(), Math::max)))
-                          .toList(),
-                      bytes);
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+              return behind.readFrom(
+                  lanes.stream()
+                      .map(lane ->
+                          seekFrom(
+                              lane,
+                              lane.read().known().keySet().stream().reduce(lane.from(), Math::max)))
+                      .toList(),
+                  bytes);
+            }
+          });
     }
   }
 
@@ -399,16 +379,15 @@ final class BrokenOutboxes {
   @CaughtBy({"eachLaneIsLentToOneRelayAtATime", "ofRelaysThatTakeAtOnceOneHasEachLane"})
   static final class LendsTwice extends Shared {
     LendsTwice() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public List<LaneLease> take(String relay, int most, Duration lease) {
-                  return IntStream.range(0, Math.min(most, lanes()))
-                      .mapToObj(lane -> new LaneLease(lane, relay, 1))
-                      .toList();
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public List<LaneLease> take(String relay, int most, Duration lease) {
+              return IntStream.range(0, Math.min(most, lanes()))
+                  .mapToObj(lane -> new LaneLease(lane, relay, 1))
+                  .toList();
+            }
+          });
     }
   }
 
@@ -416,14 +395,13 @@ final class BrokenOutboxes {
   @CaughtBy({"aParkedKeyIsPutAsideWithAllOfItAndNoOther", "unparkedMessagesKeepTheirOrder"})
   static final class ParksOneOfAKey extends Shared {
     ParksOneOfAKey() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public boolean park(LaneLease lease, OutboxRow row, String reason) {
-                  return deleteRows(behind, lease, List.of(row));
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public boolean park(LaneLease lease, OutboxRow row, String reason) {
+              return deleteRows(behind, lease, List.of(row));
+            }
+          });
     }
   }
 
@@ -431,14 +409,13 @@ final class BrokenOutboxes {
   @CaughtBy({"aHeartbeatRenewsTheLeasesOfItsRelay"})
   static final class DoesNotRenew extends Shared {
     DoesNotRenew() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public Standing beat(String relay, Duration lease) {
-                  return super.beat(relay, Duration.ofMillis(1));
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public Standing beat(String relay, Duration lease) {
+              return super.beat(relay, Duration.ofMillis(1));
+            }
+          });
     }
   }
 
@@ -446,14 +423,13 @@ final class BrokenOutboxes {
   @CaughtBy({"aReadIsBoundedByRowsAndBytesAndGivesOneAtLeast"})
   static final class ReadsAll extends Shared {
     ReadsAll() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
-                  return readWholeLanes(lanes);
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+              return readWholeLanes(lanes);
+            }
+          });
     }
   }
 
@@ -461,23 +437,22 @@ final class BrokenOutboxes {
   @CaughtBy({"waitingMessagesAreCountedWithTheirAge"})
   static final class KnowsNoAgeWithoutRelay extends Shared {
     KnowsNoAgeWithoutRelay() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                private boolean relayed;
+      super(behind ->
+          new Healthy(behind) {
+            private boolean relayed;
 
-                @Override
-                public List<LaneLease> take(String relay, int most, Duration lease) {
-                  relayed = true;
-                  return super.take(relay, most, lease);
-                }
+            @Override
+            public List<LaneLease> take(String relay, int most, Duration lease) {
+              relayed = true;
+              return super.take(relay, most, lease);
+            }
 
-                @Override
-                public Pending pending() {
-                  Pending all = super.pending();
-                  return relayed ? all : new Pending(all.rows(), Duration.ZERO, all.parked());
-                }
-              });
+            @Override
+            public Pending pending() {
+              Pending all = super.pending();
+              return relayed ? all : new Pending(all.rows(), Duration.ZERO, all.parked());
+            }
+          });
     }
   }
 
@@ -555,19 +530,17 @@ final class BrokenOutboxes {
   @CaughtBy("relaysThatReleaseAtOnceReleaseEachMessageOnceAndInOrder")
   static final class ReleasesTwice extends Shared {
     ReleasesTwice() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public int releaseDue() {
-                  List<Scheduled> due = memory.overdue().isZero() ? List.of() : memory.scheduled(1);
-                  due.forEach(
-                      one ->
-                          memory.append(
-                              List.of(Message.to(one.topic()).key(one.key()).id(one.messageId()))));
-                  return super.releaseDue();
-                }
-              });
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public int releaseDue() {
+              List<Scheduled> due = memory.overdue().isZero() ? List.of() : memory.scheduled(1);
+              due.forEach(one ->
+                  memory.append(
+                      List.of(Message.to(one.topic()).key(one.key()).id(one.messageId()))));
+              return super.releaseDue();
+            }
+          });
     }
   }
 
@@ -575,14 +548,13 @@ final class BrokenOutboxes {
   @CaughtBy("aTimeInThePastIsOverdueSinceItsScheduling")
   static final class OverdueSinceTheDueTime extends Shared {
     OverdueSinceTheDueTime() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public Duration overdue() {
-                  return super.overdue().isZero() ? Duration.ZERO : Duration.ofDays(9_000);
-                }
-              });
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public Duration overdue() {
+              return super.overdue().isZero() ? Duration.ZERO : Duration.ofDays(9_000);
+            }
+          });
     }
   }
 
@@ -590,14 +562,13 @@ final class BrokenOutboxes {
   @CaughtBy("theBacklogOfATopicDoesNotStopTheScheduledMessagesOfAnother")
   static final class PausesAllTopics extends Shared {
     PausesAllTopics() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public int releaseDue() {
-                  return pending().rows() < 10_000 ? super.releaseDue() : 0;
-                }
-              });
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public int releaseDue() {
+              return pending().rows() < 10_000 ? super.releaseDue() : 0;
+            }
+          });
     }
   }
 
@@ -605,14 +576,13 @@ final class BrokenOutboxes {
   @CaughtBy("scheduledMessagesAreCountedUpToALimit")
   static final class CountsWithoutLimit extends Shared {
     CountsWithoutLimit() {
-      super(
-          memory ->
-              new Healthy(memory) {
-                @Override
-                public long countScheduled(long most) {
-                  return super.countScheduled(Long.MAX_VALUE);
-                }
-              });
+      super(memory ->
+          new Healthy(memory) {
+            @Override
+            public long countScheduled(long most) {
+              return super.countScheduled(Long.MAX_VALUE);
+            }
+          });
     }
   }
 

@@ -174,15 +174,14 @@ final class BrokenOutcomes {
       CompletableFuture<Receipt> answer =
           healthy
               .send(message)
-              .whenComplete(
-                  (receipt, failure) -> {
-                    if (failure != null) {
-                      earlier.add(message);
-                    }
-                    while (failure == null && !earlier.isEmpty()) {
-                      var unused = healthy.send(earlier.remove());
-                    }
-                  });
+              .whenComplete((receipt, failure) -> {
+                if (failure != null) {
+                  earlier.add(message);
+                }
+                while (failure == null && !earlier.isEmpty()) {
+                  var unused = healthy.send(earlier.remove());
+                }
+              });
       return translated(answer.exceptionally(lost -> receipt(message)), same -> same, null);
     }
   }

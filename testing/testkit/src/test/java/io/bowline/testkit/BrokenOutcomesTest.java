@@ -46,10 +46,9 @@ final class BrokenOutcomesTest {
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
     return broken()
-        .map(
-            type ->
-                DynamicTest.dynamicTest(
-                    type.getSimpleName(), () -> assertEquals(caughtBy(type), red.of(type))));
+        .map(type ->
+            DynamicTest.dynamicTest(
+                type.getSimpleName(), () -> assertEquals(caughtBy(type), red.of(type))));
   }
 
   @Test

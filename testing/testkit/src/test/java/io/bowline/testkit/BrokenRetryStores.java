@@ -216,12 +216,11 @@ final class BrokenRetryStores {
   })
   static final class KeepsAReason extends Defective {
     KeepsAReason() {
-      saved(
-          was -> {
-            Wait release = was.release() == null ? null : new Wait(was.release().delay(), "failed");
-            return new Progress(
-                was.id(), was.token(), was.done(), was.tried(), was.deadLettered(), release);
-          });
+      saved(was -> {
+        Wait release = was.release() == null ? null : new Wait(was.release().delay(), "failed");
+        return new Progress(
+            was.id(), was.token(), was.done(), was.tried(), was.deadLettered(), release);
+      });
     }
   }
 
@@ -257,25 +256,17 @@ final class BrokenRetryStores {
   static final class IgnoresTokens extends Defective {
     IgnoresTokens() {
       given("lease", Long.class, token -> 0L);
-      saved(
-          was ->
-              new Progress(
-                  was.id(), 0, was.done(), was.tried(), was.deadLettered(), was.release()));
+      saved(was ->
+          new Progress(was.id(), 0, was.done(), was.tried(), was.deadLettered(), was.release()));
     }
   }
 
   @CaughtBy({"aQueueEndsWithItsLastMessage", "nothingIsLostOrReorderedWhileAllCallsRun"})
   static final class RemovesNothing extends Defective {
     RemovesNothing() {
-      saved(
-          was ->
-              new Progress(
-                  was.id(),
-                  was.token(),
-                  List.of(),
-                  was.tried(),
-                  was.deadLettered(),
-                  was.release()));
+      saved(was ->
+          new Progress(
+              was.id(), was.token(), List.of(), was.tried(), was.deadLettered(), was.release()));
     }
   }
 

@@ -286,12 +286,11 @@ final class BrokenSends {
             CompletableFuture<Receipt> unused =
                 transport
                     .send(message)
-                    .whenComplete(
-                        (receipt, failure) -> {
-                          if (receipt != null) {
-                            answer.complete(receipt);
-                          }
-                        });
+                    .whenComplete((receipt, failure) -> {
+                      if (receipt != null) {
+                        answer.complete(receipt);
+                      }
+                    });
             return answer;
           });
     }
@@ -304,16 +303,15 @@ final class BrokenSends {
       @Nullable Receipt instead) {
     CompletableFuture<Receipt> reported = new CompletableFuture<>();
     CompletableFuture<Receipt> unused =
-        answer.whenComplete(
-            (receipt, problem) -> {
-              if (instead != null) {
-                reported.complete(instead);
-              } else if (problem != null) {
-                reported.completeExceptionally(failure.apply(problem));
-              } else {
-                reported.complete(receipt);
-              }
-            });
+        answer.whenComplete((receipt, problem) -> {
+          if (instead != null) {
+            reported.complete(instead);
+          } else if (problem != null) {
+            reported.completeExceptionally(failure.apply(problem));
+          } else {
+            reported.complete(receipt);
+          }
+        });
     return reported;
   }
 }

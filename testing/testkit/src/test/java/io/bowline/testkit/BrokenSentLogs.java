@@ -159,13 +159,12 @@ final class BrokenSentLogs {
     @Override
     public List<SentMark> read(String topic, Instant from, Instant to) {
       return behind.read("all", from, to).stream()
-          .map(
-              mark ->
-                  new SentMark(
-                      new SentChain(
-                          topic, mark.chain().lane(), mark.chain().source(), mark.chain().epoch()),
-                      mark.number(),
-                      mark.at()))
+          .map(mark ->
+              new SentMark(
+                  new SentChain(
+                      topic, mark.chain().lane(), mark.chain().source(), mark.chain().epoch()),
+                  mark.number(),
+                  mark.at()))
           .toList();
     }
   }

@@ -38,11 +38,10 @@ final class BrokenSentLogsTest {
   @TestFactory
   Stream<DynamicTest> eachBrokenOneIsCaught() {
     return broken()
-        .map(
-            type ->
-                DynamicTest.dynamicTest(
-                    type.getEnclosingClass().getSimpleName() + "." + type.getSimpleName(),
-                    () -> caught(type)));
+        .map(type ->
+            DynamicTest.dynamicTest(
+                type.getEnclosingClass().getSimpleName() + "." + type.getSimpleName(),
+                () -> caught(type)));
   }
 
   private static void caught(Class<?> type) {

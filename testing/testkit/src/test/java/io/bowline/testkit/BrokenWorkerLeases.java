@@ -93,30 +93,26 @@ final class BrokenWorkerLeases {
   @CaughtBy("eachHolderHasAnotherWorkerIdOfTheRange")
   static final class LeavesTheRange extends SharedStore {
     LeavesTheRange() {
-      super(
-          () ->
-              new Healthy() {
-                @Override
-                public Optional<WorkerLease> take(
-                    WorkerRange range, String owner, LeaseTerms terms) {
-                  return super.take(new WorkerRange(0, range.last()), owner, terms);
-                }
-              });
+      super(() ->
+          new Healthy() {
+            @Override
+            public Optional<WorkerLease> take(WorkerRange range, String owner, LeaseTerms terms) {
+              return super.take(new WorkerRange(0, range.last()), owner, terms);
+            }
+          });
     }
   }
 
   @CaughtBy("aLeaseNamesItsHolder")
   static final class ChangesTheToken extends SharedStore {
     ChangesTheToken() {
-      super(
-          () ->
-              new Healthy() {
-                @Override
-                public Optional<WorkerLease> take(
-                    WorkerRange range, String owner, LeaseTerms terms) {
-                  return super.take(range, "me", terms);
-                }
-              });
+      super(() ->
+          new Healthy() {
+            @Override
+            public Optional<WorkerLease> take(WorkerRange range, String owner, LeaseTerms terms) {
+              return super.take(range, "me", terms);
+            }
+          });
     }
   }
 
@@ -126,72 +122,67 @@ final class BrokenWorkerLeases {
   })
   static final class KnowsNoCoolDown extends SharedStore {
     KnowsNoCoolDown() {
-      super(
-          () ->
-              new Healthy() {
-                @Override
-                LeaseTerms changed(LeaseTerms terms) {
-                  return new LeaseTerms(terms.length(), Duration.ZERO, terms.from(), terms.upTo());
-                }
-              });
+      super(() ->
+          new Healthy() {
+            @Override
+            LeaseTerms changed(LeaseTerms terms) {
+              return new LeaseTerms(terms.length(), Duration.ZERO, terms.from(), terms.upTo());
+            }
+          });
     }
   }
 
   @CaughtBy({"aRenewedLeaseIsKept", "aRenewalCountsFromItself"})
   static final class OnlySaysThatItRenews extends SharedStore {
     OnlySaysThatItRenews() {
-      super(
-          () ->
-              new Healthy() {
-                @Override
-                public boolean renew(WorkerLease lease, LeaseTerms terms) {
-                  LeaseTerms ended =
-                      new LeaseTerms(Duration.ZERO, Duration.ZERO, terms.from(), terms.upTo());
-                  return super.renew(lease, ended);
-                }
-              });
+      super(() ->
+          new Healthy() {
+            @Override
+            public boolean renew(WorkerLease lease, LeaseTerms terms) {
+              LeaseTerms ended =
+                  new LeaseTerms(Duration.ZERO, Duration.ZERO, terms.from(), terms.upTo());
+              return super.renew(lease, ended);
+            }
+          });
     }
   }
 
   @CaughtBy("aReleasedLeaseCannotBeRenewed")
   static final class KeepsTheOwnerOfWhatWasGivenBack extends SharedStore {
     KeepsTheOwnerOfWhatWasGivenBack() {
-      super(
-          () ->
-              new Healthy() {
-                @Override
-                public void giveBack(WorkerLease lease, LeaseTerms terms) {
-                  behind.renew(
-                      lease,
-                      new LeaseTerms(Duration.ZERO, terms.coolDown(), terms.from(), terms.upTo()));
-                }
-              });
+      super(() ->
+          new Healthy() {
+            @Override
+            public void giveBack(WorkerLease lease, LeaseTerms terms) {
+              behind.renew(
+                  lease,
+                  new LeaseTerms(Duration.ZERO, terms.coolDown(), terms.from(), terms.upTo()));
+            }
+          });
     }
   }
 
   @CaughtBy("aLostLeaseCanBeNeitherRenewedNorReleased")
   static final class AsksForNoToken extends SharedStore {
     AsksForNoToken() {
-      super(
-          () ->
-              new Healthy() {
-                @Override
-                public Optional<WorkerLease> take(
-                    WorkerRange range, String owner, LeaseTerms terms) {
-                  return super.take(range, "any", terms)
-                      .map(lease -> new WorkerLease(lease.worker(), owner));
-                }
+      super(() ->
+          new Healthy() {
+            @Override
+            public Optional<WorkerLease> take(WorkerRange range, String owner, LeaseTerms terms) {
+              return super.take(range, "any", terms)
+                  .map(lease -> new WorkerLease(lease.worker(), owner));
+            }
 
-                @Override
-                public boolean renew(WorkerLease lease, LeaseTerms terms) {
-                  return super.renew(new WorkerLease(lease.worker(), "any"), terms);
-                }
+            @Override
+            public boolean renew(WorkerLease lease, LeaseTerms terms) {
+              return super.renew(new WorkerLease(lease.worker(), "any"), terms);
+            }
 
-                @Override
-                public void giveBack(WorkerLease lease, LeaseTerms terms) {
-                  super.giveBack(new WorkerLease(lease.worker(), "any"), terms);
-                }
-              });
+            @Override
+            public void giveBack(WorkerLease lease, LeaseTerms terms) {
+              super.giveBack(new WorkerLease(lease.worker(), "any"), terms);
+            }
+          });
     }
   }
 
@@ -203,14 +194,13 @@ final class BrokenWorkerLeases {
   })
   static final class ForgetsWhatWasUsed extends SharedStore {
     ForgetsWhatWasUsed() {
-      super(
-          () ->
-              new Healthy() {
-                @Override
-                LeaseTerms changed(LeaseTerms terms) {
-                  return new LeaseTerms(terms.length(), terms.coolDown(), terms.from(), 0);
-                }
-              });
+      super(() ->
+          new Healthy() {
+            @Override
+            LeaseTerms changed(LeaseTerms terms) {
+              return new LeaseTerms(terms.length(), terms.coolDown(), terms.from(), 0);
+            }
+          });
     }
   }
 
@@ -218,23 +208,21 @@ final class BrokenWorkerLeases {
   @CaughtBy("manyAtOnceGetDifferentWorkerIds")
   static final class LosesRaces extends SharedStore {
     LosesRaces() {
-      super(
-          () ->
-              new Healthy() {
-                private volatile int next;
+      super(() ->
+          new Healthy() {
+            private volatile int next;
 
-                @Override
-                public Optional<WorkerLease> take(
-                    WorkerRange range, String owner, LeaseTerms terms) {
-                  if (range.last() - range.first() < 10) {
-                    return super.take(range, owner, terms);
-                  }
-                  int offset = next;
-                  LockSupport.parkNanos(100_000);
-                  next = offset + 1;
-                  return Optional.of(new WorkerLease(range.first() + offset, owner));
-                }
-              });
+            @Override
+            public Optional<WorkerLease> take(WorkerRange range, String owner, LeaseTerms terms) {
+              if (range.last() - range.first() < 10) {
+                return super.take(range, owner, terms);
+              }
+              int offset = next;
+              LockSupport.parkNanos(100_000);
+              next = offset + 1;
+              return Optional.of(new WorkerLease(range.first() + offset, owner));
+            }
+          });
     }
   }
 }

@@ -71,14 +71,13 @@ final class CarelessDedupeStores {
   @CaughtBy("aDoneMessageIsNeitherReleasedNorExtended")
   static final class ReleasesWhatIsDone extends SharedStore {
     ReleasesWhatIsDone() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public void release(Claim claim) {
-                  behind.forget(claim.message());
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public void release(Claim claim) {
+              behind.forget(claim.message());
+            }
+          });
     }
   }
 
@@ -88,71 +87,65 @@ final class CarelessDedupeStores {
   })
   static final class NeverReleases extends SharedStore {
     NeverReleases() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public void release(Claim claim) {}
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public void release(Claim claim) {}
+          });
     }
   }
 
   @CaughtBy({"aClaimThatIsExtendedLasts", "severalAreExtendedAtOnceAndNoOthers"})
   static final class NeverExtends extends SharedStore {
     NeverExtends() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public void extend(List<Claim> claims) {}
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public void extend(List<Claim> claims) {}
+          });
     }
   }
 
   @CaughtBy("severalAreExtendedAtOnceAndNoOthers")
   static final class ExtendsTheFirstOnly extends SharedStore {
     ExtendsTheFirstOnly() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public void extend(List<Claim> claims) {
-                  behind.extend(claims.subList(0, Math.min(1, claims.size())));
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public void extend(List<Claim> claims) {
+              behind.extend(claims.subList(0, Math.min(1, claims.size())));
+            }
+          });
     }
   }
 
   @CaughtBy("doneOnceMoreAnswersTheSame")
   static final class ForgetsWhoSaidDone extends SharedStore {
     ForgetsWhoSaidDone() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public boolean done(Claim claim) {
-                  return !(behind.claim(claim.message()) instanceof Answer.Done)
-                      && super.done(claim);
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public boolean done(Claim claim) {
+              return !(behind.claim(claim.message()) instanceof Answer.Done) && super.done(claim);
+            }
+          });
     }
   }
 
   @CaughtBy("completingAnUnknownMessageMarksItDoneAndInDoubt")
   static final class WritesDoneOnlyWhereItKnows extends SharedStore {
     WritesDoneOnlyWhereItKnows() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public boolean done(Claim claim) {
-                  boolean ours = super.done(claim);
-                  if (!ours && behind.claim(claim.message()) instanceof Answer.Done) {
-                    behind.forget(claim.message());
-                  }
-                  return ours;
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public boolean done(Claim claim) {
+              boolean ours = super.done(claim);
+              if (!ours && behind.claim(claim.message()) instanceof Answer.Done) {
+                behind.forget(claim.message());
+              }
+              return ours;
+            }
+          });
     }
   }
 
@@ -160,63 +153,57 @@ final class CarelessDedupeStores {
   @CaughtBy("anExpiredClaimIsValidUntilTheNextClaim")
   static final class DropsClaimsThatAreOver extends SharedStore {
     DropsClaimsThatAreOver() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public boolean done(Claim claim) {
-                  behind.claim(claim.message());
-                  return super.done(claim);
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public boolean done(Claim claim) {
+              behind.claim(claim.message());
+              return super.done(claim);
+            }
+          });
     }
   }
 
   @CaughtBy("eachMessageOfEachGroupAndTopicIsClaimedForItself")
   static final class MixesGroups extends SharedStore {
     MixesGroups() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public Answer claim(DedupeKey message) {
-                  boolean other = message.group().equals("shipping");
-                  return super.claim(
-                      other
-                          ? new DedupeKey(message.topic(), "billing", message.messageId())
-                          : message);
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public Answer claim(DedupeKey message) {
+              boolean other = message.group().equals("shipping");
+              return super.claim(
+                  other ? new DedupeKey(message.topic(), "billing", message.messageId()) : message);
+            }
+          });
     }
   }
 
   @CaughtBy("idsMayBeLongAndOfAnyLetters")
   static final class CutsIds extends SharedStore {
     CutsIds() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public Answer claim(DedupeKey key) {
-                  String id = key.messageId();
-                  String cut = id.substring(0, Math.min(128, id.length()));
-                  return super.claim(new DedupeKey(key.topic(), key.group(), cut));
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public Answer claim(DedupeKey key) {
+              String id = key.messageId();
+              String cut = id.substring(0, Math.min(128, id.length()));
+              return super.claim(new DedupeKey(key.topic(), key.group(), cut));
+            }
+          });
     }
   }
 
   @CaughtBy("itSaysForHowLongAndWhere")
   static final class RemembersNothing extends SharedStore {
     RemembersNothing() {
-      super(
-          behind ->
-              new Healthy(behind) {
-                @Override
-                public Duration remembers() {
-                  return Duration.ZERO;
-                }
-              });
+      super(behind ->
+          new Healthy(behind) {
+            @Override
+            public Duration remembers() {
+              return Duration.ZERO;
+            }
+          });
     }
   }
 }

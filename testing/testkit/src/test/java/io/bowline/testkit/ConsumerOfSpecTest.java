@@ -26,10 +26,9 @@ final class ConsumerOfSpecTest {
       bowline
           .consumer(ORDERS, "billing")
           .parkKey() // refused without dead letters
-          .start(
-              message -> {
-                throw new Unprocessable("no such user");
-              });
+          .start(message -> {
+            throw new Unprocessable("no such user");
+          });
 
       bowline.producer("shop").open().send(Message.to("orders").text("100")).join();
 

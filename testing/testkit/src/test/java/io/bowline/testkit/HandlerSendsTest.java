@@ -85,10 +85,9 @@ final class HandlerSendsTest {
   void aFailureThatTheHandlerSawIsLeftToIt() {
     assertEquals(
         0,
-        deadLettersOf(
-            order ->
-                assertThrows(
-                    CompletionException.class, producer.send(TOO_LARGE).thenRun(() -> {})::join)));
+        deadLettersOf(order ->
+            assertThrows(
+                CompletionException.class, producer.send(TOO_LARGE).thenRun(() -> {})::join)));
     assertEquals(0, deadLettersOf(order -> producer.send(TOO_LARGE).exceptionally(e -> null)));
     assertEquals(0, deadLettersOf(order -> producer.sendAll(List.of(TOO_LARGE)).get()));
     assertEquals(0, deadLettersOfAsync(order -> producer.send(TOO_LARGE).handle((r, e) -> 0)));
@@ -109,12 +108,11 @@ final class HandlerSendsTest {
   void aRecoveryBeforeAComposedSendHasNotSeenItsFailure() {
     assertEquals(
         1,
-        deadLettersOf(
-            order ->
-                producer
-                    .send(COPY)
-                    .exceptionally(e -> null)
-                    .thenCompose(stored -> producer.send(TOO_LARGE))));
+        deadLettersOf(order ->
+            producer
+                .send(COPY)
+                .exceptionally(e -> null)
+                .thenCompose(stored -> producer.send(TOO_LARGE))));
   }
 
   @Test

@@ -207,12 +207,11 @@ final class MovingProducersTest {
     batch.add(message.body(new byte[150]));
     batch.addAll(Collections.nCopies(KeySequences.MOST_AT_ONCE, message));
     broker.pause();
-    atNextRejection.set(
-        () -> {
-          broker.resume();
-          grow(4);
-          topic.sendUntilLaneCountIsUsed(producer, 4);
-        });
+    atNextRejection.set(() -> {
+      broker.resume();
+      grow(4);
+      topic.sendUntilLaneCountIsUsed(producer, 4);
+    });
 
     List<SendResult> results = producer.sendAll(batch).join().results();
 
@@ -316,16 +315,14 @@ final class MovingProducersTest {
     broker.stored(topic.topicName()).stream()
         .filter(stored -> stored.key() != null)
         .sorted(Comparator.comparing(stored -> Integer.valueOf(new String(stored.body(), UTF_8))))
-        .forEach(
-            stored ->
-                numbers
-                    .computeIfAbsent(stored.key(), key -> new ArrayList<>())
-                    .add(
-                        StampCodec.read(
-                                Objects.requireNonNull(stored.headers().get(StampCodec.HEADER)))
-                            .flatMap(Stamp::keyNumber)
-                            .orElseThrow()
-                            .sequence()));
+        .forEach(stored ->
+            numbers
+                .computeIfAbsent(stored.key(), key -> new ArrayList<>())
+                .add(
+                    StampCodec.read(Objects.requireNonNull(stored.headers().get(StampCodec.HEADER)))
+                        .flatMap(Stamp::keyNumber)
+                        .orElseThrow()
+                        .sequence()));
     return numbers;
   }
 
@@ -346,9 +343,8 @@ final class MovingProducersTest {
     assertEquals(2, topic.sendRoundAndGetSlowKeyLane(producer));
 
     numbersByKey()
-        .forEach(
-            (key, numbers) ->
-                assertEquals(numbers.stream().sorted().distinct().toList(), numbers, key));
+        .forEach((key, numbers) ->
+            assertEquals(numbers.stream().sorted().distinct().toList(), numbers, key));
   }
 
   @Test
@@ -456,13 +452,12 @@ final class MovingProducersTest {
         .consumerBuilder(group)
         .retry(Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1)))
         .retryStore(store, Duration.ofSeconds(1))
-        .start(
-            message -> {
-              if (topic.isBlockedSlowMessage(message)) {
-                throw new IllegalStateException("not yet");
-              }
-              topic.recordFinished(group, message);
-            });
+        .start(message -> {
+          if (topic.isBlockedSlowMessage(message)) {
+            throw new IllegalStateException("not yet");
+          }
+          topic.recordFinished(group, message);
+        });
   }
 
   @Test

@@ -47,13 +47,12 @@ final class ProducerExitTest {
       broker.failNext(3, Verdict.UNKNOWN);
       producer
           .send(Message.to("imported"))
-          .thenRun(
-              () -> {
-                broker.failNext(1, Verdict.UNKNOWN);
-                var unused = producer.send(Message.to("imported"));
-                System.out.println("It exits");
-                System.exit(0);
-              })
+          .thenRun(() -> {
+            broker.failNext(1, Verdict.UNKNOWN);
+            var unused = producer.send(Message.to("imported"));
+            System.out.println("It exits");
+            System.exit(0);
+          })
           .join();
     }
   }

@@ -52,12 +52,11 @@ final class RedBehaviours implements TestExecutionListener {
     test.getSource()
         .filter(MethodSource.class::isInstance)
         .map(MethodSource.class::cast)
-        .ifPresent(
-            source ->
-                red.computeIfAbsent(
-                        source.getJavaClass().getSimpleName(), fresh -> new ConcurrentHashMap<>())
-                    .put(
-                        source.getMethodName(),
-                        result.getThrowable().map(Throwable::toString).orElse("nothing")));
+        .ifPresent(source ->
+            red.computeIfAbsent(
+                    source.getJavaClass().getSimpleName(), fresh -> new ConcurrentHashMap<>())
+                .put(
+                    source.getMethodName(),
+                    result.getThrowable().map(Throwable::toString).orElse("nothing")));
   }
 }

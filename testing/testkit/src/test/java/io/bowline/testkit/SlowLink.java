@@ -67,13 +67,12 @@ final class SlowLink implements BrokerFault {
 
   private static void relay(CompletableFuture<Receipt> from, CompletableFuture<Receipt> to) {
     var unused =
-        from.whenComplete(
-            (receipt, failure) -> {
-              if (failure == null) {
-                to.complete(receipt);
-              } else {
-                to.completeExceptionally(TransportException.of(failure));
-              }
-            });
+        from.whenComplete((receipt, failure) -> {
+          if (failure == null) {
+            to.complete(receipt);
+          } else {
+            to.completeExceptionally(TransportException.of(failure));
+          }
+        });
   }
 }

@@ -109,10 +109,9 @@ public final class Replica {
     return ImportCandidates.load(AutoConfiguration.class, Replica.class.getClassLoader())
         .getCandidates()
         .stream()
-        .filter(
-            name ->
-                name.matches(".*[.](boot[.](hibernate|jpa|data)|modulith)[.].*")
-                    || (name.contains(".boot.kafka.") && !springKafka))
+        .filter(name ->
+            name.matches(".*[.](boot[.](hibernate|jpa|data)|modulith)[.].*")
+                || (name.contains(".boot.kafka.") && !springKafka))
         .collect(Collectors.joining(","));
   }
 }

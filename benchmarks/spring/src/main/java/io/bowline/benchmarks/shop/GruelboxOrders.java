@@ -46,17 +46,16 @@ final class GruelboxOrders implements ShopOrderService, AutoCloseable {
 
   @Override
   public void place(PlacedOrder order) throws SQLException {
-    transactions.inTransactionThrows(
-        transaction -> {
-          try (PreparedStatement insert =
-              transaction.connection().prepareStatement(PlacedOrder.INSERT)) {
-            insert.setObject(1, order.id());
-            insert.setString(2, order.customer());
-            insert.setLong(3, order.cents());
-            insert.executeUpdate();
-          }
-          outbox.schedule(Sending.class).send(order.customer(), json.writeValueAsString(order));
-        });
+    transactions.inTransactionThrows(transaction -> {
+      try (PreparedStatement insert =
+          transaction.connection().prepareStatement(PlacedOrder.INSERT)) {
+        insert.setObject(1, order.id());
+        insert.setString(2, order.customer());
+        insert.setLong(3, order.cents());
+        insert.executeUpdate();
+      }
+      outbox.schedule(Sending.class).send(order.customer(), json.writeValueAsString(order));
+    });
   }
 
   @Override

@@ -52,13 +52,11 @@ final class PlainJavaOrderService implements ShopOrderService, AutoCloseable {
 
   @Override
   public void place(PlacedOrder order) throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          insert(connection, PlacedOrder.INSERT, order.id(), order.customer(), order.cents());
-          return outbox.append(
-              connection,
-              Message.to(topic).key(order.customer()).body(json.writeValueAsBytes(order)));
-        });
+    outbox.inTransaction(connection -> {
+      insert(connection, PlacedOrder.INSERT, order.id(), order.customer(), order.cents());
+      return outbox.append(
+          connection, Message.to(topic).key(order.customer()).body(json.writeValueAsBytes(order)));
+    });
   }
 
   private void bill(Received message, Connection connection) throws SQLException {

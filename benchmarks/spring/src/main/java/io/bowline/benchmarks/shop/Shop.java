@@ -119,13 +119,11 @@ public final class Shop implements AutoCloseable {
     return ImportCandidates.load(AutoConfiguration.class, Shop.class.getClassLoader())
         .getCandidates()
         .stream()
-        .filter(
-            name ->
-                (name.startsWith("io.bowline.") && !starter)
-                    || (name.contains(".boot.kafka.") && !usesSpringKafka(kind))
-                    || (name.matches(".*[.]boot[.](hibernate|jpa|data)[.].*")
-                        && !kind.endsWith("-jpa"))
-                    || (name.contains(".modulith.") && !kind.equals("modulith")))
+        .filter(name ->
+            (name.startsWith("io.bowline.") && !starter)
+                || (name.contains(".boot.kafka.") && !usesSpringKafka(kind))
+                || (name.matches(".*[.]boot[.](hibernate|jpa|data)[.].*") && !kind.endsWith("-jpa"))
+                || (name.contains(".modulith.") && !kind.equals("modulith")))
         .collect(Collectors.joining(","));
   }
 

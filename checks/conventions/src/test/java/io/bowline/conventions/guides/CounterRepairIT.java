@@ -38,9 +38,8 @@ final class CounterRepairIT {
       bowline
           .consumer(TOPIC, "ledger")
           .start(
-              guard.handler(
-                  (message, connection) ->
-                      SampleDatabase.recordEffect(connection, "guard", message.text())));
+              guard.handler((message, connection) ->
+                  SampleDatabase.recordEffect(connection, "guard", message.text())));
       OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("shop")).start();
       append(outbox, "anna", "anna", "anna", "ben");
       Patience.until("the guard has caught up", () -> effects(sql).size() == 4);

@@ -186,28 +186,26 @@ final class FailedOrdersIT {
     Set<String> seenByStock = ConcurrentHashMap.newKeySet();
     bowline
         .consumer(topic, "stock")
-        .start(
-            order -> {
-              seenByStock.add(order.id());
-              if (!order.id().startsWith("billing")) {
-                throw new Unprocessable("sold out");
-              }
-            });
+        .start(order -> {
+          seenByStock.add(order.id());
+          if (!order.id().startsWith("billing")) {
+            throw new Unprocessable("sold out");
+          }
+        });
     Patience.until("stock has written its letters", () -> seenByStock.contains("billing-1"));
     bowline
         .consumer(topic, "billing")
-        .start(
-            order -> {
-              if (order.id().equals("both") && !failuresOfBilling.add("both")) {
-                failuresOfBilling.add("both again");
-              }
-              if (order.id().equals("billing-unreadable")) {
-                unreadableCallsOfBilling.incrementAndGet();
-              }
-              if (!order.id().equals("stock")) {
-                throw new Unprocessable("no account");
-              }
-            });
+        .start(order -> {
+          if (order.id().equals("both") && !failuresOfBilling.add("both")) {
+            failuresOfBilling.add("both again");
+          }
+          if (order.id().equals("billing-unreadable")) {
+            unreadableCallsOfBilling.incrementAndGet();
+          }
+          if (!order.id().equals("stock")) {
+            throw new Unprocessable("no account");
+          }
+        });
   }
 
   private static void awaitMark(JdbcTemplate sql, String order) {

@@ -124,12 +124,11 @@ final class GuideSamplesIT {
       reader.seekToBeginning(lanes);
       reader
           .endOffsets(lanes)
-          .forEach(
-              (lane, end) -> {
-                while (reader.position(lane) < end) {
-                  reader.poll(Duration.ofMillis(100)).forEach(records::add);
-                }
-              });
+          .forEach((lane, end) -> {
+            while (reader.position(lane) < end) {
+              reader.poll(Duration.ofMillis(100)).forEach(records::add);
+            }
+          });
     }
     return records.stream().filter(one -> one.key() != null).toList();
   }

@@ -49,12 +49,11 @@ final class LockSamplesIT {
       second.setAutoCommit(false);
       samples.addInTransaction(first);
       Future<?> next =
-          threads.submit(
-              () -> {
-                samples.addInTransaction(second);
-                second.commit();
-                return null;
-              });
+          threads.submit(() -> {
+            samples.addInTransaction(second);
+            second.commit();
+            return null;
+          });
       Patience.until("the next holder waits at the fence", this::isFenceBeingPassed);
       first.commit();
       next.get();
@@ -96,11 +95,10 @@ final class LockSamplesIT {
 
   private Future<?> startAndAwaitRead(LockSamples samples, PausedAfterRead pause) {
     Future<?> addition =
-        threads.submit(
-            () -> {
-              samples.addOutsideTransaction();
-              return null;
-            });
+        threads.submit(() -> {
+          samples.addOutsideTransaction();
+          return null;
+        });
     Patience.until("it has read", pause.resumed::hasQueuedThreads, () -> addition);
     return addition;
   }

@@ -142,14 +142,13 @@ final class SampleService implements AutoCloseable {
         .join();
     producer.send(Message.to("additions").key(order).text(order)).join();
     locks.addOutsideTransaction();
-    outbox.inTransaction(
-        connection -> {
-          JdbcTemplate sql = SampleDatabase.sqlOn(connection);
-          sql.update("update balances set cents = cents + 1 where name = 'ben'");
-          long cents = SampleDatabase.readBalance(sql, "ben");
-          return outbox.append(
-              connection, Message.to("accounts").key("ben").text(Long.toString(cents)));
-        });
+    outbox.inTransaction(connection -> {
+      JdbcTemplate sql = SampleDatabase.sqlOn(connection);
+      sql.update("update balances set cents = cents + 1 where name = 'ben'");
+      long cents = SampleDatabase.readBalance(sql, "ben");
+      return outbox.append(
+          connection, Message.to("accounts").key("ben").text(Long.toString(cents)));
+    });
   }
 
   void sendWithOwnId(String order) {

@@ -95,10 +95,9 @@ final class Linkage {
   private static boolean hasBody(CtClass type, CtMethod wanted) throws NotFoundException {
     boolean found =
         Arrays.stream(type.getDeclaredMethods(wanted.getName()))
-            .anyMatch(
-                method ->
-                    method.getSignature().equals(wanted.getSignature())
-                        && !Modifier.isAbstract(method.getModifiers()));
+            .anyMatch(method ->
+                method.getSignature().equals(wanted.getSignature())
+                    && !Modifier.isAbstract(method.getModifiers()));
     for (CtClass parent : type.getInterfaces()) {
       found = found || hasBody(parent, wanted);
     }

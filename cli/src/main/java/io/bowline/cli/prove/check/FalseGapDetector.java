@@ -68,13 +68,11 @@ final class FalseGapDetector {
       throws IOException {
     if (!gapsByChain.isEmpty()) {
       new ProofLedgerReader(ledger)
-          .readNewEntries(
-              entry -> {
-                if (entry.kind() == ProofLedgerEntry.Kind.RECEIVED) {
-                  recordArrival(
-                      entry.values()[0], entry.values()[1], entry.values()[2], isStillStored);
-                }
-              });
+          .readNewEntries(entry -> {
+            if (entry.kind() == ProofLedgerEntry.Kind.RECEIVED) {
+              recordArrival(entry.values()[0], entry.values()[1], entry.values()[2], isStillStored);
+            }
+          });
     }
     List<GuaranteeViolation> refuted =
         allGaps().stream()
@@ -89,19 +87,17 @@ final class FalseGapDetector {
       long message, long chain, long sequenceNumber, LongPredicate isStillStored) {
     gapsByChain
         .getOrDefault(chain, Map.of())
-        .forEach(
-            (gap, arrivals) -> {
-              if (sequenceNumber > 0 && gap.from <= sequenceNumber && sequenceNumber <= gap.to) {
-                int offset =
-                    (int)
-                        Math.min(MAX_TRACKED_OFFSET_IN_GAP, sequenceNumber - Math.max(0, gap.from));
-                arrivals.receivedOffsetsInGap.set(offset);
-                if (arrivals.receivedOffsetsInGap.nextSetBit(0) == offset) {
-                  arrivals.messageAtLowestOffset = message;
-                }
-                arrivals.lostAfterDelivery |= !isStillStored.test(message);
-              }
-            });
+        .forEach((gap, arrivals) -> {
+          if (sequenceNumber > 0 && gap.from <= sequenceNumber && sequenceNumber <= gap.to) {
+            int offset =
+                (int) Math.min(MAX_TRACKED_OFFSET_IN_GAP, sequenceNumber - Math.max(0, gap.from));
+            arrivals.receivedOffsetsInGap.set(offset);
+            if (arrivals.receivedOffsetsInGap.nextSetBit(0) == offset) {
+              arrivals.messageAtLowestOffset = message;
+            }
+            arrivals.lostAfterDelivery |= !isStillStored.test(message);
+          }
+        });
   }
 
   private static boolean isFalseGap(GapRange gap, ReceivedInGap arrivals, boolean anyLost) {

@@ -262,11 +262,10 @@ public final class GuaranteeChecker {
       recordMissingEvidence(
           "Lines of the ledger are damaged: " + reader.damagedLines(), CheckedGuarantee.values());
     }
-    arrivedButNeverSent.forEach(
-        message ->
-            proven.accept(
-                new GuaranteeViolation(
-                    CheckedGuarantee.INTACT, message, "arrived, but was never sent")));
+    arrivedButNeverSent.forEach(message ->
+        proven.accept(
+            new GuaranteeViolation(
+                CheckedGuarantee.INTACT, message, "arrived, but was never sent")));
     for (long message = 0; message < messages.nextMessageNumber(); message++) {
       checkMessage(message, proven);
     }

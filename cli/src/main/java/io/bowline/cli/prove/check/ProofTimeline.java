@@ -157,11 +157,10 @@ public final class ProofTimeline {
 
   public List<Outage> outages() {
     return outagesByStartMillis.values().stream()
-        .map(
-            one ->
-                one.to() <= lastHandledMillis
-                    ? one
-                    : new Outage(one.from(), one.to(), one.late(), one.failed(), false))
+        .map(one ->
+            one.to() <= lastHandledMillis
+                ? one
+                : new Outage(one.from(), one.to(), one.late(), one.failed(), false))
         .toList();
   }
 

@@ -71,13 +71,12 @@ final class ServiceRecoveryCheck {
     if (waitingMessageCount > 0) {
       seen.add("its backlog was still " + waitingMessageCount);
     }
-    statesBySender.forEach(
-        (name, sends) -> {
-          if (sends.isFailingAtEnd()) {
-            seen.add("the last sends of " + name + " were not all confirmed");
-            timeline.recordFailingSince(sends.lastSentAtMillis);
-          }
-        });
+    statesBySender.forEach((name, sends) -> {
+      if (sends.isFailingAtEnd()) {
+        seen.add("the last sends of " + name + " were not all confirmed");
+        timeline.recordFailingSince(sends.lastSentAtMillis);
+      }
+    });
     restartingProcesses.forEach(name -> seen.add(name + " did not start again"));
     if (seen.isEmpty() && !timeline.outages().stream().allMatch(Outage::recovered)) {
       seen.add("the last outage did not end");

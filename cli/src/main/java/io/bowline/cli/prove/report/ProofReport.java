@@ -155,16 +155,15 @@ public final class ProofReport {
     auditFindings.clear();
     found.topics().stream()
         .flatMap(topic -> topic.findings().stream())
-        .forEach(
-            one ->
-                auditFindings.add(
-                    new AuditFinding(
-                        one.check().name(),
-                        one.check().severity(),
-                        one.status(),
-                        secrets.hideIn(one.read()),
-                        secrets.hideIn(one.meaning()),
-                        secrets.hideIn(one.remedy()))));
+        .forEach(one ->
+            auditFindings.add(
+                new AuditFinding(
+                    one.check().name(),
+                    one.check().severity(),
+                    one.status(),
+                    secrets.hideIn(one.read()),
+                    secrets.hideIn(one.meaning()),
+                    secrets.hideIn(one.remedy()))));
   }
 
   /**
@@ -176,15 +175,13 @@ public final class ProofReport {
     Map<CheckedGuarantee, Long> broken = new EnumMap<>(CheckedGuarantee.class);
     Map<CheckedGuarantee, List<String>> named = new EnumMap<>(CheckedGuarantee.class);
     counts =
-        checker.findViolationsAndCount(
-            one -> {
-              String sentence = "Message " + one.message() + " " + one.seen();
-              onViolation.accept(sentence);
-              if (broken.merge(one.promise(), 1L, Long::sum)
-                  <= MAX_LISTED_VIOLATIONS_PER_GUARANTEE) {
-                named.computeIfAbsent(one.promise(), unused -> new ArrayList<>()).add(sentence);
-              }
-            });
+        checker.findViolationsAndCount(one -> {
+          String sentence = "Message " + one.message() + " " + one.seen();
+          onViolation.accept(sentence);
+          if (broken.merge(one.promise(), 1L, Long::sum) <= MAX_LISTED_VIOLATIONS_PER_GUARANTEE) {
+            named.computeIfAbsent(one.promise(), unused -> new ArrayList<>()).add(sentence);
+          }
+        });
     timeline = checker.timeline();
     gapsWithReceivedMessages = checker.gapsWithReceivedMessages();
     serviceRecovered = checker.recoveryProblems().isEmpty();
@@ -232,10 +229,9 @@ public final class ProofReport {
     List<String> remarks = new ArrayList<>();
     if (counts.gaps() == 0
         && guaranteeResults.stream()
-            .anyMatch(
-                check ->
-                    check.promise == CheckedGuarantee.NOT_LOST
-                        && check.state == GuaranteeState.BROKEN)) {
+            .anyMatch(check ->
+                check.promise == CheckedGuarantee.NOT_LOST
+                    && check.state == GuaranteeState.BROKEN)) {
       remarks.add(
           "The members reported no gap for the lost messages. That takes a later message in the"
               + " same lane, and up to 35 s before the run ends");
@@ -246,11 +242,10 @@ public final class ProofReport {
               .formatted(gapsWithReceivedMessages));
     }
     criticalFindings(Finding.Status.FAIL)
-        .forEach(
-            one ->
-                remarks.add(
-                    "Another failure could lose messages: the audit's critical check %s found %s"
-                        .formatted(one.check, one.read)));
+        .forEach(one ->
+            remarks.add(
+                "Another failure could lose messages: the audit's critical check %s found %s"
+                    .formatted(one.check, one.read)));
     return remarks;
   }
 

@@ -80,13 +80,12 @@ final class ProofReportPage {
                     outages.stream().map(outage -> outageModel(outage, report.events)).toList(),
                 "events",
                     report.events.stream()
-                        .map(
-                            event ->
-                                fields(
-                                    "name",
-                                    ProofReport.formatElapsed(event.at()),
-                                    "value",
-                                    event.text()))
+                        .map(event ->
+                            fields(
+                                "name",
+                                ProofReport.formatElapsed(event.at()),
+                                "value",
+                                event.text()))
                         .toList(),
                 "lists",
                     List.of(
@@ -138,10 +137,9 @@ final class ProofReportPage {
   private static Map<String, ?> outageModel(Outage outage, List<ProofReport.Event> events) {
     List<ProofReport.Event> during =
         events.stream()
-            .filter(
-                event ->
-                    event.at() >= outage.from() - Outage.LATE_THRESHOLD.toMillis()
-                        && event.at() <= outage.to())
+            .filter(event ->
+                event.at() >= outage.from() - Outage.LATE_THRESHOLD.toMillis()
+                    && event.at() <= outage.to())
             .toList();
     return fields(
         "from",
@@ -184,15 +182,14 @@ final class ProofReportPage {
 
   private static List<?> toNameValuePairs(Map<String, ?> values) {
     return values.entrySet().stream()
-        .map(
-            one ->
-                fields(
-                    "name",
-                    one.getKey(),
-                    "value",
-                    one.getValue() instanceof Number count
-                        ? formatNumber(count.longValue())
-                        : one.getValue()))
+        .map(one ->
+            fields(
+                "name",
+                one.getKey(),
+                "value",
+                one.getValue() instanceof Number count
+                    ? formatNumber(count.longValue())
+                    : one.getValue()))
         .toList();
   }
 

@@ -86,15 +86,14 @@ final class TimelineCharts {
             .toList(),
         "bands",
         timeline.outages().stream()
-            .map(
-                outage ->
-                    "M"
-                        + xCoordinate(outage.from())
-                        + " 0H"
-                        + xCoordinate(outage.to())
-                        + "V100H"
-                        + xCoordinate(outage.from())
-                        + "Z")
+            .map(outage ->
+                "M"
+                    + xCoordinate(outage.from())
+                    + " 0H"
+                    + xCoordinate(outage.to())
+                    + "V100H"
+                    + xCoordinate(outage.from())
+                    + "Z")
             .collect(Collectors.joining()),
         "ticks",
         events.stream()
@@ -102,10 +101,8 @@ final class TimelineCharts {
             .collect(Collectors.joining()),
         "series",
         Stream.of(allSeries)
-            .map(
-                series ->
-                    fields(
-                        "name", series.name, "style", series.style, "path", svgPath(series, share)))
+            .map(series ->
+                fields("name", series.name, "style", series.style, "path", svgPath(series, share)))
             .toList());
   }
 

@@ -78,11 +78,10 @@ public final class MongoProofStores extends ProofStores {
     sender.accept(
         outbox,
         (messages, last) ->
-            outbox.inTransaction(
-                session -> {
-                  outbox.append(session, messages);
-                  return last.call();
-                }));
+            outbox.inTransaction(session -> {
+              outbox.append(session, messages);
+              return last.call();
+            }));
   }
 
   @Override
@@ -116,10 +115,9 @@ public final class MongoProofStores extends ProofStores {
         .insertMany(
             transaction,
             messages.stream()
-                .map(
-                    one ->
-                        new Document("id", new BsonTimestamp())
-                            .append("message", ProofConsumer.messageNumber(one)))
+                .map(one ->
+                    new Document("id", new BsonTimestamp())
+                        .append("message", ProofConsumer.messageNumber(one)))
                 .toList());
   }
 

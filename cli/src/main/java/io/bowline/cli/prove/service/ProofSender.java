@@ -64,17 +64,16 @@ public final class ProofSender {
     }
     stores
         .get()
-        .withOutbox(
-            (outbox, appender) -> {
-              OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("prove-relay")).start();
-              try (relay) {
-                if (index == 0) {
-                  sendDirectly(bowline, sending);
-                } else {
-                  sendAtRate(sending, count -> appendToOutbox(appender, count));
-                }
-              }
-            });
+        .withOutbox((outbox, appender) -> {
+          OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("prove-relay")).start();
+          try (relay) {
+            if (index == 0) {
+              sendDirectly(bowline, sending);
+            } else {
+              sendAtRate(sending, count -> appendToOutbox(appender, count));
+            }
+          }
+        });
   }
 
   private void sendDirectly(Bowline bowline, BooleanSupplier sending) {
@@ -87,9 +86,8 @@ public final class ProofSender {
               var unused =
                   producer
                       .send(workload.message(number))
-                      .whenComplete(
-                          (receipt, failure) ->
-                              ledger.writeOrHalt(classifyOutcome(failure), number));
+                      .whenComplete((receipt, failure) ->
+                          ledger.writeOrHalt(classifyOutcome(failure), number));
             }
           });
     }

@@ -87,12 +87,11 @@ public final class SqlProofStores extends ProofStores {
       sender.accept(
           outbox,
           (messages, last) ->
-              outbox.inTransaction(
-                  connection -> {
-                    setNetworkTimeout(connection);
-                    outbox.append(connection, messages);
-                    return last.call();
-                  }));
+              outbox.inTransaction(connection -> {
+                setNetworkTimeout(connection);
+                outbox.append(connection, messages);
+                return last.call();
+              }));
     }
   }
 

@@ -203,12 +203,11 @@ class JacksonCodecTest {
   void oneCodecServesManyThreads() {
     IntStream.range(0, 5_000)
         .parallel()
-        .forEach(
-            i -> {
-              Line line = new Line("bean-" + i, i);
-              JacksonCodec<Line> lines = LINES;
-              assertEquals(line, Bodies.of(lines.encode(line), Map.of()).body(lines));
-            });
+        .forEach(i -> {
+          Line line = new Line("bean-" + i, i);
+          JacksonCodec<Line> lines = LINES;
+          assertEquals(line, Bodies.of(lines.encode(line), Map.of()).body(lines));
+        });
   }
 
   private static final JacksonCodec<Line> LINES = JacksonCodec.of(Line.class);

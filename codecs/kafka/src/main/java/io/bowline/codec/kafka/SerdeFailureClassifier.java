@@ -99,12 +99,11 @@ final class SerdeFailureClassifier {
             AuthenticationException.class,
             AuthorizationException.class)
         || CauseChain.of(thrown).stream()
-            .anyMatch(
-                cause ->
-                    OUTAGE_EXCEPTIONS.contains(cause.getClass().getName())
-                        || isHttpFailureWithoutStatus(cause)
-                        || httpStatusOf(cause) >= 500
-                        || RETRYABLE_HTTP_STATUSES.contains(httpStatusOf(cause)));
+            .anyMatch(cause ->
+                OUTAGE_EXCEPTIONS.contains(cause.getClass().getName())
+                    || isHttpFailureWithoutStatus(cause)
+                    || httpStatusOf(cause) >= 500
+                    || RETRYABLE_HTTP_STATUSES.contains(httpStatusOf(cause)));
   }
 
   /**

@@ -89,13 +89,12 @@ final class KafkaCodecTest {
     }
     AtomicBoolean fixed = new AtomicBoolean();
     consumer()
-        .start(
-            message -> {
-              received.add(message);
-              if (!fixed.get()) {
-                throw new Unprocessable("not yet");
-              }
-            });
+        .start(message -> {
+          received.add(message);
+          if (!fixed.get()) {
+            throw new Unprocessable("not yet");
+          }
+        });
 
     try (KafkaCodec<Object> codec = codec(format)) {
       producer.send(plain).join();
@@ -184,12 +183,11 @@ final class KafkaCodecTest {
   void anOutageIsRecognisedByAnOwnRequestWithHttpUrlConnection(int status, boolean outage) {
     registry.answers(status);
     KafkaCodec<byte[]> codec =
-        asking(
-            schema -> {
-              try (InputStream in = schema.toURL().openStream()) {
-                return in.readAllBytes();
-              }
-            });
+        asking(schema -> {
+          try (InputStream in = schema.toURL().openStream()) {
+            return in.readAllBytes();
+          }
+        });
     Exception thrown = assertThrows(RuntimeException.class, () -> letter().body(codec));
     assertEquals(outage ? Postponed.class : SerializationException.class, thrown.getClass());
   }
@@ -199,11 +197,8 @@ final class KafkaCodecTest {
     registry.answers(RegistryStub.DISCONNECTS);
     HttpClient client = HttpClient.newHttpClient();
     KafkaCodec<byte[]> codec =
-        asking(
-            schema ->
-                client
-                    .send(HttpRequest.newBuilder(schema).build(), BodyHandlers.ofByteArray())
-                    .body());
+        asking(schema ->
+            client.send(HttpRequest.newBuilder(schema).build(), BodyHandlers.ofByteArray()).body());
     assertThrows(Postponed.class, () -> letter().body(codec));
   }
 
@@ -211,10 +206,9 @@ final class KafkaCodecTest {
   @CsvSource({"401,true", "503,true", "404,false"})
   void anOutageIsRecognisedFromTheClientOfApicurio3(int status, boolean outage) {
     KafkaCodec<byte[]> codec =
-        asking(
-            schema -> {
-              throw new ApiExceptionBuilder().withResponseStatusCode(status).build();
-            });
+        asking(schema -> {
+          throw new ApiExceptionBuilder().withResponseStatusCode(status).build();
+        });
     Exception thrown = assertThrows(RuntimeException.class, () -> letter().body(codec));
     assertEquals(outage ? Postponed.class : SerializationException.class, thrown.getClass());
   }
@@ -229,10 +223,9 @@ final class KafkaCodecTest {
   @Test
   void aDeserializerCanPostponeByItself() {
     KafkaCodec<byte[]> codec =
-        asking(
-            schema -> {
-              throw new Postponed("the registry answered 503");
-            });
+        asking(schema -> {
+          throw new Postponed("the registry answered 503");
+        });
     assertThrows(Postponed.class, () -> letter().body(codec));
   }
 

@@ -98,12 +98,11 @@ final class PlainKafkaClientsIT {
             .consumer(topic, topic)
             .deadLetters(dead)
             .retry(Retry.attempts(2).backoff(pause, pause))
-            .start(
-                message -> {
-                  calls.incrementAndGet();
-                  message.body(codec);
-                  read.add(message.id());
-                });
+            .start(message -> {
+              calls.incrementAndGet();
+              message.body(codec);
+              read.add(message.id());
+            });
         Patience.until(
             "there are more calls than all have attempts",
             () -> calls.get() > 6 || !letters.isEmpty());

@@ -167,10 +167,9 @@ public final class DeliveryDispatcher {
       if (Fence.read(value, delivery.lane()).isEmpty()) {
         lane.onSealArrived();
       } else {
-        listeners.forEach(
-            listener ->
-                listener.onParentLaneFinished(
-                    lane, TransportCapabilityLookup.lanePausing(subscription).laneCount()));
+        listeners.forEach(listener ->
+            listener.onParentLaneFinished(
+                lane, TransportCapabilityLookup.lanePausing(subscription).laneCount()));
       }
     } else {
       throttledLog.warn(

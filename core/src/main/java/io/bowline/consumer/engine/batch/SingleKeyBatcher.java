@@ -53,13 +53,11 @@ public final class SingleKeyBatcher implements HandlerCallBatcher {
             .peekFirstMessages(call.queue, batchLimitOf(call.firstMessage), Long.MAX_VALUE)
             .stream()
             .skip(1)
-            .takeWhile(
-                next ->
-                    Objects.equals(next.delivery.orderKey(), call.firstMessage.delivery.orderKey())
-                        && next.attempts.batchSizeLimit()
-                            == call.firstMessage.attempts.batchSizeLimit()
-                        && batchLimitOf(next) > 1
-                        && !diversions.mustStayOutOfBatch(next))
+            .takeWhile(next ->
+                Objects.equals(next.delivery.orderKey(), call.firstMessage.delivery.orderKey())
+                    && next.attempts.batchSizeLimit() == call.firstMessage.attempts.batchSizeLimit()
+                    && batchLimitOf(next) > 1
+                    && !diversions.mustStayOutOfBatch(next))
             .toList());
   }
 

@@ -109,16 +109,15 @@ public final class DeadLetterSender {
     return sendObserved(inFlight, copy)
         .exceptionallyCompose(
             again -> CompletableFuture.failedFuture(withConsumerAdvice(again, copy)))
-        .thenApply(
-            receipt -> {
-              throttledLog.warn(
-                  "{} refused a dead letter, and accepted it without the stack summary and with a"
-                      + " shorter reason. Allow larger messages or headers there, or send smaller"
-                      + " headers. Logged at most once a minute",
-                  topic,
-                  refusal);
-              return receipt;
-            });
+        .thenApply(receipt -> {
+          throttledLog.warn(
+              "{} refused a dead letter, and accepted it without the stack summary and with a"
+                  + " shorter reason. Allow larger messages or headers there, or send smaller"
+                  + " headers. Logged at most once a minute",
+              topic,
+              refusal);
+          return receipt;
+        });
   }
 
   /**

@@ -75,9 +75,8 @@ public enum FailureKind {
   private static boolean isUnavailable(Throwable cause) {
     return hasSqlState(cause, UNAVAILABLE_SQL_STATE)
         || classNamesOf(cause)
-            .anyMatch(
-                name ->
-                    UNAVAILABLE_CLASSES.contains(name) || UNAVAILABLE_NAME.matcher(name).matches());
+            .anyMatch(name ->
+                UNAVAILABLE_CLASSES.contains(name) || UNAVAILABLE_NAME.matcher(name).matches());
   }
 
   private static boolean isProgrammingError(Throwable cause) {

@@ -16,15 +16,14 @@ public final class SafeLogging {
    * that scope, or a task that it starts could carry the trace to another message.
    */
   public static void runInScope(@Nullable Watched observation, Runnable logging) {
-    run(
-        () -> {
-          Watched.Scope scope = observation == null ? () -> {} : observation.openScope();
-          try {
-            logging.run();
-          } finally {
-            scope.close();
-          }
-        });
+    run(() -> {
+      Watched.Scope scope = observation == null ? () -> {} : observation.openScope();
+      try {
+        logging.run();
+      } finally {
+        scope.close();
+      }
+    });
   }
 
   public static void run(Runnable logging) {

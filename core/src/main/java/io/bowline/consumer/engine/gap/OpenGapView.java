@@ -64,10 +64,9 @@ public final class OpenGapView {
 
     void completeExceptionally(RuntimeException failure) {
       var unused =
-          answer.completeAsync(
-              () -> {
-                throw failure;
-              });
+          answer.completeAsync(() -> {
+            throw failure;
+          });
     }
   }
 

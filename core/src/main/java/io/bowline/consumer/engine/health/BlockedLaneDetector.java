@@ -183,18 +183,16 @@ final class BlockedLaneDetector {
       return;
     }
     keyLastHeldNanos.keySet().retainAll(lanesWithFilledBatches.keySet());
-    lanesWithFilledBatches.forEach(
-        (lane, followed) -> {
-          if (!keyLastHeldNanos.containsKey(lane) || lane.holdsMessageOfKey(followed.key)) {
-            keyLastHeldNanos.put(lane, nowNanos);
-          }
-        });
-    keyLastHeldNanos.forEach(
-        (lane, heldNanos) -> {
-          if (nowNanos - heldNanos >= MIN_REST_NANOS) {
-            lanesWithFilledBatches.remove(lane);
-          }
-        });
+    lanesWithFilledBatches.forEach((lane, followed) -> {
+      if (!keyLastHeldNanos.containsKey(lane) || lane.holdsMessageOfKey(followed.key)) {
+        keyLastHeldNanos.put(lane, nowNanos);
+      }
+    });
+    keyLastHeldNanos.forEach((lane, heldNanos) -> {
+      if (nowNanos - heldNanos >= MIN_REST_NANOS) {
+        lanesWithFilledBatches.remove(lane);
+      }
+    });
   }
 
   /** Returns null if the lane can take more messages. */

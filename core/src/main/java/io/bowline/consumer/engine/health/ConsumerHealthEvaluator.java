@@ -113,16 +113,14 @@ final class ConsumerHealthEvaluator {
   private void addLaneGrowthWaitReasons(
       Map<Integer, ParentLaneWait> fenced, long nowNanos, List<String> degradedReasons) {
     List<String> waits = new ArrayList<>();
-    fenced.forEach(
-        (lane, fence) -> {
-          if (nowNanos - fence.sinceNanos()
-              >= Math.min(READ_FAILURE_GRACE_NANOS, stuckAfterNanos)) {
-            waits.add(
-                "lane %d has been waiting for lane %d for %s"
-                    .formatted(
-                        lane, fence.parentLane(), formatDuration(nowNanos - fence.sinceNanos())));
-          }
-        });
+    fenced.forEach((lane, fence) -> {
+      if (nowNanos - fence.sinceNanos() >= Math.min(READ_FAILURE_GRACE_NANOS, stuckAfterNanos)) {
+        waits.add(
+            "lane %d has been waiting for lane %d for %s"
+                .formatted(
+                    lane, fence.parentLane(), formatDuration(nowNanos - fence.sinceNanos())));
+      }
+    });
     if (!waits.isEmpty()) {
       int more = waits.size() - MAX_LISTED_FENCED_LANES;
       degradedReasons.add(

@@ -351,12 +351,10 @@ public final class ConsumerHealthMonitor {
   private Map<Integer, ParentLaneWait> toFencedLanes(
       Map<Integer, Integer> parentByLane, long nowNanos) {
     Map<Integer, ParentLaneWait> fenced = new TreeMap<>();
-    parentByLane.forEach(
-        (lane, parent) -> {
-          ParentLaneWait before = deliveryObstacles.fencedLanes().get(lane);
-          fenced.put(
-              lane, new ParentLaneWait(parent, before == null ? nowNanos : before.sinceNanos()));
-        });
+    parentByLane.forEach((lane, parent) -> {
+      ParentLaneWait before = deliveryObstacles.fencedLanes().get(lane);
+      fenced.put(lane, new ParentLaneWait(parent, before == null ? nowNanos : before.sinceNanos()));
+    });
     return fenced;
   }
 

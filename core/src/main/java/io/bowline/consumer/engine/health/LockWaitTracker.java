@@ -76,10 +76,9 @@ final class LockWaitTracker {
     return (int)
         waitsByMessageId.values().stream()
             .filter(wait -> nowNanos - wait.lastNanos <= overdueAfterNanos)
-            .filter(
-                wait ->
-                    noProgress
-                        || wait.lastNanos - wait.firstNanos >= REPORT_DESPITE_PROGRESS_AFTER_NANOS)
+            .filter(wait ->
+                noProgress
+                    || wait.lastNanos - wait.firstNanos >= REPORT_DESPITE_PROGRESS_AFTER_NANOS)
             .count();
   }
 }

@@ -152,10 +152,9 @@ public final class StoreOutageDetector {
     return now - lastProgressNanos < PROBE_INTERVAL_NANOS + UNREACHABLE_AFTER_NANOS
         ? Optional.empty()
         : watchedStores.stream()
-            .filter(
-                one ->
-                    now >= one.unreachableDeadlineNanos
-                        && one.store.couldOutageExplainStall(standstill.get()))
+            .filter(one ->
+                now >= one.unreachableDeadlineNanos
+                    && one.store.couldOutageExplainStall(standstill.get()))
             .map(one -> one.store)
             .findFirst();
   }
@@ -201,11 +200,10 @@ public final class StoreOutageDetector {
   /** Why the member takes no messages, for its health; for any thread. */
   public Optional<String> healthReason() {
     return Optional.ofNullable(awaitedStore)
-        .map(
-            lost ->
-                "it cannot use its "
-                    + lost.store.name()
-                    + ", and takes no messages until that works. The WARNs in the log say why");
+        .map(lost ->
+            "it cannot use its "
+                + lost.store.name()
+                + ", and takes no messages until that works. The WARNs in the log say why");
   }
 
   public void close() {

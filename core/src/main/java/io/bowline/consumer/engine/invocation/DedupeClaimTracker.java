@@ -285,19 +285,18 @@ public final class DedupeClaimTracker {
   public void extendClaims() {
     Set<Claim> now = new HashSet<>();
     List<Claim> lasting = new ArrayList<>();
-    claimsByMessage.forEach(
-        (inFlight, claim) -> {
-          if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
-            handledButUnrecordedMessages.remove(inFlight);
-            contentClaimsByMessage.remove(inFlight);
-            claimsByMessage.remove(inFlight, claim); // no handler here will continue with it
-            return;
-          }
-          if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
-            lasting.add(claim);
-            Optional.ofNullable(contentClaimsByMessage.get(inFlight)).ifPresent(lasting::add);
-          }
-        });
+    claimsByMessage.forEach((inFlight, claim) -> {
+      if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
+        handledButUnrecordedMessages.remove(inFlight);
+        contentClaimsByMessage.remove(inFlight);
+        claimsByMessage.remove(inFlight, claim); // no handler here will continue with it
+        return;
+      }
+      if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
+        lasting.add(claim);
+        Optional.ofNullable(contentClaimsByMessage.get(inFlight)).ifPresent(lasting::add);
+      }
+    });
     claimsAtLastExtension = now;
     if (lasting.isEmpty()) {
       return;

@@ -122,12 +122,11 @@ public final class HandlerObservations {
 
   private @Nullable Watched startObservation(
       ObservationRegistry targetRegistry, Received message, Step step) {
-    return Watched.start(
-        () ->
-            Observation.createNotStarted(
-                null,
-                step == Step.PROCESS ? PROCESS_CONVENTION : DEAD_LETTER_CONVENTION,
-                () -> new HandleContext(receiver, message, step),
-                targetRegistry));
+    return Watched.start(() ->
+        Observation.createNotStarted(
+            null,
+            step == Step.PROCESS ? PROCESS_CONVENTION : DEAD_LETTER_CONVENTION,
+            () -> new HandleContext(receiver, message, step),
+            targetRegistry));
   }
 }

@@ -69,15 +69,13 @@ public final class SendAwaitingInvoker implements HandlerAdapter.Invoker {
   private static CompletionStage<?> followedBySends(CompletionStage<?> stage, HandlerSends sends) {
     CompletableFuture<Void> call = new CompletableFuture<>();
     // Unlike handle, whenComplete does not count as seeing the failure of a send.
-    stage.whenComplete(
-        (value, failure) -> {
-          var unused =
-              sends
-                  .outcome()
-                  .whenComplete(
-                      (ended, unconfirmed) ->
-                          complete(call, sends, failure == null ? unconfirmed : failure));
-        });
+    stage.whenComplete((value, failure) -> {
+      var unused =
+          sends
+              .outcome()
+              .whenComplete((ended, unconfirmed) ->
+                  complete(call, sends, failure == null ? unconfirmed : failure));
+    });
     return call;
   }
 

@@ -72,20 +72,18 @@ final class InheritedRetryKeyCache {
   private void selectKeysOfThisLane(
       Map<Integer, Set<String>> strayKeysByLane, int laneCount, int fenceCountAtRequest) {
     Map<Integer, Set<String>> loaded = new TreeMap<>(Comparator.reverseOrder());
-    strayKeysByLane.forEach(
-        (other, stored) -> {
-          // Another client's partitioner may have moved any key here from an old lane that this
-          // lane was split from.
-          boolean any = laneCount == 0 || descendsFrom(other, laneCount);
-          Set<String> moved = ConcurrentHashMap.newKeySet();
-          stored.stream()
-              .filter(
-                  key -> any || BinaryKeyCodec.mayBeBinary(key) || Lanes.of(key, laneCount) == lane)
-              .forEach(moved::add);
-          if (other != lane && !moved.isEmpty()) {
-            loaded.put(other, moved);
-          }
-        });
+    strayKeysByLane.forEach((other, stored) -> {
+      // Another client's partitioner may have moved any key here from an old lane that this
+      // lane was split from.
+      boolean any = laneCount == 0 || descendsFrom(other, laneCount);
+      Set<String> moved = ConcurrentHashMap.newKeySet();
+      stored.stream()
+          .filter(key -> any || BinaryKeyCodec.mayBeBinary(key) || Lanes.of(key, laneCount) == lane)
+          .forEach(moved::add);
+      if (other != lane && !moved.isEmpty()) {
+        loaded.put(other, moved);
+      }
+    });
     keysByStoredLane = loaded.isEmpty() ? Map.of() : loaded;
     parentLaneFinishedCountAtLoad = fenceCountAtRequest;
   }

@@ -137,9 +137,8 @@ final class RetryKeyCacheLoader {
   long nextLoadNanos() {
     boolean incomplete =
         storedKeysByLane.values().stream()
-            .anyMatch(
-                known ->
-                    !known.isLaneClaimed || known.isOutdated() || known.inheritedKeys.isOutdated());
+            .anyMatch(known ->
+                !known.isLaneClaimed || known.isOutdated() || known.inheritedKeys.isOutdated());
     return incomplete ? clock.nanos() + RETRY_DELAY_NANOS : Long.MAX_VALUE;
   }
 

@@ -215,16 +215,15 @@ final class RetryKeyLease implements InFlightMessage.DeliverySource {
       return new Progress(storedQueueId, leaseToken, done, List.of(), null, null);
     }
     List<Tried> tried = new ArrayList<>();
-    rowsByMessage.forEach(
-        (inFlight, row) -> {
-          int attempts = inFlight.attempts.usedAttempts();
-          boolean changed =
-              attempts != row.content().attempts()
-                  || inFlight.attempts.consecutiveDeferrals() != row.content().deferrals();
-          if (changed && !inFlight.isDone()) {
-            tried.add(new Tried(row.row(), attempts, inFlight.attempts.consecutiveDeferrals()));
-          }
-        });
+    rowsByMessage.forEach((inFlight, row) -> {
+      int attempts = inFlight.attempts.usedAttempts();
+      boolean changed =
+          attempts != row.content().attempts()
+              || inFlight.attempts.consecutiveDeferrals() != row.content().deferrals();
+      if (changed && !inFlight.isDone()) {
+        tried.add(new Tried(row.row(), attempts, inFlight.attempts.consecutiveDeferrals()));
+      }
+    });
     Wait atOnce =
         new Wait(
             Optional.of(Duration.ZERO), finishedCount > 0 ? reasonAfterSuccess : lastFailureReason);

@@ -29,9 +29,8 @@ record RetryStoreDependency(RetryStoreMonitor state, RetryKeyCacheLoader keyCach
   public boolean couldOutageExplainStall(StalledConsumerState standstill) {
     return !standstill.handlerRunning()
         && keyCacheLoader.keysOfAllLanes().stream()
-            .anyMatch(
-                known ->
-                    isLaneWaitingForStore(known, standstill.isLaneFull().test(known.lane.lane)));
+            .anyMatch(known ->
+                isLaneWaitingForStore(known, standstill.isLaneFull().test(known.lane.lane)));
   }
 
   private static boolean isLaneWaitingForStore(LaneRetryKeyCache laneKeys, boolean isLaneFull) {

@@ -57,19 +57,18 @@ final class RetryStoreThread {
                 1,
                 Threads.daemonFactory("bowline-retrystore-" + parts.group()),
                 new ThreadPoolExecutor.DiscardPolicy());
-    pool.execute(
-        () -> {
-          try {
-            runUntilClosed(work);
-          } catch (RuntimeException | Error failure) {
-            // The loop catches failures, so this one was thrown while it handled another.
-            parts.onThreadDied().accept(failure);
-            log.error("The thread of the retry store of group {} stopped", parts.group(), failure);
-          } finally {
-            threadEnded.countDown();
-            pool.shutdown();
-          }
-        });
+    pool.execute(() -> {
+      try {
+        runUntilClosed(work);
+      } catch (RuntimeException | Error failure) {
+        // The loop catches failures, so this one was thrown while it handled another.
+        parts.onThreadDied().accept(failure);
+        log.error("The thread of the retry store of group {} stopped", parts.group(), failure);
+      } finally {
+        threadEnded.countDown();
+        pool.shutdown();
+      }
+    });
   }
 
   /** Wakes the store's thread for its next iteration. */

@@ -248,9 +248,8 @@ final class StoredRetryRunner {
       }
       release
           .delay()
-          .ifPresent(
-              delay ->
-                  nextLeaseNanos = Math.min(nextLeaseNanos, nowNanos() + SteadyClock.nanos(delay)));
+          .ifPresent(delay ->
+              nextLeaseNanos = Math.min(nextLeaseNanos, nowNanos() + SteadyClock.nanos(delay)));
     } else if (lostLeaseIds.contains(lease.storedQueueId)) {
       lease.lane.close();
     } else {
@@ -327,14 +326,13 @@ final class StoredRetryRunner {
             Optional.of(UNREADABLE_MESSAGE_DELAY),
             LogSafeText.truncateAndEscape(unreadable.toString(), 200)));
     if (throttledLog.allows("unreadable")) {
-      SafeLogging.run(
-          () ->
-              log.warn(
-                  "Message {} of group {} cannot be read from the retry store, and its key waits."
-                      + " Logged at most once a minute",
-                  LogSafeText.formatName(row.content().id()),
-                  parts.group(),
-                  unreadable));
+      SafeLogging.run(() ->
+          log.warn(
+              "Message {} of group {} cannot be read from the retry store, and its key waits."
+                  + " Logged at most once a minute",
+              LogSafeText.formatName(row.content().id()),
+              parts.group(),
+              unreadable));
     }
   }
 }

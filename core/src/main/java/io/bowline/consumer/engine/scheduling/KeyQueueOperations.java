@@ -59,9 +59,8 @@ public record KeyQueueOperations(
   public void runStepAfterSend(
       KeyQueue queue, CompletableFuture<?> copyResult, Consumer<@Nullable Throwable> step) {
     var unused =
-        copyResult.whenComplete(
-            (receipt, failure) ->
-                threads.execute(() -> runStep(queue, () -> step.accept(failure))));
+        copyResult.whenComplete((receipt, failure) ->
+            threads.execute(() -> runStep(queue, () -> step.accept(failure))));
   }
 
   /**
@@ -122,13 +121,12 @@ public record KeyQueueOperations(
       front.resetAfterEngineFailure();
     }
     boolean continues = threads.sleepAndCheckRunning();
-    SafeLogging.run(
-        () ->
-            log.error(
-                "The engine failed at {}, {}",
-                front == null ? "an idle key" : front.describeForLog(),
-                continues ? "which is tried again" : "and is closed",
-                engineFailure));
+    SafeLogging.run(() ->
+        log.error(
+            "The engine failed at {}, {}",
+            front == null ? "an idle key" : front.describeForLog(),
+            continues ? "which is tried again" : "and is closed",
+            engineFailure));
     return continues;
   }
 }

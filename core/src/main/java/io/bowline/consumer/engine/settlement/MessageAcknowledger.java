@@ -185,11 +185,10 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
     return gapTracker.isCollectingForNextSave(canWait)
         && subscriptionState
             .prefetching()
-            .map(
-                ahead ->
-                    canWait
-                        && heldMessages.lanesAwaitingGapStore().stream()
-                            .allMatch(ahead::hasSparePrefetch))
+            .map(ahead ->
+                canWait
+                    && heldMessages.lanesAwaitingGapStore().stream()
+                        .allMatch(ahead::hasSparePrefetch))
             .orElse(true)
         && heldMessages.messageCount() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
         && heldMessages.bytes() < memoryShare.currentLimitBytes() / 4;

@@ -37,12 +37,10 @@ public final class ConsumerStartLogger {
         .gaps()
         .storeChoice()
         .reasonForNone()
-        .map(
-            reason ->
-                ", no gap store (%s)%s"
-                    .formatted(
-                        reason,
-                        locksQueues ? ", so no detection of lost numbers on this broker" : ""))
+        .map(reason ->
+            ", no gap store (%s)%s"
+                .formatted(
+                    reason, locksQueues ? ", so no detection of lost numbers on this broker" : ""))
         .orElse("");
   }
 

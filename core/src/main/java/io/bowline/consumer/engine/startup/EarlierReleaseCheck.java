@@ -88,20 +88,19 @@ public final class EarlierReleaseCheck {
   }
 
   private void readInBackground(Runnable check) {
-    READER.execute(
-        () -> {
-          try {
-            if (!closed) {
-              check.run();
-            }
-          } catch (RuntimeException failure) {
-            log.debug(
-                "The store of group {} of {} cannot be checked",
-                settings.group(),
-                settings.topic(),
-                failure);
-          }
-        });
+    READER.execute(() -> {
+      try {
+        if (!closed) {
+          check.run();
+        }
+      } catch (RuntimeException failure) {
+        log.debug(
+            "The store of group {} of {} cannot be checked",
+            settings.group(),
+            settings.topic(),
+            failure);
+      }
+    });
   }
 
   /** Ends the checks, after the consumer has ended or failed to start. */

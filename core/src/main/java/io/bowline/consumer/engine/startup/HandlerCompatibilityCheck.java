@@ -188,11 +188,10 @@ public final class HandlerCompatibilityCheck {
         .retentions()
         .findRetention(settings.topic())
         .filter(kept -> retention.remembers().compareTo(kept) < 0)
-        .map(
-            kept ->
-                describeTooShort(retention, kept)
-                    + " (the topic's retention, as audited). Remove or increase the time that it"
-                    + " remembers (for an inbox in Spring Boot bowline.inbox.remembers)");
+        .map(kept ->
+            describeTooShort(retention, kept)
+                + " (the topic's retention, as audited). Remove or increase the time that it"
+                + " remembers (for an inbox in Spring Boot bowline.inbox.remembers)");
   }
 
   private static String describeTooShort(Remembers retention, Duration needed) {
@@ -204,12 +203,11 @@ public final class HandlerCompatibilityCheck {
   /** Lets a store whose time the user has not set keep what this consumer may receive again. */
   private void followTopic(@Nullable Remembers store) {
     StoreRetention.followingTopicsOf(store)
-        .ifPresent(
-            retention ->
-                retention.follow(
-                    new StoreRetention.Reader(
-                        broker.config().address().toString(), settings.topic(), settings.group()),
-                    retainedMessages));
+        .ifPresent(retention ->
+            retention.follow(
+                new StoreRetention.Reader(
+                    broker.config().address().toString(), settings.topic(), settings.group()),
+                retainedMessages));
   }
 
   private Optional<String> describeUnusedIdHeader() {
@@ -340,12 +338,11 @@ public final class HandlerCompatibilityCheck {
     warnOfAuditedRetention(nested.retentionOfIds());
     findRefusalReason(nested)
         .filter(why -> throttledLog.allows("hidden"))
-        .ifPresent(
-            why ->
-                log.warn(
-                    "{} calls an inbox or version guard that does not suit it: {}",
-                    describeConsumer(),
-                    why));
+        .ifPresent(why ->
+            log.warn(
+                "{} calls an inbox or version guard that does not suit it: {}",
+                describeConsumer(),
+                why));
   }
 
   public HandlerCallContext.CallingConsumer checksForCall(HandlerInvocation call) {

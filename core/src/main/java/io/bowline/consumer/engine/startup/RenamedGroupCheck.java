@@ -112,10 +112,9 @@ public final class RenamedGroupCheck implements NewGroupHold {
     ServiceDescription service = settings.service();
     return (service != null && service.hasGroup().test(group, settings.topic()))
         || OF_RUNNING_CONSUMERS.stream()
-            .anyMatch(
-                one ->
-                    one.settings.group().equals(group)
-                        && one.settings.topic().equals(settings.topic()));
+            .anyMatch(one ->
+                one.settings.group().equals(group)
+                    && one.settings.topic().equals(settings.topic()));
   }
 
   private Verdict decide() {

@@ -352,13 +352,12 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
 
   @Override
   public void recordConfirm(long rowId, long nowNanos) {
-    postQueueUpdate(
-        same -> {
-          readPlanner.recordConfirmTime(nowNanos);
-          queue.recordConfirm(rowId);
-          confirmCount.lazySet(confirmCount.get() + 1);
-          relay.meters().countSent();
-        });
+    postQueueUpdate(same -> {
+      readPlanner.recordConfirmTime(nowNanos);
+      queue.recordConfirm(rowId);
+      confirmCount.lazySet(confirmCount.get() + 1);
+      relay.meters().countSent();
+    });
   }
 
   /** Parks refused messages, and submits confirmed rows for deletion. */
@@ -390,14 +389,13 @@ public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCal
       Map<Long, String> rows,
       boolean stillHoldsLease,
       @Nullable Throwable failure) {
-    pendingQueueUpdates.add(
-        same -> {
-          queue.confirmedRows().endDeletion(rows, stillHoldsLease && failure == null);
-          readPlanner.markRequestOutdated();
-          if (!stillHoldsLease) {
-            loseToOtherRelay(heldLease);
-          }
-        });
+    pendingQueueUpdates.add(same -> {
+      queue.confirmedRows().endDeletion(rows, stillHoldsLease && failure == null);
+      readPlanner.markRequestOutdated();
+      if (!stillHoldsLease) {
+        loseToOtherRelay(heldLease);
+      }
+    });
     if (failure != null) {
       relay.log().logLaneFailure(lane, failure);
     }

@@ -135,13 +135,12 @@ public final class RowSendDispatcher {
       var unused =
           sending
               .result()
-              .whenComplete(
-                  (receipt, failure) -> {
-                    handleResult(sending, failure);
-                    if (receipt != null && !destination.hadLaneAtLookup(receipt.lane())) {
-                      destinations.recountLanesInBackground(destination.topic());
-                    }
-                  });
+              .whenComplete((receipt, failure) -> {
+                handleResult(sending, failure);
+                if (receipt != null && !destination.hadLaneAtLookup(receipt.lane())) {
+                  destinations.recountLanesInBackground(destination.topic());
+                }
+              });
     }
 
     private void handleResult(StartedRowSend sending, @Nullable Throwable failure) {

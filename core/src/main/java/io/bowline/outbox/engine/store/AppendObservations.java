@@ -81,11 +81,10 @@ public final class AppendObservations {
         new SenderContext<>(AppendObservations::setHeader, Kind.PRODUCER);
     context.setCarrier(headers);
     Watched watched =
-        Watched.start(
-            () ->
-                Observation.createNotStarted(OBSERVATION_NAME, () -> context, registry)
-                    .contextualName("append " + message.topic())
-                    .lowCardinalityKeyValue(Messaging.DESTINATION, message.topic()));
+        Watched.start(() ->
+            Observation.createNotStarted(OBSERVATION_NAME, () -> context, registry)
+                .contextualName("append " + message.topic())
+                .lowCardinalityKeyValue(Messaging.DESTINATION, message.topic()));
     if (watched == null) {
       return message;
     }

@@ -84,23 +84,22 @@ public final class HandlerSends {
       hasSent = true;
     }
     var unused =
-        result.whenComplete(
-            (value, failure) -> {
-              HandlerSends ofThread = CURRENT.get();
-              CURRENT.set(this);
-              try {
-                if (failure == null) {
-                  send.recordFailure(failureInValue == null ? null : failureInValue.apply(value));
-                  observed.complete(value);
-                } else {
-                  send.recordFailure(failure);
-                  observed.completeExceptionally(failure);
-                }
-              } finally {
-                CURRENT.set(ofThread);
-                countEndedSend();
-              }
-            });
+        result.whenComplete((value, failure) -> {
+          HandlerSends ofThread = CURRENT.get();
+          CURRENT.set(this);
+          try {
+            if (failure == null) {
+              send.recordFailure(failureInValue == null ? null : failureInValue.apply(value));
+              observed.complete(value);
+            } else {
+              send.recordFailure(failure);
+              observed.completeExceptionally(failure);
+            }
+          } finally {
+            CURRENT.set(ofThread);
+            countEndedSend();
+          }
+        });
     return observed;
   }
 

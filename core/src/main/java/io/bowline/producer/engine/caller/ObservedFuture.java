@@ -41,14 +41,13 @@ final class ObservedFuture<T> extends CompletableFuture<T> {
     Objects.requireNonNull(step);
     SeenLink link = new SeenLink(onSeen);
     CompletableFuture<U> composed =
-        super.thenCompose(
-            value -> {
-              CompletionStage<U> next = step.apply(value);
-              if (next instanceof ObservedFuture<?> send && send.failsWithSend) {
-                link.redirectTo(send.onSeen);
-              }
-              return next;
-            });
+        super.thenCompose(value -> {
+          CompletionStage<U> next = step.apply(value);
+          if (next instanceof ObservedFuture<?> send && send.failsWithSend) {
+            link.redirectTo(send.onSeen);
+          }
+          return next;
+        });
     if (composed instanceof ObservedFuture<?> observed) {
       observed.onSeen = link;
     }

@@ -60,11 +60,10 @@ public final class LaneInFlightLimiter {
   }
 
   void resumeWithSendPermit() {
-    sender.resume(
-        () -> {
-          awaitsSendPermit = false;
-          hasSendPermit = true;
-        });
+    sender.resume(() -> {
+      awaitsSendPermit = false;
+      hasSendPermit = true;
+    });
   }
 
   /**

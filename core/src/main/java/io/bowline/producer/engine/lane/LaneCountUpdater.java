@@ -202,10 +202,9 @@ final class LaneCountUpdater {
       return broker
           .growth(topic)
           .filter(last -> last.to() >= brokerLaneCount)
-          .map(
-              last ->
-                  new LaneCountResult(
-                      last.state() == Growth.State.PLANNED ? last.from() : last.to(), last, null))
+          .map(last ->
+              new LaneCountResult(
+                  last.state() == Growth.State.PLANNED ? last.from() : last.to(), last, null))
           .orElse(new LaneCountResult(brokerLaneCount, null, null));
     } catch (TransportException unread) {
       log.debug("The growth of topic {} cannot be read", topic, unread);

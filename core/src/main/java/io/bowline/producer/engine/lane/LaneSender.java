@@ -488,20 +488,18 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
    * them.
    */
   private void resendKey(KeySendQueue queue) {
-    runLockedThenSendWaiting(
-        () -> {
-          queue.endBackOff();
-          scheduleRetryOrSendNext(queue, dispatcher.clock.nanos());
-        });
+    runLockedThenSendWaiting(() -> {
+      queue.endBackOff();
+      scheduleRetryOrSendNext(queue, dispatcher.clock.nanos());
+    });
   }
 
   private void resendUnkeyed(LaneSend unkeyed) {
-    runLockedThenSendWaiting(
-        () -> {
-          if (unkeyed.state == State.FAILED) {
-            addToWaitQueue(unkeyed);
-          }
-        });
+    runLockedThenSendWaiting(() -> {
+      if (unkeyed.state == State.FAILED) {
+        addToWaitQueue(unkeyed);
+      }
+    });
   }
 
   /**
@@ -644,16 +642,15 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
     if ((stopped != null || laneOrder != null) && tryLockWithinOneSecond()) {
       releaseLock();
     }
-    dispatcher.threads.runOnProgressThread(
-        () -> {
-          runLocked(() -> handleFailedAttempt(send, attempt, failure));
-          if (stopped != null) {
-            runLocked(() -> resumeStoppedKey(stopped));
-          }
-          if (laneOrder != null) {
-            runLocked(laneOrder.unhandledFailures::decrementAndGet);
-          }
-        });
+    dispatcher.threads.runOnProgressThread(() -> {
+      runLocked(() -> handleFailedAttempt(send, attempt, failure));
+      if (stopped != null) {
+        runLocked(() -> resumeStoppedKey(stopped));
+      }
+      if (laneOrder != null) {
+        runLocked(laneOrder.unhandledFailures::decrementAndGet);
+      }
+    });
     if (failure.verdict() != Verdict.UNKNOWN && !failure.isOfMessage()) {
       dispatcher.onNotStored.accept(laneId.topic());
     }

@@ -178,9 +178,8 @@ public final class ProducerTopicRegistry {
     try {
       statesByTopic
           .values()
-          .forEach(
-              topic ->
-                  runUnlessLookupRuns(topic, () -> laneCountUpdater.moveIfGrown(broker, topic)));
+          .forEach(topic ->
+              runUnlessLookupRuns(topic, () -> laneCountUpdater.moveIfGrown(broker, topic)));
     } finally {
       growthCheckScheduled.set(false);
       scheduleGrowthCheck(broker);
@@ -195,15 +194,14 @@ public final class ProducerTopicRegistry {
     }
     threads
         .lookupExecutor()
-        .execute(
-            () -> {
-              try {
-                runUnlessLookupRuns(topic, () -> laneCountUpdater.shrinkIfRecreated(topic));
-              } finally {
-                threads.scheduleRetry(
-                    LANE_RECOUNT_INTERVAL_NANOS, () -> recentlyRecountedTopics.remove(topicName));
-              }
-            });
+        .execute(() -> {
+          try {
+            runUnlessLookupRuns(topic, () -> laneCountUpdater.shrinkIfRecreated(topic));
+          } finally {
+            threads.scheduleRetry(
+                LANE_RECOUNT_INTERVAL_NANOS, () -> recentlyRecountedTopics.remove(topicName));
+          }
+        });
   }
 
   /** Runs a lookup for which no message waits, unless another one is running. */
@@ -237,9 +235,8 @@ public final class ProducerTopicRegistry {
     closed = true;
     lookups
         .values()
-        .forEach(
-            lookup ->
-                lookup.completeExceptionally(
-                    new TransportException(Verdict.NOT_STORED, "the producer was closed")));
+        .forEach(lookup ->
+            lookup.completeExceptionally(
+                new TransportException(Verdict.NOT_STORED, "the producer was closed")));
   }
 }

@@ -74,9 +74,8 @@ final class ProducerTopicState {
   /** The messages with a key that lanes have accepted, and that have no outcome. */
   List<LaneSend> unresolvedKeyedSends() {
     return dispatcher.outcomes.unresolvedSends().stream()
-        .filter(
-            send ->
-                send.key != null && send.arrivalNumber != 0 && name.equals(send.message.topic()))
+        .filter(send ->
+            send.key != null && send.arrivalNumber != 0 && name.equals(send.message.topic()))
         .toList();
   }
 

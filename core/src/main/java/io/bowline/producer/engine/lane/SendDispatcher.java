@@ -113,17 +113,16 @@ final class SendDispatcher {
 
     @Override
     public void failed(TransportException failure) {
-      threads.runOnProgressThread(
-          () -> {
-            throttledLog.warnFor(
-                laneId.topic() + " watermark",
-                "A watermark of lane {} of {} was not confirmed; the next one says the same."
-                    + " Logged at most once a minute",
-                laneId.lane(),
-                LogSafeText.formatName(laneId.topic()),
-                failure);
-            reportResult(false);
-          });
+      threads.runOnProgressThread(() -> {
+        throttledLog.warnFor(
+            laneId.topic() + " watermark",
+            "A watermark of lane {} of {} was not confirmed; the next one says the same."
+                + " Logged at most once a minute",
+            laneId.lane(),
+            LogSafeText.formatName(laneId.topic()),
+            failure);
+        reportResult(false);
+      });
     }
 
     private void reportResult(boolean isStored) {

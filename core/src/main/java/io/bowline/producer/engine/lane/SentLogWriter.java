@@ -62,15 +62,14 @@ final class SentLogWriter {
     List<SentMark> marks = new ArrayList<>();
     topics
         .lanesInUse()
-        .forEach(
-            lane -> {
-              long number = lane.watermarks.resolvedUpTo();
-              LaneId id = lane.watermarks.id;
-              if (number > lastLoggedNumberByLane.getOrDefault(id, 0L)) {
-                progress.put(id, number);
-                marks.add(new SentMark(chainOf(id), number, now));
-              }
-            });
+        .forEach(lane -> {
+          long number = lane.watermarks.resolvedUpTo();
+          LaneId id = lane.watermarks.id;
+          if (number > lastLoggedNumberByLane.getOrDefault(id, 0L)) {
+            progress.put(id, number);
+            marks.add(new SentMark(chainOf(id), number, now));
+          }
+        });
     if (marks.isEmpty()) {
       return;
     }

@@ -88,14 +88,13 @@ class BacklogMonitorTest {
   void aReplayBacklogThatFailsIsAskedRarelyUntilItAnswers() {
     List<Integer> askedInChecks = new CopyOnWriteArrayList<>();
     DoubleSupplier waiting =
-        watch.watchReplayBacklog(
-            () -> {
-              askedInChecks.add(questions.get());
-              if (askedInChecks.size() < 8) {
-                throw new TransportException(Verdict.REFUSED, "not authorized");
-              }
-              return Backlog.ofAll("dead", "billing.replay", 3, Quality.AT_MOST);
-            });
+        watch.watchReplayBacklog(() -> {
+          askedInChecks.add(questions.get());
+          if (askedInChecks.size() < 8) {
+            throw new TransportException(Verdict.REFUSED, "not authorized");
+          }
+          return Backlog.ofAll("dead", "billing.replay", 3, Quality.AT_MOST);
+        });
     thread.start();
     Await.until("it has answered twice", () -> askedInChecks.size() >= 9);
     assertEquals(3, waiting.getAsDouble());

@@ -51,18 +51,17 @@ class ConsumerMetersTest {
           .parkKey()
           .lagEvery(Duration.ofMillis(1))
           .maxInMemory(10, 1_000)
-          .start(
-              message -> {
-                switch (message.text()) {
-                  case "bad" -> throw new Unprocessable("no such bean");
-                  case "held" -> hold.await();
-                  default -> {
-                    if (failures.getAndDecrement() > 0) {
-                      throw new IllegalStateException("once");
-                    }
-                  }
+          .start(message -> {
+            switch (message.text()) {
+              case "bad" -> throw new Unprocessable("no such bean");
+              case "held" -> hold.await();
+              default -> {
+                if (failures.getAndDecrement() > 0) {
+                  throw new IllegalStateException("once");
                 }
-              });
+              }
+            }
+          });
 
   @AfterEach
   void close() {
@@ -146,11 +145,10 @@ class ConsumerMetersTest {
   void withoutARegistryTheBrokerIsNotAsked() throws InterruptedException {
     ScriptedTransport unmeasured = new ScriptedTransport().topic("orders", 1);
     AtomicInteger questions = new AtomicInteger();
-    unmeasured.backlog(
-        () -> {
-          questions.incrementAndGet();
-          return Backlog.ofAll("orders", "billing", 7, Quality.AT_MOST);
-        });
+    unmeasured.backlog(() -> {
+      questions.incrementAndGet();
+      return Backlog.ofAll("orders", "billing", 7, Quality.AT_MOST);
+    });
     ConsumerBuilder builder = new ConsumerBuilder(unmeasured.connected(), "orders", "billing");
     try (ReliableConsumer one = builder.lagEvery(Duration.ofMillis(1)).start(message -> {})) {
       ScriptedSubscription member = unmeasured.nextSubscription();
@@ -248,10 +246,9 @@ class ConsumerMetersTest {
     broker.backlog(() -> Backlog.ofAll("dead", "billing.replay", 3, Quality.AT_MOST));
     Await.until("they are counted", () -> gauge(waiting) == 3);
     assertEquals(Double.NaN, gauge("bowline.consumer.shed.waiting"));
-    broker.backlog(
-        () -> {
-          throw new IllegalStateException("no answer");
-        });
+    broker.backlog(() -> {
+      throw new IllegalStateException("no answer");
+    });
     Await.until("their number is unknown", () -> Double.isNaN(gauge(waiting)));
   }
 

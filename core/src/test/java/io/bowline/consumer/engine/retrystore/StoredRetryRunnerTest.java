@@ -49,13 +49,12 @@ class StoredRetryRunnerTest {
     member.components.state().refreshSummaryIfDue();
     runner.saveProgressAndLeaseKeys();
     return member.takeReady().stream()
-        .flatMap(
-            queue ->
-                member
-                    .queueOperations
-                    .scheduler()
-                    .peekFirstMessages(queue, 100, Long.MAX_VALUE)
-                    .stream())
+        .flatMap(queue ->
+            member
+                .queueOperations
+                .scheduler()
+                .peekFirstMessages(queue, 100, Long.MAX_VALUE)
+                .stream())
         .toList();
   }
 

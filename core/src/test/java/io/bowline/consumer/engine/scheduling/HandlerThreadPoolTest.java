@@ -57,11 +57,10 @@ class HandlerThreadPoolTest {
     HandlerThreadPool threads = new HandlerThreadPool(Machine.REAL, "billing", 1, Thread::new);
     CompletableFuture<Boolean> stillWaits = new CompletableFuture<>();
     AtomicBoolean yielded = new AtomicBoolean();
-    threads.executeYielding(
-        () -> {
-          Await.until("another task waits", threads::hasWaitingTask);
-          yielded.set(true);
-        });
+    threads.executeYielding(() -> {
+      Await.until("another task waits", threads::hasWaitingTask);
+      yielded.set(true);
+    });
 
     threads.execute(() -> stillWaits.complete(threads.hasWaitingTask()));
 

@@ -124,13 +124,12 @@ final class NumberedRowRetryTest {
   void aFailureBeforeTheFirstAttemptDoesNotMakeTheNextMessageAFirstOne()
       throws InterruptedException {
     AtomicInteger lookups = new AtomicInteger();
-    relay.broker.lookup(
-        topic -> {
-          if (lookups.incrementAndGet() == 2) { // the first is the relay's, then the producer's
-            throw new TransportException(Verdict.NOT_STORED, "no leader");
-          }
-          return 1;
-        });
+    relay.broker.lookup(topic -> {
+      if (lookups.incrementAndGet() == 2) { // the first is the relay's, then the producer's
+        throw new TransportException(Verdict.NOT_STORED, "no leader");
+      }
+      return 1;
+    });
     relay.outbox.append("a1");
     runUntilSent("a1").confirm();
     assertEquals(3, lookups.get());

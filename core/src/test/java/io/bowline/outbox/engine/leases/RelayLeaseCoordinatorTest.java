@@ -129,10 +129,9 @@ final class RelayLeaseCoordinatorTest {
   private void sendWhilePingsFail(Verdict verdict) throws InterruptedException {
     outbox.relays = 2;
     sendFirst();
-    relay.broker.lookup(
-        topic -> {
-          throw new TransportException(verdict, "on purpose");
-        });
+    relay.broker.lookup(topic -> {
+      throw new TransportException(verdict, "on purpose");
+    });
     renewFor(SteppedRelay.LEASE.multipliedBy(2));
   }
 
@@ -350,10 +349,9 @@ final class RelayLeaseCoordinatorTest {
     outbox.relays = 2;
     relay.confirm(sendFirst());
     relay.confirm(relay.next("a2"));
-    relay.broker.lookup(
-        topic -> {
-          throw new TransportException(Verdict.REFUSED, "no such topic");
-        });
+    relay.broker.lookup(topic -> {
+      throw new TransportException(Verdict.REFUSED, "no such topic");
+    });
     outbox.appendTo("audit", "b1");
     relay.advance(Duration.ofSeconds(1));
     relay.read();

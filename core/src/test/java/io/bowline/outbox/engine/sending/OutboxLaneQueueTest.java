@@ -343,11 +343,10 @@ final class OutboxLaneQueueTest {
     boolean inOrder() {
       TreeMap<String, Long> last = new TreeMap<>();
       return arrivals.stream()
-          .allMatch(
-              row -> {
-                Long before = last.put(row.message().key().orElseThrow(), row.id());
-                return before == null || before < row.id();
-              });
+          .allMatch(row -> {
+            Long before = last.put(row.message().key().orElseThrow(), row.id());
+            return before == null || before < row.id();
+          });
     }
   }
 

@@ -31,12 +31,11 @@ final class SendMetersTest {
   void eachOutcomeIsCountedWithItsTime() {
     TopicSendMeters orders = meters.metersOfTopic("orders");
     Map.of(Outcome.CONFIRMED, 3, Outcome.REJECTED, 2, Outcome.UNKNOWN, 1)
-        .forEach(
-            (outcome, times) -> {
-              for (int i = 0; i < times; i++) {
-                orders.recordSend(outcome, 1_000_000);
-              }
-            });
+        .forEach((outcome, times) -> {
+          for (int i = 0; i < times; i++) {
+            orders.recordSend(outcome, 1_000_000);
+          }
+        });
     assertEquals(3, sends("orders", "confirmed").count());
     assertEquals(3, sends("orders", "confirmed").totalTime(TimeUnit.MILLISECONDS), 0.001);
     assertEquals(2, sends("orders", "rejected").count());

@@ -36,11 +36,10 @@ final class FirstStartWithFlywayIT {
 
   static class FirstData {
     FirstData(TransactionTemplate transactions, JdbcTemplate jdbc, ApplicationContext context) {
-      transactions.executeWithoutResult(
-          status -> {
-            jdbc.queryForList("select * from flyway_schema_history");
-            context.publishEvent(new ShopOpened("north"));
-          });
+      transactions.executeWithoutResult(status -> {
+        jdbc.queryForList("select * from flyway_schema_history");
+        context.publishEvent(new ShopOpened("north"));
+      });
     }
   }
 

@@ -557,9 +557,8 @@ final class DatabaseDrillIT {
       return Pattern.compile("(?m)^unknown to sender +(\\S+)")
           .matcher(findings)
           .results()
-          .map(
-              row ->
-                  steps.run(find, Map.of("--id ID", "--store \"$STORE\" --id " + row.group(1)), 0))
+          .map(row ->
+              steps.run(find, Map.of("--id ID", "--store \"$STORE\" --id " + row.group(1)), 0))
           .toList();
     }
   }

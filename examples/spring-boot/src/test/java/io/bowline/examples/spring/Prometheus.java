@@ -68,12 +68,9 @@ final class Prometheus implements AutoCloseable {
     String shorter =
         DURATION
             .matcher(rules)
-            .replaceAll(
-                time ->
-                    Long.parseLong(time.group(1))
-                            * SECONDS.getOrDefault(time.group(2), 0)
-                            / SPEED_UP
-                        + "s");
+            .replaceAll(time ->
+                Long.parseLong(time.group(1)) * SECONDS.getOrDefault(time.group(2), 0) / SPEED_UP
+                    + "s");
     return AGE_THRESHOLD
         .matcher(shorter)
         .replaceAll(age -> age.group(1) + Long.parseLong(age.group(2)) / SPEED_UP);

@@ -29,11 +29,10 @@ final class TaxService implements AutoCloseable {
     @Bean
     static ConsumerCustomizer taxLookup(@Value("${tax.address}") URI address) {
       return (consumer, listener) ->
-          consumer.intercept(
-              call -> {
-                lookUpTax(address);
-                call.proceed();
-              });
+          consumer.intercept(call -> {
+            lookUpTax(address);
+            call.proceed();
+          });
     }
 
     private static void lookUpTax(URI address) throws IOException {

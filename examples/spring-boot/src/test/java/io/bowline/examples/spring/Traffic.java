@@ -29,10 +29,9 @@ final class Traffic {
     clients =
         CompletableFuture.allOf(
             IntStream.range(0, CLIENTS)
-                .mapToObj(
-                    client ->
-                        CompletableFuture.runAsync(
-                            () -> send(client, replicas), task -> new Thread(task).start()))
+                .mapToObj(client ->
+                    CompletableFuture.runAsync(
+                        () -> send(client, replicas), task -> new Thread(task).start()))
                 .toArray(CompletableFuture<?>[]::new));
     Patience.until("it is under way", () -> answered.get() >= 2 * CLIENTS || clients.isDone());
   }

@@ -95,20 +95,18 @@ final class ShopIT {
       TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
       TransactionTemplate transaction =
           new TransactionTemplate(context.getBean(MongoTransactionManager.class));
-      transaction.executeWithoutResult(
-          status -> {
-            shop.place(new Order("rolled back", "alice"));
-            status.setRollbackOnly();
-          });
+      transaction.executeWithoutResult(status -> {
+        shop.place(new Order("rolled back", "alice"));
+        status.setRollbackOnly();
+      });
       assertThrows(
           TransactionException.class,
           () ->
-              transaction.executeWithoutResult(
-                  status -> {
-                    shop.place(new Order("half", "alice"));
-                    Message large = Message.to("orders").body(new byte[16 << 20]);
-                    assertThrows(IllegalArgumentException.class, () -> outbox.append(large));
-                  }));
+              transaction.executeWithoutResult(status -> {
+                shop.place(new Order("half", "alice"));
+                Message large = Message.to("orders").body(new byte[16 << 20]);
+                assertThrows(IllegalArgumentException.class, () -> outbox.append(large));
+              }));
       assertThrows(IllegalStateException.class, () -> outbox.append("orders", "alice", "outside"));
       Message twice = Message.to("orders").key("alice").id("same");
       for (int i = 0; i < 2; i++) {
@@ -159,11 +157,10 @@ final class ShopIT {
       Carts carts = context.getBean(Carts.class);
       TransactionTemplate transaction =
           new TransactionTemplate(context.getBean(MongoTransactionManager.class));
-      transaction.executeWithoutResult(
-          status -> {
-            carts.save(Cart.filled("rolled back"));
-            status.setRollbackOnly();
-          });
+      transaction.executeWithoutResult(status -> {
+        carts.save(Cart.filled("rolled back"));
+        status.setRollbackOnly();
+      });
       transaction.executeWithoutResult(status -> carts.save(carts.save(Cart.filled("twice"))));
 
       assertEquals(
@@ -238,20 +235,19 @@ final class ShopIT {
   @Test
   void ofTwoClientsThatOfTheTransactionManagerIsUsed() {
     try (var context =
-        start(
-            beans -> {
-              beans.registerBean(
-                  "reports",
-                  MongoClient.class,
-                  () -> MongoClients.create(address),
-                  bean -> bean.setPrimary(true));
-              beans.registerBean("orders", MongoClient.class, () -> MongoClients.create(address));
-              beans.registerBean(
-                  MongoDatabaseFactory.class,
-                  () ->
-                      new SimpleMongoClientDatabaseFactory(
-                          beans.getBean("orders", MongoClient.class), name));
-            })) {
+        start(beans -> {
+          beans.registerBean(
+              "reports",
+              MongoClient.class,
+              () -> MongoClients.create(address),
+              bean -> bean.setPrimary(true));
+          beans.registerBean("orders", MongoClient.class, () -> MongoClients.create(address));
+          beans.registerBean(
+              MongoDatabaseFactory.class,
+              () ->
+                  new SimpleMongoClientDatabaseFactory(
+                      beans.getBean("orders", MongoClient.class), name));
+        })) {
       context.getBean(Shop.class).place(new Order("1", "alice"));
       Patience.until("it is billed", () -> invoices(context).contains("1"));
     }
@@ -264,11 +260,10 @@ final class ShopIT {
     try (FaultProxy proxy = FaultProxy.to(server.getHost(), server.getPort())) {
       String address = "mongodb://127.0.0.1:" + proxy.port() + "/?directConnection=true";
       try (var context =
-          start(
-              beans -> {
-                beans.registerBean(BowlineTester.class);
-                beans.registerBean(MongoClient.class, () -> MongoClients.create(address));
-              })) {
+          start(beans -> {
+            beans.registerBean(BowlineTester.class);
+            beans.registerBean(MongoClient.class, () -> MongoClients.create(address));
+          })) {
         BowlineTester tester = context.getBean(BowlineTester.class);
         proxy.refuseConnections();
         proxy.cutAll();

@@ -103,11 +103,10 @@ public record BrokerAccessSettings(
     }
     // A ported service may rely on Boot's default, which is localhost.
     return SpringProject.of(context.getEnvironment(), "")
-        .map(
-            project ->
-                project == SpringProject.KAFKA
-                    ? kafka.fromBootProperties(properties)
-                    : rabbit.fromBootProperties(properties));
+        .map(project ->
+            project == SpringProject.KAFKA
+                ? kafka.fromBootProperties(properties)
+                : rabbit.fromBootProperties(properties));
   }
 
   private static boolean isForBrokerKind(@Nullable BrokerAccessSettings access, String brokerKind) {

@@ -99,25 +99,20 @@ final class KafkaAccessResolver {
             new ClientSetting(
                 bootProperties.fullName(level + "bootstrap-servers"), String.join(",", servers)));
       }
-      KAFKA_SETTINGS_BY_BOOT_PROPERTY.forEach(
-          (name, key) ->
-              bootProperties
-                  .readText(level + name)
-                  .ifPresent(
-                      value ->
-                          found.put(
-                              key,
-                              new ClientSetting(bootProperties.fullName(level + name), value))));
+      KAFKA_SETTINGS_BY_BOOT_PROPERTY.forEach((name, key) ->
+          bootProperties
+              .readText(level + name)
+              .ifPresent(value ->
+                  found.put(key, new ClientSetting(bootProperties.fullName(level + name), value))));
       bootProperties
           .readMap(level + "properties")
-          .forEach(
-              (key, value) -> {
-                if (CONNECTION_SETTING_PREFIXES.stream().anyMatch(key::startsWith)) {
-                  String property = bootProperties.fullName(level + "properties." + key);
-                  bootProperties.markUsed(property);
-                  found.put(key, new ClientSetting(property, value));
-                }
-              });
+          .forEach((key, value) -> {
+            if (CONNECTION_SETTING_PREFIXES.stream().anyMatch(key::startsWith)) {
+              String property = bootProperties.fullName(level + "properties." + key);
+              bootProperties.markUsed(property);
+              found.put(key, new ClientSetting(property, value));
+            }
+          });
     }
     return found;
   }
@@ -136,12 +131,11 @@ final class KafkaAccessResolver {
                     .toLowerCase(Locale.ROOT));
     bootProperties
         .readMap("jaas.options")
-        .forEach(
-            (name, value) -> {
-              bootProperties.markUsed(bootProperties.fullName("jaas.options." + name));
-              String escaped = value.replace("\\", "\\\\").replace("\"", "\\\"");
-              text.append(" %s=\"%s\"".formatted(name, escaped));
-            });
+        .forEach((name, value) -> {
+          bootProperties.markUsed(bootProperties.fullName("jaas.options." + name));
+          String escaped = value.replace("\\", "\\\\").replace("\"", "\\\"");
+          text.append(" %s=\"%s\"".formatted(name, escaped));
+        });
     return text.append(';').toString();
   }
 
@@ -172,9 +166,8 @@ final class KafkaAccessResolver {
     boolean same =
         !hasBootstrapServers()
             || settingsNamed(BOOTSTRAP_SERVERS)
-                .map(
-                    servers ->
-                        BrokerAddress.parse(toBrokerAddress(servers.value)).hosts(DEFAULT_PORT))
+                .map(servers ->
+                    BrokerAddress.parse(toBrokerAddress(servers.value)).hosts(DEFAULT_PORT))
                 .anyMatch(named -> !Collections.disjoint(named, hosts));
     if (same) {
       if (bowlineAccess.parseAddress().user().isPresent()) {
@@ -278,17 +271,15 @@ final class KafkaAccessResolver {
     boolean bundled =
         serviceSslBundle.isPresent() || settingsNamed(SSL_BUNDLE).findAny().isPresent();
     settingNames()
-        .filter(
-            key ->
-                !key.equals(BOOTSTRAP_SERVERS)
-                    && !isOverriddenByBowlineSetting(key, bowlineSettings.keySet()))
+        .filter(key ->
+            !key.equals(BOOTSTRAP_SERVERS)
+                && !isOverriddenByBowlineSetting(key, bowlineSettings.keySet()))
         .filter(key -> !(bundled && isTlsStoreSetting(key)))
-        .forEach(
-            key ->
-                all.put(
-                    key,
-                    valueOrAbsoluteStorePath(
-                        requireSameForAllClients(key, "bowline.properties." + key))));
+        .forEach(key ->
+            all.put(
+                key,
+                valueOrAbsoluteStorePath(
+                    requireSameForAllClients(key, "bowline.properties." + key))));
     if (serviceSslBundle.isPresent()) {
       all.putAll(
           toPemSettings(new SslBundleContents(serviceSslBundle.get(), SERVICE_CONNECTION_LABEL)));

@@ -301,11 +301,10 @@ final class RabbitAccessResolver {
     return parseAddresses().stream()
         .findFirst()
         .map(address -> address.group(name))
-        .map(
-            text ->
-                SpringBootVersion.getVersion().matches("(3|4\\.[01])\\..*")
-                    ? text
-                    : percentDecode(text));
+        .map(text ->
+            SpringBootVersion.getVersion().matches("(3|4\\.[01])\\..*")
+                ? text
+                : percentDecode(text));
   }
 
   private String percentDecode(String text) {

@@ -58,10 +58,9 @@ final class ServiceConnectionFinder {
   private Optional<ConnectionDetails> findDetailsOfType(String interfaceSimpleName) {
     return connectionDetails.stream()
         .filter(one -> !one.getClass().getSimpleName().startsWith("Properties"))
-        .filter(
-            one ->
-                Stream.of(ClassUtils.getAllInterfaces(one))
-                    .anyMatch(known -> known.getSimpleName().equals(interfaceSimpleName)))
+        .filter(one ->
+            Stream.of(ClassUtils.getAllInterfaces(one))
+                .anyMatch(known -> known.getSimpleName().equals(interfaceSimpleName)))
         .findFirst();
   }
 
@@ -87,9 +86,8 @@ final class ServiceConnectionFinder {
   private static RabbitDetails toRabbit(Object details) {
     return new RabbitDetails(
         readList(details, "getAddresses")
-            .map(
-                host ->
-                    invokeRequiredGetter(host, "host") + ":" + invokeRequiredGetter(host, "port"))
+            .map(host ->
+                invokeRequiredGetter(host, "host") + ":" + invokeRequiredGetter(host, "port"))
             .toList(),
         readText(details, "getUsername"),
         readText(details, "getPassword"),
@@ -111,11 +109,10 @@ final class ServiceConnectionFinder {
 
   private static Object invokeRequiredGetter(Object target, String name) {
     return invokeGetter(target, name)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "The service connection %s returns nothing from %s. Remove it, and set bowline.address"
-                        .formatted(target.getClass().getName(), name)));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "The service connection %s returns nothing from %s. Remove it, and set bowline.address"
+                    .formatted(target.getClass().getName(), name)));
   }
 
   private static Optional<Object> invokeGetter(Object target, String name) {

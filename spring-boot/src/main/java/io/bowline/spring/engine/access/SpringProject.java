@@ -49,12 +49,11 @@ public enum SpringProject {
             .or(() -> findOnlyMatch(one -> one.brokerKind.equals(connectedBrokerKind)))
             .or(() -> findOnlyMatch(one -> !one.properties(environment).unusedNames().isEmpty()))
             .or(() -> findOnlyMatch(one -> ClassUtils.isPresent(one.transportClassName, null)))
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "bowline.ported is true, and neither the broker nor Boot's properties show"
-                            + " what the service came from. Set bowline.ported-from to kafka or"
-                            + " rabbitmq")));
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "bowline.ported is true, and neither the broker nor Boot's properties show"
+                        + " what the service came from. Set bowline.ported-from to kafka or"
+                        + " rabbitmq")));
   }
 
   private static Optional<SpringProject> findOnlyMatch(Predicate<SpringProject> test) {

@@ -82,12 +82,8 @@ final class TestContextBrokerIsolation {
    */
   static boolean isLoadingCachedTestContext() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    frame ->
-                        frame
-                            .getClassName()
-                            .startsWith("org.springframework.test.context.cache.")));
+        .walk(frames ->
+            frames.anyMatch(frame ->
+                frame.getClassName().startsWith("org.springframework.test.context.cache.")));
   }
 }

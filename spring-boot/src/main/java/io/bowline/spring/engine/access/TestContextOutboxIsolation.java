@@ -57,10 +57,9 @@ public final class TestContextOutboxIsolation implements AutoCloseable {
       if (isInMemory
           && outboxesNamed
               .apply(name)
-              .anyMatch(
-                  one ->
-                      PlacementStore.recordsRealBroker(
-                          one, TopicBrokerPlacement.GroupOrOutbox.outbox(name)))) {
+              .anyMatch(one ->
+                  PlacementStore.recordsRealBroker(
+                      one, TopicBrokerPlacement.GroupOrOutbox.outbox(name)))) {
         realDatabaseLog.warn(
             "Outbox {} belongs to a real broker, so this test context uses {}. It still shares that"
                 + " service's other tables. If it has the same source, it also uses up its key"

@@ -144,16 +144,15 @@ public final class EventClassRegistry {
   private static boolean hidesEventSourceFromJackson(Class<?> type) {
     return Stream.of(type, ClassUtils.getMethod(type, "getSource"))
         .flatMap(place -> MergedAnnotations.from(place, SearchStrategy.TYPE_HIERARCHY).stream())
-        .anyMatch(
-            one ->
-                switch (one.getType().getSimpleName()) {
-                  case "JsonIgnore", "JsonIncludeProperties", "JsonSerialize" -> true;
-                  case "JsonIgnoreProperties" ->
-                      List.of(one.getStringArray("value")).contains("source");
-                  case "JsonAutoDetect" ->
-                      one.getValue("getterVisibility").orElseThrow().toString().equals("NONE");
-                  default -> false;
-                });
+        .anyMatch(one ->
+            switch (one.getType().getSimpleName()) {
+              case "JsonIgnore", "JsonIncludeProperties", "JsonSerialize" -> true;
+              case "JsonIgnoreProperties" ->
+                  List.of(one.getStringArray("value")).contains("source");
+              case "JsonAutoDetect" ->
+                  one.getValue("getterVisibility").orElseThrow().toString().equals("NONE");
+              default -> false;
+            });
   }
 
   /**

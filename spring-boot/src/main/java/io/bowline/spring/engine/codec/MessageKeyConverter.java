@@ -65,11 +65,8 @@ public final class MessageKeyConverter implements AutoCloseable {
 
   private static Class<?> keyTypeOf(String serializer) {
     return Arrays.stream(ClassUtils.resolveClassName(serializer, null).getMethods())
-        .filter(
-            one ->
-                one.getName().equals("serialize")
-                    && one.getParameterCount() == 2
-                    && !one.isBridge())
+        .filter(one ->
+            one.getName().equals("serialize") && one.getParameterCount() == 2 && !one.isBridge())
         .<Class<?>>map(one -> one.getParameterTypes()[1])
         .findFirst()
         .orElse(Object.class);

@@ -172,9 +172,8 @@ public final class ValueMessageConverter {
     return candidates
         .filter(type::isAssignableFrom)
         .findFirst()
-        .map(
-            one ->
-                type.cast(message.body(readCodecsByClass.computeIfAbsent(one, this::createCodec))));
+        .map(one ->
+            type.cast(message.body(readCodecsByClass.computeIfAbsent(one, this::createCodec))));
   }
 
   private static Collection<Class<?>> declaredClassesOf(Class<?> type) {

@@ -166,10 +166,9 @@ public final class RoutedDatabaseRegistry
     long requested = requestChecksOncePerInterval(address, now);
     // The application's function must not run inside the caller's transaction.
     timer.execute(() -> refreshDatabases(false));
-    awaitChecks(
-        () ->
-            byAddress.containsKey(address)
-                || (listedAtNanos - now >= 0 && haveAllAnsweredSince(requested)));
+    awaitChecks(() ->
+        byAddress.containsKey(address)
+            || (listedAtNanos - now >= 0 && haveAllAnsweredSince(requested)));
   }
 
   /**

@@ -57,8 +57,7 @@ public final class KafkaInfoLogFilter extends TurboFilter {
 
   private static boolean isCalledByTransport() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(frame -> frame.getClassName().startsWith("io.bowline.kafka.")));
+        .walk(frames ->
+            frames.anyMatch(frame -> frame.getClassName().startsWith("io.bowline.kafka.")));
   }
 }

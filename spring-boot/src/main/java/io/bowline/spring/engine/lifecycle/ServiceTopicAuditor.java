@@ -89,21 +89,19 @@ public final class ServiceTopicAuditor {
    * @throws AuditRefused if the mode is ENFORCE, and a warning of the first audit is critical now
    */
   public void enforceOnNamedQueue(Bowline broker, String topic) {
-    configuredAudits.forEach(
-        (use, first) -> {
-          List<String> warned =
-              first.findings(Finding.Status.FAIL).stream().map(one -> one.check().name()).toList();
-          if (mode != AuditMode.ENFORCE || !use.topic().equals(topic) || warned.isEmpty()) {
-            return;
-          }
-          TopicAudit again = TopicAuditor.auditDespiteFailures(broker.admin(), use);
-          if (again.critical().stream()
-              .anyMatch(
-                  one ->
-                      one.status() == Finding.Status.FAIL && warned.contains(one.check().name()))) {
-            throw new AuditRefused(new AuditReport(broker.displayAddress(), List.of(again)));
-          }
-        });
+    configuredAudits.forEach((use, first) -> {
+      List<String> warned =
+          first.findings(Finding.Status.FAIL).stream().map(one -> one.check().name()).toList();
+      if (mode != AuditMode.ENFORCE || !use.topic().equals(topic) || warned.isEmpty()) {
+        return;
+      }
+      TopicAudit again = TopicAuditor.auditDespiteFailures(broker.admin(), use);
+      if (again.critical().stream()
+          .anyMatch(
+              one -> one.status() == Finding.Status.FAIL && warned.contains(one.check().name()))) {
+        throw new AuditRefused(new AuditReport(broker.displayAddress(), List.of(again)));
+      }
+    });
   }
 
   /**

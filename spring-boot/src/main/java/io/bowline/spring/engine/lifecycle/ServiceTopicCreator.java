@@ -205,12 +205,9 @@ public final class ServiceTopicCreator {
     Provisioning found =
         ensureWithExistingLanes(admin, spec, properties.storage(topic, withDeadLetters), inOrder);
     if (!found.isAsAsked()) {
-      inOrder.execute(
-          () ->
-              log.warn(
-                  "Topic {} is not as bowline.topics says, and was not changed:\n{}",
-                  topic,
-                  found));
+      inOrder.execute(() ->
+          log.warn(
+              "Topic {} is not as bowline.topics says, and was not changed:\n{}", topic, found));
     }
   }
 
@@ -228,15 +225,14 @@ public final class ServiceTopicCreator {
           admin.growable().isPresent()
               ? "For more lanes, see bowline grow"
               : "Another number needs a new topic";
-      inOrder.execute(
-          () ->
-              log.warn(
-                  "Topic {} exists with {} lanes, so this service uses those instead of {}. The"
-                      + " first service that creates a topic decides its lanes. {}",
-                  spec.topic(),
-                  lanes,
-                  spec.lanes(),
-                  cure));
+      inOrder.execute(() ->
+          log.warn(
+              "Topic {} exists with {} lanes, so this service uses those instead of {}. The"
+                  + " first service that creates a topic decides its lanes. {}",
+              spec.topic(),
+              lanes,
+              spec.lanes(),
+              cure));
       return admin.ensure(spec.lanes(lanes), storage);
     }
   }
@@ -327,15 +323,14 @@ public final class ServiceTopicCreator {
             .addAll(isNew || addsGroupToExistingTopic(use) ? use.spec().groups() : List.of());
       }
     }
-    groupsByDeadLetters.forEach(
-        (dead, groups) ->
-            createMissing(
-                admin,
-                new TopicSpec(topic, found.lanes(), List.copyOf(groups), dead),
-                first.brokerBeanName().isEmpty()
-                    ? properties.storage(topic, dead.isPresent())
-                    : TopicStorage.defaults(),
-                inOrder));
+    groupsByDeadLetters.forEach((dead, groups) ->
+        createMissing(
+            admin,
+            new TopicSpec(topic, found.lanes(), List.copyOf(groups), dead),
+            first.brokerBeanName().isEmpty()
+                ? properties.storage(topic, dead.isPresent())
+                : TopicStorage.defaults(),
+            inOrder));
   }
 
   private static void createMissing(

@@ -99,12 +99,11 @@ public final class ConnectionPoolCheck {
         .filter(method -> HAS_SPRING_JDBC && method.isTransactional() && !method.isAsynchronous())
         .flatMap(method -> new ListenerDatabaseFinder(beans).findDatabase(method).stream())
         .distinct()
-        .flatMap(
-            database ->
-                findInboxPool()
-                    .filter(pool -> pool.database().equals(database))
-                    .or(() -> ConnectionPool.find(database, database, beans))
-                    .stream())
+        .flatMap(database ->
+            findInboxPool()
+                .filter(pool -> pool.database().equals(database))
+                .or(() -> ConnectionPool.find(database, database, beans))
+                .stream())
         .toList();
   }
 

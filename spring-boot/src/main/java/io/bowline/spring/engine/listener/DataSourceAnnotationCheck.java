@@ -39,10 +39,9 @@ final class DataSourceAnnotationCheck {
 
   private static Optional<String> findAnnotatedDatabase(ListenerMethod method) {
     return Stream.<AnnotatedElement>of(method.declaredMethod(), method.beanClass())
-        .map(
-            element ->
-                MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY)
-                    .get(DYNAMIC_DATASOURCE_ANNOTATION))
+        .map(element ->
+            MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY)
+                .get(DYNAMIC_DATASOURCE_ANNOTATION))
         .filter(MergedAnnotation::isPresent)
         .map(annotation -> annotation.getString("value"))
         .findFirst();

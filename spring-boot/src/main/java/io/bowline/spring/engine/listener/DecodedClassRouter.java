@@ -64,11 +64,8 @@ record DecodedClassRouter(
         .filter(one -> one.getKey().isAssignableFrom(decoded))
         .reduce((one, other) -> one.getKey().isAssignableFrom(other.getKey()) ? other : one)
         .map(Map.Entry::getValue)
-        .map(
-            method ->
-                isEmpty && takingDeleteMarkers.contains(method)
-                    ? methodsByType.of(message)
-                    : method)
+        .map(method ->
+            isEmpty && takingDeleteMarkers.contains(method) ? methodsByType.of(message) : method)
         .orElseGet(() -> skipOrReject(message, decoded));
   }
 

@@ -66,10 +66,9 @@ public final class IgnoredPropertyWarnings {
     boolean hasTestkit =
         ClassUtils.isPresent("io.bowline.testkit.Patience", context.getClassLoader());
     unknown.removeIf(name -> name.matches(TOOL_SETTINGS_REGEX));
-    unknown.removeIf(
-        name ->
-            name.matches(TEST_SERVER_REGEX)
-                && (hasTestkit || isEnvironmentVariable(name, context.getEnvironment())));
+    unknown.removeIf(name ->
+        name.matches(TEST_SERVER_REGEX)
+            && (hasTestkit || isEnvironmentVariable(name, context.getEnvironment())));
     if (!unknown.isEmpty()) {
       log.warn(
           "Bowline does not use the properties {}. Check their spelling in"

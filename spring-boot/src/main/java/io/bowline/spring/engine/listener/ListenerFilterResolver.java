@@ -53,9 +53,8 @@ final class ListenerFilterResolver {
                 method, tested.hasGenerics() ? tested.getType() : tested.toClass());
     // A message of another type is left to the method for that type, or to unknown-types.
     Optional<DeclaredEvent> declared = DeclaredEvent.of(tested.toClass());
-    return Optional.of(
-        message ->
-            declared.flatMap(event -> event.findTypeMismatch(message)).isPresent()
-                || ((Predicate<Object>) bean).test(reader.apply(message)));
+    return Optional.of(message ->
+        declared.flatMap(event -> event.findTypeMismatch(message)).isPresent()
+            || ((Predicate<Object>) bean).test(reader.apply(message)));
   }
 }

@@ -134,12 +134,11 @@ public final class ListenerMethod {
         .filter(MergedAnnotationPredicates.firstRunOf(MergedAnnotation::getAggregateIndex))
         .filter(one -> !one.synthesize().equals(listenerAnnotation))
         .findFirst()
-        .ifPresent(
-            further -> {
-              throw declarationError(
-                  "it has more than one listener annotation, and the messages of @%s would not be received: give each annotation a method of its own"
-                      .formatted(further.getRoot().getType().getSimpleName()));
-            });
+        .ifPresent(further -> {
+          throw declarationError(
+              "it has more than one listener annotation, and the messages of @%s would not be received: give each annotation a method of its own"
+                  .formatted(further.getRoot().getType().getSimpleName()));
+        });
   }
 
   private static boolean isFromSpringKafkaOrAmqp(Class<?> type) {

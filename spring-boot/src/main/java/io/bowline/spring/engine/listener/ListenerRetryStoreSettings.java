@@ -163,13 +163,12 @@ public final class ListenerRetryStoreSettings {
 
   private Duration requireBackoffThreshold() {
     return resolveSetting(one -> one.after())
-        .orElseThrow(
-            () ->
-                propertiesThatDecideMode()
-                    .propertyError(
-                        "mode",
-                        "is on, but listener %s has no time after which a back-off is stored: set %s.after, such as 5s"
-                            .formatted(listenerId, propertiesThatDecideMode().prefix)));
+        .orElseThrow(() ->
+            propertiesThatDecideMode()
+                .propertyError(
+                    "mode",
+                    "is on, but listener %s has no time after which a back-off is stored: set %s.after, such as 5s"
+                        .formatted(listenerId, propertiesThatDecideMode().prefix)));
   }
 
   void applyTo(ConsumerBuilder builder, RetryStore store) {

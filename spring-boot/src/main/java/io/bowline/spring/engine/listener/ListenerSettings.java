@@ -310,9 +310,8 @@ public final class ListenerSettings {
     try {
       applyFailureHandling(builder);
       resolveSetting(one -> one.from())
-          .ifPresent(
-              from ->
-                  applyStartPosition(builder, topicAppearedAfterStart ? "oldest" : from.strip()));
+          .ifPresent(from ->
+              applyStartPosition(builder, topicAppearedAfterStart ? "oldest" : from.strip()));
       if (perListenerProperties == null || perListenerProperties.from() == null) {
         builder.startPositionIsDefault();
       }

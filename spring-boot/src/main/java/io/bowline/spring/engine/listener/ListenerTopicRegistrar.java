@@ -27,10 +27,9 @@ record ListenerTopicRegistrar(
     for (Listener listener : listeners) {
       listener
           .eventTopics()
-          .forEach(
-              (method, topic) ->
-                  requireReadsEventTopic(
-                      method, listener.settings().annotationValues().topics(), topic));
+          .forEach((method, topic) ->
+              requireReadsEventTopic(
+                  method, listener.settings().annotationValues().topics(), topic));
       if (listener.settings().deadLetters().isEmpty()) {
         checkListenerLackingDeadLetters(listener);
       }
@@ -48,13 +47,12 @@ record ListenerTopicRegistrar(
     if (topics.isPattern() || (!topics.queues().isEmpty() && !topicCreator.isBrokerInMemory())) {
       listener
           .deadLetters()
-          .ifPresent(
-              dead ->
-                  topicCreator.registerForCreation(
-                      new TopicRequirement(
-                          declared.brokerBeanName(),
-                          new TopicSpec(dead, 1, List.of(TopicSpec.replayGroup(declared.group()))),
-                          false)));
+          .ifPresent(dead ->
+              topicCreator.registerForCreation(
+                  new TopicRequirement(
+                      declared.brokerBeanName(),
+                      new TopicSpec(dead, 1, List.of(TopicSpec.replayGroup(declared.group()))),
+                      false)));
       return;
     }
     for (String topic : topics.names()) {
@@ -112,13 +110,12 @@ record ListenerTopicRegistrar(
           .distinct()
           .filter(settings.annotationValues().topics()::includes)
           .flatMap(topic -> topicCreator.configuredDeadLetterTopic(topic).stream())
-          .forEach(
-              dead ->
-                  log.warn(
-                      "{} has no deadLetters, so a message that keeps failing blocks its key."
-                          + " bowline.topics only creates {}: name it on the listener too",
-                      listener,
-                      dead));
+          .forEach(dead ->
+              log.warn(
+                  "{} has no deadLetters, so a message that keeps failing blocks its key."
+                      + " bowline.topics only creates {}: name it on the listener too",
+                  listener,
+                  dead));
     }
   }
 }

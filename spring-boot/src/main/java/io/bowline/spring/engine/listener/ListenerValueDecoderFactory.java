@@ -134,12 +134,11 @@ public record ListenerValueDecoderFactory(
     Codec<?> codec = values.of(type);
     Map<String, Codec<?>> subclasses = new HashMap<>();
     classesByTypeName(declared)
-        .forEach(
-            (name, subclass) -> {
-              if (subclass != declared) {
-                subclasses.put(name, values.of(subclass));
-              }
-            });
+        .forEach((name, subclass) -> {
+          if (subclass != declared) {
+            subclasses.put(name, values.of(subclass));
+          }
+        });
     Function<Received, Object> decoder =
         subclasses.isEmpty()
             ? message -> message.body(codec)

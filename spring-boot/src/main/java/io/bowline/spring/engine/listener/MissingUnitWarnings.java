@@ -32,17 +32,13 @@ final class MissingUnitWarnings {
   static void checkProperties(BoundConfigurationProperties bound, Environment environment) {
     bound
         .getAll()
-        .forEach(
-            (name, property) ->
-                leastPlausibleValueOf(name.toString())
-                    .ifPresent(
-                        least ->
-                            checkValue(
-                                name.toString(),
-                                environment
-                                    .resolvePlaceholders(property.getValue().toString())
-                                    .strip(),
-                                least)));
+        .forEach((name, property) ->
+            leastPlausibleValueOf(name.toString())
+                .ifPresent(least ->
+                    checkValue(
+                        name.toString(),
+                        environment.resolvePlaceholders(property.getValue().toString()).strip(),
+                        least)));
   }
 
   /** Empty if the property is no duration of Bowline's. */

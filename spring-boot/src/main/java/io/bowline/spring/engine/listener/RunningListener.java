@@ -112,10 +112,9 @@ public final class RunningListener implements AutoCloseable {
         failed,
         () -> {
           List<String> listed = consumerFactory.listTopics();
-          listed.forEach(
-              topic ->
-                  runRecordingFailure(
-                      "read topic " + topic, failed, () -> startConsumerIfAbsent(topic, true)));
+          listed.forEach(topic ->
+              runRecordingFailure(
+                  "read topic " + topic, failed, () -> startConsumerIfAbsent(topic, true)));
           closeConsumers(
               consumersByTopic.keySet().stream().filter(topic -> !listed.contains(topic)).toList());
         });

@@ -47,12 +47,11 @@ public final class MongoSettings {
     if (scheduling) {
       throw sqlOnlyPropertyError("bowline.outbox.scheduling", "has no scheduled sends");
     }
-    SQL_ONLY_PROPERTIES.forEach(
-        (name, missing) -> {
-          if (isSet(environment, ConfigurationPropertyName.of(name))) {
-            throw sqlOnlyPropertyError(name, missing);
-          }
-        });
+    SQL_ONLY_PROPERTIES.forEach((name, missing) -> {
+      if (isSet(environment, ConfigurationPropertyName.of(name))) {
+        throw sqlOnlyPropertyError(name, missing);
+      }
+    });
   }
 
   private static boolean isSet(Environment environment, ConfigurationPropertyName name) {

@@ -34,10 +34,9 @@ final class AmqpMessageConverterAdapter {
         (MessageConverter)
             beans
                 .findUniqueBean("amqp.rabbit.core.RabbitTemplate")
-                .map(
-                    template ->
-                        PropertyAccessorFactory.forBeanPropertyAccess(template)
-                            .getPropertyValue("messageConverter"))
+                .map(template ->
+                    PropertyAccessorFactory.forBeanPropertyAccess(template)
+                        .getPropertyValue("messageConverter"))
                 .orElse(reader);
   }
 

@@ -17,13 +17,12 @@ public final class JsonStringUnquoter {
       return sent;
     }
     Map<String, String> plain = new LinkedHashMap<>(sent);
-    plain.replaceAll(
-        (name, value) -> {
-          String entry = '"' + name + "\":";
-          return types.contains(entry) && !types.contains(entry + "\"java.lang.String\"")
-              ? unquote(value)
-              : value;
-        });
+    plain.replaceAll((name, value) -> {
+      String entry = '"' + name + "\":";
+      return types.contains(entry) && !types.contains(entry + "\"java.lang.String\"")
+          ? unquote(value)
+          : value;
+    });
     return plain;
   }
 

@@ -73,11 +73,10 @@ public final class PortedServiceCodecs implements TextConvertingCodecs, AutoClos
         beans.getBeanProvider(ValueCodecs.class).stream()
             .filter(other -> other != this)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "There is nothing to convert a %s: keep the service's serializer or MessageConverter, or add Jackson"
-                            .formatted(type.getTypeName())))
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "There is nothing to convert a %s: keep the service's serializer or MessageConverter, or add Jackson"
+                        .formatted(type.getTypeName())))
             .of(type);
   }
 

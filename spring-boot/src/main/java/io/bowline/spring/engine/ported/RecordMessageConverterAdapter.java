@@ -21,11 +21,10 @@ final class RecordMessageConverterAdapter {
     this.converter = converter;
     this.toMessageMethod =
         Stream.of(converter.getClass().getMethods())
-            .filter(
-                method ->
-                    method.getName().equals("toMessage")
-                        && method.getParameterCount() == 4
-                        && method.getParameterTypes()[0] == ConsumerRecord.class)
+            .filter(method ->
+                method.getName().equals("toMessage")
+                    && method.getParameterCount() == 4
+                    && method.getParameterTypes()[0] == ConsumerRecord.class)
             .findFirst()
             .orElseThrow();
     ReflectionUtils.makeAccessible(toMessageMethod);

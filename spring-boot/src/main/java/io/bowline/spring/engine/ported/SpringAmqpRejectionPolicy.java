@@ -32,14 +32,13 @@ public final class SpringAmqpRejectionPolicy {
     if (!attemptsLimited) { // Spring's retries come before its container sees the exception
       REJECTING_EXCEPTIONS.forEach(type -> builder.fatal(type));
     }
-    builder.rejectOn(
-        failure ->
-            failure instanceof Unprocessable
-                || failure instanceof Undecodable
-                || hasCauseOfType(failure, REJECTING_EXCEPTIONS)
-                || hasCauseOfType(failure, CONVERSION_EXCEPTIONS)
-                || hasCauseOfType(failure, fatal)
-                || (attemptsLimited && !hasCauseOfType(failure, REQUEUING_EXCEPTIONS)));
+    builder.rejectOn(failure ->
+        failure instanceof Unprocessable
+            || failure instanceof Undecodable
+            || hasCauseOfType(failure, REJECTING_EXCEPTIONS)
+            || hasCauseOfType(failure, CONVERSION_EXCEPTIONS)
+            || hasCauseOfType(failure, fatal)
+            || (attemptsLimited && !hasCauseOfType(failure, REQUEUING_EXCEPTIONS)));
   }
 
   private static boolean hasCauseOfType(Throwable failure, List<Class<? extends Throwable>> types) {

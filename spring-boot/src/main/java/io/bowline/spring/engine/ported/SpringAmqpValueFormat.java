@@ -30,11 +30,10 @@ public final class SpringAmqpValueFormat implements LegacyValueFormat {
 
   SpringAmqpValueFormat(SpringMessagingBeanFinder beans) {
     this.converters =
-        SingletonSupplier.of(
-            () ->
-                beans
-                    .findClass(AmqpMessageConverterAdapter.CONVERTER_TYPE)
-                    .map(present -> new AmqpMessageConverterAdapter(beans)));
+        SingletonSupplier.of(() ->
+            beans
+                .findClass(AmqpMessageConverterAdapter.CONVERTER_TYPE)
+                .map(present -> new AmqpMessageConverterAdapter(beans)));
   }
 
   @Override

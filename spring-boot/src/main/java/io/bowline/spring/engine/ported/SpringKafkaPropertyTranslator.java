@@ -70,18 +70,17 @@ final class SpringKafkaPropertyTranslator {
 
   private Map<String, String> readAndCheckProperties(String clientPrefix) {
     Map<String, String> all = bootProperties.readMap(clientPrefix + "properties");
-    all.forEach(
-        (key, value) -> {
-          String property = bootProperties.fullName(clientPrefix + "properties." + key);
-          String instead = ADVICE_BY_REFUSED_SETTING.get(key);
-          if (instead != null && !value.isBlank() && !value.equalsIgnoreCase("false")) {
-            translation.addUnsupportedProperty(property, instead);
-          } else if (FORWARDED_PRODUCER_SETTINGS.contains(key)
-              || FORWARDED_CONSUMER_SETTINGS.contains(key)
-              || key.matches("(spring|key|value|schema)\\..*|auto\\.offset\\.reset")) {
-            bootProperties.markUsed(property);
-          }
-        });
+    all.forEach((key, value) -> {
+      String property = bootProperties.fullName(clientPrefix + "properties." + key);
+      String instead = ADVICE_BY_REFUSED_SETTING.get(key);
+      if (instead != null && !value.isBlank() && !value.equalsIgnoreCase("false")) {
+        translation.addUnsupportedProperty(property, instead);
+      } else if (FORWARDED_PRODUCER_SETTINGS.contains(key)
+          || FORWARDED_CONSUMER_SETTINGS.contains(key)
+          || key.matches("(spring|key|value|schema)\\..*|auto\\.offset\\.reset")) {
+        bootProperties.markUsed(property);
+      }
+    });
     return all;
   }
 
@@ -101,10 +100,9 @@ final class SpringKafkaPropertyTranslator {
         List.of("producer.transaction-id-prefix", "template.transaction-id-prefix")) {
       bootProperties
           .readText(name)
-          .ifPresent(
-              any ->
-                  translation.addUnsupportedProperty(
-                      bootProperties.fullName(name), TRANSACTIONS_ADVICE));
+          .ifPresent(any ->
+              translation.addUnsupportedProperty(
+                  bootProperties.fullName(name), TRANSACTIONS_ADVICE));
     }
     translation.producerSettings.putAll(readAndCheckProperties("producer."));
     forwardToTransport(translation.producerSettings, FORWARDED_PRODUCER_SETTINGS);
@@ -122,20 +120,18 @@ final class SpringKafkaPropertyTranslator {
         .ifPresent(level -> translation.consumerSettings.put("isolation.level", level));
     bootProperties
         .readValue("consumer.heartbeat-interval", Duration.class)
-        .ifPresent(
-            time ->
-                translation.consumerSettings.put("heartbeat.interval.ms", "" + time.toMillis()));
+        .ifPresent(time ->
+            translation.consumerSettings.put("heartbeat.interval.ms", "" + time.toMillis()));
     translation.consumerSettings.putAll(readAndCheckProperties("consumer."));
     forwardToTransport(translation.consumerSettings, FORWARDED_CONSUMER_SETTINGS);
   }
 
   private void forwardToTransport(Map<String, String> settings, List<String> keys) {
-    settings.forEach(
-        (key, value) -> {
-          if (keys.contains(key)) {
-            translation.transportSettings.put(key, value);
-          }
-        });
+    settings.forEach((key, value) -> {
+      if (keys.contains(key)) {
+        translation.transportSettings.put(key, value);
+      }
+    });
   }
 
   private void translateOffsetReset(String system) {

@@ -49,11 +49,10 @@ final class SpringKafkaValueFormat implements LegacyValueFormat {
     this.reader = createCodec(consumer, "consumer", "deserializer", beans);
     this.readsBytes = consumer.getOrDefault("value.deserializer", "").contains("ByteArray");
     this.converter =
-        SingletonSupplier.of(
-            () ->
-                beans
-                    .findUniqueBean("kafka.support.converter.RecordMessageConverter")
-                    .map(bean -> new RecordMessageConverterAdapter(bean)));
+        SingletonSupplier.of(() ->
+            beans
+                .findUniqueBean("kafka.support.converter.RecordMessageConverter")
+                .map(bean -> new RecordMessageConverterAdapter(bean)));
   }
 
   /**

@@ -89,9 +89,8 @@ public final class SpringPropertyTranslation {
       transportSettings.clear();
     }
     unusedProperties.addAll(boot.unusedNames());
-    unusedProperties.removeIf(
-        name ->
-            PROPERTIES_READ_ELSEWHERE.matcher(BootPropertyReader.normalizeName(name)).matches());
+    unusedProperties.removeIf(name ->
+        PROPERTIES_READ_ELSEWHERE.matcher(BootPropertyReader.normalizeName(name)).matches());
   }
 
   /** Sets the default of a property below {@code bowline}. */

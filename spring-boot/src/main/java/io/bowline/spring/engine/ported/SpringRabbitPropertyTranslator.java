@@ -73,10 +73,9 @@ final class SpringRabbitPropertyTranslator {
             .orElse(1);
     readInteger("prefetch")
         .filter(each -> each > 0)
-        .ifPresent(
-            each ->
-                translation.transportSettings.put(
-                    "prefetch", "" + Math.min(MAX_PREFETCH, each * threads)));
+        .ifPresent(each ->
+            translation.transportSettings.put(
+                "prefetch", "" + Math.min(MAX_PREFETCH, each * threads)));
   }
 
   private void translateRetries() {

@@ -82,22 +82,20 @@ public final class UnusedSpringConfigCheck {
             .orElse(List.of());
     translation
         .portedFrom()
-        .ifPresent(
-            project ->
-                rejectIneffectiveBeans(project, ignored, new SpringMessagingBeanFinder(beans)));
+        .ifPresent(project ->
+            rejectIneffectiveBeans(project, ignored, new SpringMessagingBeanFinder(beans)));
   }
 
   private static void rejectIneffectiveBeans(
       SpringProject project, List<String> ignoredBeanNames, SpringMessagingBeanFinder beans) {
     Set<String> found = new TreeSet<>();
-    REPLACEMENTS_BY_BEAN_TYPE.forEach(
-        (type, instead) -> {
-          if (type.contains("kafka.") == (project == SpringProject.KAFKA)) {
-            beans.applicationBeanNames(type).stream()
-                .filter(name -> !ignoredBeanNames.contains(name))
-                .forEach(name -> found.add("- " + name + ": use " + instead));
-          }
-        });
+    REPLACEMENTS_BY_BEAN_TYPE.forEach((type, instead) -> {
+      if (type.contains("kafka.") == (project == SpringProject.KAFKA)) {
+        beans.applicationBeanNames(type).stream()
+            .filter(name -> !ignoredBeanNames.contains(name))
+            .forEach(name -> found.add("- " + name + ": use " + instead));
+      }
+    });
     if (!found.isEmpty()) {
       throw new IllegalStateException(
           "bowline.ported is true, and Bowline cannot honour the settings of these beans:\n"

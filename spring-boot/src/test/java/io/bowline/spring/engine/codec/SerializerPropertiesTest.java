@@ -50,16 +50,15 @@ final class SerializerPropertiesTest {
         .property("bowline.values.deserializer", OF_UUID + "Deserializer")
         .property("bowline.values.properties.value.serializer.encoding", "UTF-16BE")
         .property("bowline.values.properties.value.deserializer.encoding", "UTF-16BE")
-        .run(
-            context -> {
-              context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", id).join();
-              Received sent = context.getBean(BowlineTester.class).sent(Shop.TOPIC).get(0);
-              assertArrayEquals(id.toString().getBytes(UTF_16BE), sent.body());
-              assertEquals(List.of(id), context.getBean(Ids.class).seen);
+        .run(context -> {
+          context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", id).join();
+          Received sent = context.getBean(BowlineTester.class).sent(Shop.TOPIC).get(0);
+          assertArrayEquals(id.toString().getBytes(UTF_16BE), sent.body());
+          assertEquals(List.of(id), context.getBean(Ids.class).seen);
 
-              ValueCodecs codecs = context.getBean(ValueCodecs.class);
-              assertThrows(Undecodable.class, () -> sent.body(codecs.of(Long.class)));
-            });
+          ValueCodecs codecs = context.getBean(ValueCodecs.class);
+          assertThrows(Undecodable.class, () -> sent.body(codecs.of(Long.class)));
+        });
   }
 
   @Test
@@ -80,9 +79,8 @@ final class SerializerPropertiesTest {
     without.run(context -> context.getBean(ValueCodecs.class).of(UUID.class));
     without
         .withPropertyValues("bowline.values.serializer=" + OF_UUID + "Serializer")
-        .run(
-            context ->
-                says("bowline-codec-kafka", Objects.requireNonNull(context.getStartupFailure())));
+        .run(context ->
+            says("bowline-codec-kafka", Objects.requireNonNull(context.getStartupFailure())));
   }
 
   private static void says(String text, Throwable failure) {

@@ -32,20 +32,18 @@ final class ValueMessageConverterTest {
 
   @Test
   void aValueIsJsonWithTheNameOfItsClassUnlessItHasAType() {
-    run(
-        values -> {
-          Message placed = values.withSerializedBody(ORDERS, new Placed(3));
-          assertEquals("{\"amount\":3}", new String(placed.body(), UTF_8));
-          assertEquals(
-              Map.of(Codec.CONTENT_TYPE, "application/json", Message.TYPE, "Placed"),
-              placed.headers());
-          assertEquals("own", type(values.withSerializedBody(ORDERS.type("own"), new Placed(3))));
-          assertEquals(
-              "", type(values.withSerializedBody(ORDERS.header("ce_type", "own"), new Placed(3))));
-          Message list = values.withSerializedBody(ORDERS, List.of(new Placed(3)));
-          assertEquals("[{\"amount\":3}]", new String(list.body(), UTF_8));
-          assertEquals("", type(list));
-        });
+    run(values -> {
+      Message placed = values.withSerializedBody(ORDERS, new Placed(3));
+      assertEquals("{\"amount\":3}", new String(placed.body(), UTF_8));
+      assertEquals(
+          Map.of(Codec.CONTENT_TYPE, "application/json", Message.TYPE, "Placed"), placed.headers());
+      assertEquals("own", type(values.withSerializedBody(ORDERS.type("own"), new Placed(3))));
+      assertEquals(
+          "", type(values.withSerializedBody(ORDERS.header("ce_type", "own"), new Placed(3))));
+      Message list = values.withSerializedBody(ORDERS, List.of(new Placed(3)));
+      assertEquals("[{\"amount\":3}]", new String(list.body(), UTF_8));
+      assertEquals("", type(list));
+    });
   }
 
   @Test
@@ -53,14 +51,13 @@ final class ValueMessageConverterTest {
     Map<String, String> headers = Map.of(Message.TYPE, "Cart", Codec.CONTENT_TYPE, "text/xml");
     Received original = Received.of(new Origin("carts", 0, "0", "id"), null, headers, new byte[0]);
     Message copy = Message.copyOf(original, "orders");
-    run(
-        values -> {
-          assertEquals(
-              Map.of(Codec.CONTENT_TYPE, "application/json", Message.TYPE, "Placed"),
-              values.withSerializedBody(copy, new Placed(3)).headers());
-          Message own = copy.type("own").header(Codec.CONTENT_TYPE, "application/own+json");
-          assertEquals(own.headers(), values.withSerializedBody(own, new Placed(3)).headers());
-        });
+    run(values -> {
+      assertEquals(
+          Map.of(Codec.CONTENT_TYPE, "application/json", Message.TYPE, "Placed"),
+          values.withSerializedBody(copy, new Placed(3)).headers());
+      Message own = copy.type("own").header(Codec.CONTENT_TYPE, "application/own+json");
+      assertEquals(own.headers(), values.withSerializedBody(own, new Placed(3)).headers());
+    });
   }
 
   @ParameterizedTest
@@ -100,33 +97,29 @@ final class ValueMessageConverterTest {
 
   @Test
   void textAndBytesAreSentAsTheyAre() {
-    run(
-        values -> {
-          for (Object plain : List.of("ä", "ä".getBytes(UTF_8))) {
-            Message message = values.withSerializedBody(ORDERS, plain);
-            assertEquals("ä", new String(message.body(), UTF_8));
-            assertEquals(Map.of(), message.headers());
-          }
-        });
+    run(values -> {
+      for (Object plain : List.of("ä", "ä".getBytes(UTF_8))) {
+        Message message = values.withSerializedBody(ORDERS, plain);
+        assertEquals("ä", new String(message.body(), UTF_8));
+        assertEquals(Map.of(), message.headers());
+      }
+    });
   }
 
   @Test
   @SuppressWarnings("NullAway") // as a caller without such checks
   void nullAndMessagesAreNoValues() {
-    run(
-        values -> {
-          Exception none =
-              assertThrows(
-                  NullPointerException.class, () -> values.withSerializedBody(ORDERS, null));
-          assertTrue(none.toString().contains("topic orders is null"), none::toString);
-          for (Object message : List.of(ORDERS, new GenericMessage<>("text"))) {
-            Exception refused =
-                assertThrows(
-                    IllegalArgumentException.class,
-                    () -> values.withSerializedBody(ORDERS, message));
-            assertTrue(refused.toString().contains("itself a message"), refused::toString);
-          }
-        });
+    run(values -> {
+      Exception none =
+          assertThrows(NullPointerException.class, () -> values.withSerializedBody(ORDERS, null));
+      assertTrue(none.toString().contains("topic orders is null"), none::toString);
+      for (Object message : List.of(ORDERS, new GenericMessage<>("text"))) {
+        Exception refused =
+            assertThrows(
+                IllegalArgumentException.class, () -> values.withSerializedBody(ORDERS, message));
+        assertTrue(refused.toString().contains("itself a message"), refused::toString);
+      }
+    });
   }
 
   private static String type(Message message) {

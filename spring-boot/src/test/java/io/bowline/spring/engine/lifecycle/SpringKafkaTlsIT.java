@@ -80,11 +80,10 @@ final class SpringKafkaTlsIT {
             .with("bowline.address=kafka://" + kafka.hostOf(LocalKafkaListener.TLS), PATIENT)
             .with(SSL, "spring.kafka.ssl.bundle=broker")
             .with(BootSettings.bundle());
-    billing.run(
-        context -> {
-          billing.send(Billing.order("one"));
-          Patience.until("it arrives", () -> billing.seen().contains("one"));
-        });
+    billing.run(context -> {
+      billing.send(Billing.order("one"));
+      Patience.until("it arrives", () -> billing.seen().contains("one"));
+    });
   }
 
   @Test
@@ -125,9 +124,8 @@ final class SpringKafkaTlsIT {
             + LocalKafkaListener.plainPassword();
     connects(sasl.withPropertyValues(login + "\";"));
     sasl.withPropertyValues(login + "-wrong\";")
-        .run(
-            context ->
-                assertThat(context).getFailure().hasStackTraceContaining("Authentication failed"));
+        .run(context ->
+            assertThat(context).getFailure().hasStackTraceContaining("Authentication failed"));
   }
 
   @Test

@@ -94,27 +94,25 @@ final class ListenerRetryStoreSettingsTest {
   })
   void aKeyWithALongBackoffWaitsInTheStoreOfTheApplication(String properties) {
     Billing billing = billing(HOURLY).with(properties(properties));
-    billing.run(
-        context -> {
-          assertEquals(List.of(), billing.handle(Billing.order("first"), Billing.order("second")));
-          assertEquals(2, orders(context).summary().messages());
-          context.getBean(Orders.class).down = false;
-          assertTrue(orders(context).retry("anna"));
-          Patience.until("both are handled", () -> billing.seen().size() == 2);
-          assertEquals(List.of("first", "second"), billing.seen());
-        });
+    billing.run(context -> {
+      assertEquals(List.of(), billing.handle(Billing.order("first"), Billing.order("second")));
+      assertEquals(2, orders(context).summary().messages());
+      context.getBean(Orders.class).down = false;
+      assertTrue(orders(context).retry("anna"));
+      Patience.until("both are handled", () -> billing.seen().size() == 2);
+      assertEquals(List.of("first", "second"), billing.seen());
+    });
   }
 
   @Test
   void aListenerThatDrainsReadsTheStoreAndStoresNoKey() {
     Billing billing =
         billing("bowline.listener.retry.backoff=1ms", ALL + "after=0s", OWN + "mode=drain");
-    billing.run(
-        context -> {
-          billing.handle(Billing.order("first"));
-          assertEquals(1, billing.deadLetters().size(), "it was acknowledged by its dead letter");
-          assertFalse(context.getBean(RetryStore.class).groups(Billing.TOPIC).isEmpty());
-        });
+    billing.run(context -> {
+      billing.handle(Billing.order("first"));
+      assertEquals(1, billing.deadLetters().size(), "it was acknowledged by its dead letter");
+      assertFalse(context.getBean(RetryStore.class).groups(Billing.TOPIC).isEmpty());
+    });
   }
 
   @Test
@@ -127,13 +125,12 @@ final class ListenerRetryStoreSettingsTest {
   @CsvSource({"ALL.max-keys=1", "ALL.max-messages=5 OWN.max-messages=1"})
   void theLimitsApply(String properties) {
     Billing billing = billing(HOURLY, OWN + "after=5s").with(properties(properties));
-    billing.run(
-        context -> {
-          billing.handle(Billing.order("first"));
-          Patience.until(
-              "the store is full",
-              () -> consumer(context).health().reasons().toString().contains("store is full"));
-        });
+    billing.run(context -> {
+      billing.handle(Billing.order("first"));
+      Patience.until(
+          "the store is full",
+          () -> consumer(context).health().reasons().toString().contains("store is full"));
+    });
   }
 
   @ParameterizedTest
@@ -166,11 +163,10 @@ final class ListenerRetryStoreSettingsTest {
   void aCustomizerCanSupplyTheLongBackoff() {
     Billing billing =
         new Billing(Orders.class, InMemoryRetryStore.class, Hourly.class).with(ALL + "after=1m");
-    billing.run(
-        context -> {
-          billing.handle(Billing.order("first"));
-          assertEquals(1, orders(context).summary().messages());
-        });
+    billing.run(context -> {
+      billing.handle(Billing.order("first"));
+      assertEquals(1, orders(context).summary().messages());
+    });
   }
 
   @Test
@@ -229,45 +225,42 @@ final class ListenerRetryStoreSettingsTest {
         .with(Deductions.class)
         .with(TransactionAware.class)
         .with(BowlineTester.class)
-        .run(
-            context -> {
-              BowlineTester tester = context.getBean(BowlineTester.class);
-              Shop.Trades trades = context.getBean(Shop.Trades.class);
-              StoredKeys keys = send(context, "bad", "second");
-              tester.awaitIdle(Patience.limit());
-              assertEquals(2, keys.find("anna").orElseThrow().messages());
-              assertEquals(0, trades.count());
+        .run(context -> {
+          BowlineTester tester = context.getBean(BowlineTester.class);
+          Shop.Trades trades = context.getBean(Shop.Trades.class);
+          StoredKeys keys = send(context, "bad", "second");
+          tester.awaitIdle(Patience.limit());
+          assertEquals(2, keys.find("anna").orElseThrow().messages());
+          assertEquals(0, trades.count());
 
-              String id = keys.parked(1).get(0).messageId();
-              new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-                  .executeWithoutResult(
-                      status -> {
-                        trades.store("rolled back");
-                        assertTrue(keys.edit("anna", id, "first".getBytes(UTF_8)));
-                        status.setRollbackOnly();
-                      });
-              tester.awaitIdle(Patience.limit());
-              assertEquals(
-                  List.of("first", "second"),
-                  context
-                      .getBean(JdbcTemplate.class)
-                      .queryForList("select id from trade order by id", String.class));
-            });
+          String id = keys.parked(1).get(0).messageId();
+          new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+              .executeWithoutResult(status -> {
+                trades.store("rolled back");
+                assertTrue(keys.edit("anna", id, "first".getBytes(UTF_8)));
+                status.setRollbackOnly();
+              });
+          tester.awaitIdle(Patience.limit());
+          assertEquals(
+              List.of("first", "second"),
+              context
+                  .getBean(JdbcTemplate.class)
+                  .queryForList("select id from trade order by id", String.class));
+        });
   }
 
   @Test
   void theTesterNamesAKeyThatWaitsInTheStore() {
     Shop shop = shop().with(Deductions.class).with(BowlineTester.class);
-    shop.run(
-        context -> {
-          StoredKeys keys = send(context, "late");
-          Patience.until("it is stored", () -> keys.find("anna").isPresent());
-          BowlineTester tester = context.getBean(BowlineTester.class);
-          String said =
-              assertThrows(AssertionError.class, () -> tester.awaitIdle(Duration.ZERO)).toString();
-          assertTrue(said.contains("1 messages of key anna wait in the retry store"), said);
-          assertTrue(said.contains("the partner is down"), said);
-        });
+    shop.run(context -> {
+      StoredKeys keys = send(context, "late");
+      Patience.until("it is stored", () -> keys.find("anna").isPresent());
+      BowlineTester tester = context.getBean(BowlineTester.class);
+      String said =
+          assertThrows(AssertionError.class, () -> tester.awaitIdle(Duration.ZERO)).toString();
+      assertTrue(said.contains("1 messages of key anna wait in the retry store"), said);
+      assertTrue(said.contains("the partner is down"), said);
+    });
   }
 
   /** Notes the threads that take a connection. */
@@ -290,19 +283,16 @@ final class ListenerRetryStoreSettingsTest {
     shop()
         .with(Deductions.class)
         .with(Watched.class)
-        .run(
-            context -> {
-              BowlineEndpoint endpoint = context.getBean(BowlineEndpoint.class);
-              send(context, "bad");
-              Set<Thread> users = context.getBean(Watched.class).users;
-              assertTrue(users.remove(Thread.currentThread()), "it created the tables");
-              String count = "retryStore={keys=1, parked=1, messages=1, oldest=PT";
-              Patience.until(
-                  "it is counted",
-                  () -> endpoint.read().toString().contains(count),
-                  endpoint::read);
-              assertFalse(users.contains(Thread.currentThread()));
-            });
+        .run(context -> {
+          BowlineEndpoint endpoint = context.getBean(BowlineEndpoint.class);
+          send(context, "bad");
+          Set<Thread> users = context.getBean(Watched.class).users;
+          assertTrue(users.remove(Thread.currentThread()), "it created the tables");
+          String count = "retryStore={keys=1, parked=1, messages=1, oldest=PT";
+          Patience.until(
+              "it is counted", () -> endpoint.read().toString().contains(count), endpoint::read);
+          assertFalse(users.contains(Thread.currentThread()));
+        });
   }
 
   @Test
@@ -310,10 +300,8 @@ final class ListenerRetryStoreSettingsTest {
     shop()
         .with(Deductions.class)
         .with(InMemoryRetryStore.class)
-        .run(
-            context ->
-                assertEquals(
-                    InMemoryRetryStore.class, context.getBean(RetryStore.class).getClass()));
+        .run(context ->
+            assertEquals(InMemoryRetryStore.class, context.getBean(RetryStore.class).getClass()));
   }
 
   static class Plain {

@@ -40,11 +40,10 @@ final class MissingUnitWarningsTest {
                 System.getProperty("bowline.root", ".."), "docs/reference/spring-properties.md"));
     assertThat(Pattern.compile("(?m)^\\| `(bowline\\S+)` \\| (\\S+)").matcher(page).results())
         .isNotEmpty()
-        .allSatisfy(
-            row ->
-                assertEquals(
-                    row.group(2).equals("duration"),
-                    MissingUnitWarnings.leastPlausibleValueOf(row.group(1)).isPresent(),
-                    row.group()));
+        .allSatisfy(row ->
+            assertEquals(
+                row.group(2).equals("duration"),
+                MissingUnitWarnings.leastPlausibleValueOf(row.group(1)).isPresent(),
+                row.group()));
   }
 }

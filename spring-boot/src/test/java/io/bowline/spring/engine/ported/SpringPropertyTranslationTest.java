@@ -86,10 +86,9 @@ final class SpringPropertyTranslationTest {
         new JsonMapper().readTree(in).path("properties").forEach(all::add);
       }
     }
-    all.removeIf(
-        one ->
-            !one.path("name").asString().matches("spring\\.(kafka|rabbitmq)\\..*")
-                || one.path("deprecation").path("level").asString("").equals("error"));
+    all.removeIf(one ->
+        !one.path("name").asString().matches("spring\\.(kafka|rabbitmq)\\..*")
+            || one.path("deprecation").path("level").asString("").equals("error"));
     return all;
   }
 

@@ -121,32 +121,30 @@ final class CallerTransactionGuardIT {
     TransactionTemplate spring =
         new TransactionTemplate(new DataSourceTransactionManager(database));
     DataSource joining = new TransactionAwareDataSourceProxy(database);
-    spring.executeWithoutResult(
-        status -> {
-          Connection callers = DataSourceUtils.getConnection(database);
-          try {
-            run(callers, "insert into " + table + " values (1)");
-            for (AllStores.Use use : new AllStores(joining).uses().values()) {
-              use.run();
-            }
-            assertEquals(1, trades(callers));
-          } catch (Exception failure) {
-            throw new AssertionError(failure);
-          } finally {
-            DataSourceUtils.releaseConnection(callers, database);
-          }
-          status.setRollbackOnly();
-        });
-    spring.executeWithoutResult(
-        status -> {
-          Connection callers = DataSourceUtils.getConnection(database);
-          try {
-            assertEquals(0, trades(callers));
-          } catch (SQLException failure) {
-            throw new AssertionError(failure);
-          } finally {
-            DataSourceUtils.releaseConnection(callers, database);
-          }
-        });
+    spring.executeWithoutResult(status -> {
+      Connection callers = DataSourceUtils.getConnection(database);
+      try {
+        run(callers, "insert into " + table + " values (1)");
+        for (AllStores.Use use : new AllStores(joining).uses().values()) {
+          use.run();
+        }
+        assertEquals(1, trades(callers));
+      } catch (Exception failure) {
+        throw new AssertionError(failure);
+      } finally {
+        DataSourceUtils.releaseConnection(callers, database);
+      }
+      status.setRollbackOnly();
+    });
+    spring.executeWithoutResult(status -> {
+      Connection callers = DataSourceUtils.getConnection(database);
+      try {
+        assertEquals(0, trades(callers));
+      } catch (SQLException failure) {
+        throw new AssertionError(failure);
+      } finally {
+        DataSourceUtils.releaseConnection(callers, database);
+      }
+    });
   }
 }

@@ -140,15 +140,14 @@ final class DruidWallIT {
           assertThrows(
               SQLException.class,
               () ->
-                  outbox.inTransaction(
-                      connection -> {
-                        try (Statement unobserved =
-                            connection.unwrap(DruidPooledConnection.class).createStatement()) {
-                          unobserved.execute("rollback");
-                        }
-                        return outbox.append(
-                            connection, Message.to("orders").text("without its change"));
-                      }));
+                  outbox.inTransaction(connection -> {
+                    try (Statement unobserved =
+                        connection.unwrap(DruidPooledConnection.class).createStatement()) {
+                      unobserved.execute("rollback");
+                    }
+                    return outbox.append(
+                        connection, Message.to("orders").text("without its change"));
+                  }));
       assertEquals("40000", ended.getSQLState(), ended::toString);
       assertEquals(0, outbox.pending().rows());
     }

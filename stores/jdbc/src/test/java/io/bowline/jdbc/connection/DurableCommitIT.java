@@ -105,9 +105,8 @@ final class DurableCommitIT {
     List<String> used = new ArrayList<>();
     try (JdbcInbox inbox = JdbcInbox.in(fixture.database, "billing").open()) {
       inbox
-          .handler(
-              (message, connection) ->
-                  used.add(setting(new Transaction(connection, Dialects.POSTGRESQL))))
+          .handler((message, connection) ->
+              used.add(setting(new Transaction(connection, Dialects.POSTGRESQL))))
           .handle(fixture.message("m1"));
     }
     assertEquals(List.of("on"), used);

@@ -80,13 +80,12 @@ final class H2WriteDelayTest {
     session = database.getConnection();
     JdbcOutbox outbox = JdbcOutbox.in(database, "shop");
 
-    outbox.inTransaction(
-        connection -> {
-          try (Statement statement = connection.createStatement()) {
-            statement.execute("insert into purchase values (1)");
-          }
-          return outbox.append(connection, Message.to("orders").key("anna"));
-        });
+    outbox.inTransaction(connection -> {
+      try (Statement statement = connection.createStatement()) {
+        statement.execute("insert into purchase values (1)");
+      }
+      return outbox.append(connection, Message.to("orders").key("anna"));
+    });
 
     assertEquals(0, writeDelay());
     assertEquals(1, outbox.pending().rows());

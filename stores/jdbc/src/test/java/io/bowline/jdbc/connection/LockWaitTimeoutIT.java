@@ -94,13 +94,12 @@ final class LockWaitTimeoutIT {
   @Test
   void anAppendWaitsLongerThanOtherStatements() throws Exception {
     FutureTask<Boolean> behind =
-        new FutureTask<>(
-            () -> {
-              try (Connection second = holdingTheKey()) {
-                second.commit();
-                return true;
-              }
-            });
+        new FutureTask<>(() -> {
+          try (Connection second = holdingTheKey()) {
+            second.commit();
+            return true;
+          }
+        });
     try (Connection open = holdingTheKey()) {
       new Thread(behind).start();
       assertThrows(
@@ -152,12 +151,11 @@ final class LockWaitTimeoutIT {
     try (JdbcInbox inbox = JdbcInbox.in(database, "billing").purgeByHand().open()) {
       Handler second = inbox.handler((same, connection) -> {});
       inbox
-          .handler(
-              (same, connection) ->
-                  assertSays(
-                      assertThrows(Postponed.class, () -> second.handle(message)),
-                      "message m of key user-7",
-                      "5 s"))
+          .handler((same, connection) ->
+              assertSays(
+                  assertThrows(Postponed.class, () -> second.handle(message)),
+                  "message m of key user-7",
+                  "5 s"))
           .handle(message);
     }
   }

@@ -83,9 +83,8 @@ final class SessionSettingsIT {
               TestDatabases.pool(Servers.postgres().address() + "&" + mode + level, 1);
           JdbcInbox inbox = JdbcInbox.in(pool, name + level).purgeByHand().open()) {
         var handler =
-            inbox.handler(
-                (message, connection) ->
-                    seen.add(TestDatabases.queryBoolean(connection, question)));
+            inbox.handler((message, connection) ->
+                seen.add(TestDatabases.queryBoolean(connection, question)));
         for (int copy = 0; copy < 8; copy++) { // the driver prepares a statement at its fifth use
           handler.handle(fixture.message("m1"));
         }
@@ -189,9 +188,8 @@ final class SessionSettingsIT {
               "saved_at",
               "bowline_key_sequence",
               "drawn_at")
-          .forEach(
-              (table, column) ->
-                  assertTrue(largestAge(east, table, column) < HOUR.toMillis(), table));
+          .forEach((table, column) ->
+              assertTrue(largestAge(east, table, column) < HOUR.toMillis(), table));
       assertTrue(JdbcLockLeases.in(west, name).take("user-7", "one", HOUR).isPresent());
       assertTrue(JdbcLockLeases.in(east, name).take("user-7", "other", HOUR).isEmpty());
       assertEquals(0, JdbcAttemptStore.in(east).drop(HOUR));

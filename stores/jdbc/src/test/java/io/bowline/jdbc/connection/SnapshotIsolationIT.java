@@ -87,12 +87,11 @@ final class SnapshotIsolationIT {
   void fencesAndScheduledMessagesUseRowsThatAreNewerThanTheSnapshot() throws Exception {
     JdbcFence fence = JdbcFence.of(name);
     try (Connection older = takeSnapshot()) {
-      outbox.inTransaction(
-          newer -> {
-            fence.pass(newer, new Believed("anna", 1));
-            outbox.schedule(newer, MESSAGE.id("moved"), Instant.EPOCH);
-            return outbox.schedule(newer, MESSAGE.id("cancelled"), Instant.EPOCH);
-          });
+      outbox.inTransaction(newer -> {
+        fence.pass(newer, new Believed("anna", 1));
+        outbox.schedule(newer, MESSAGE.id("moved"), Instant.EPOCH);
+        return outbox.schedule(newer, MESSAGE.id("cancelled"), Instant.EPOCH);
+      });
       fence.pass(older, new Believed("anna", 2));
       outbox.schedule(older, MESSAGE, Instant.EPOCH);
       assertTrue(outbox.reschedule(older, "moved", Instant.ofEpochSecond(1)));

@@ -137,9 +137,8 @@ final class StoreCallCostIT {
             () -> outbox.inTransaction(c -> outbox.schedule(c, messageOfEachKey(), LATER)));
     List<Message> refused =
         List.of(Message.to("orders").id("free"), Message.to("orders").id("taken"));
-    outbox.inTransaction(
-        c ->
-            assertThrows(IllegalArgumentException.class, () -> outbox.schedule(c, refused, LATER)));
+    outbox.inTransaction(c ->
+        assertThrows(IllegalArgumentException.class, () -> outbox.schedule(c, refused, LATER)));
 
     assertEquals(MANY, Set.copyOf(ids).size());
     assertEquals(MANY + 1, queryLong("select count(*) from bowline_outbox_scheduled"));
@@ -204,10 +203,9 @@ final class StoreCallCostIT {
           .consumer(topic, "billing")
           .parkKey()
           .retryStore(store, Duration.ofMillis(1))
-          .start(
-              message -> {
-                throw new Unprocessable("no such account");
-              });
+          .start(message -> {
+            throw new Unprocessable("no such account");
+          });
       Patience.until("all are parked", () -> stored.summary().parked() == MANY);
     }
 

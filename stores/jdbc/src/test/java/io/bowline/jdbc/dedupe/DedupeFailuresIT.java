@@ -79,11 +79,10 @@ final class DedupeFailuresIT {
         .consumer("orders", "billing")
         .retry(Retry.attempts(5).backoff(Duration.ofMillis(20), Duration.ofMillis(200)))
         .dedupe(JdbcDedupeStore.in(source.source()).lease(LEASE))
-        .start(
-            message -> {
-              work.begin();
-              effects.add(message.text());
-            });
+        .start(message -> {
+          work.begin();
+          effects.add(message.text());
+        });
   }
 
   private boolean isAcknowledged(int member) {

@@ -39,11 +39,10 @@ final class DedupeVictim {
           bowline
               .consumer("orders", "billing")
               .dedupe(store.lease(Duration.ofSeconds(2)))
-              .start(
-                  received -> {
-                    Files.writeString(book, received.text());
-                    never.await();
-                  });
+              .start(received -> {
+                Files.writeString(book, received.text());
+                never.await();
+              });
       never.await();
       consumer.close();
       throw new IllegalStateException("never killed: " + receipt);

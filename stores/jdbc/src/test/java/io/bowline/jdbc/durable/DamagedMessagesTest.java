@@ -161,10 +161,9 @@ final class DamagedMessagesTest {
     assertEquals(copied, numbers.size());
     assertEquals(numbers.stream().sorted().toList(), numbers);
     sent()
-        .forEach(
-            one ->
-                assertArrayEquals(
-                    stored.get(Integer.parseInt(one.messageId().substring(1))).body(), one.body()));
+        .forEach(one ->
+            assertArrayEquals(
+                stored.get(Integer.parseInt(one.messageId().substring(1))).body(), one.body()));
   }
 
   @Test

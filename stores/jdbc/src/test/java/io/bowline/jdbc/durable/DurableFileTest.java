@@ -98,10 +98,9 @@ final class DurableFileTest {
   private DurableProducer openInOutage(boolean forced) {
     return DurableProducer.at(database, "shop")
         .forced(forced)
-        .open(
-            () -> {
-              throw new IllegalStateException("The broker is away");
-            });
+        .open(() -> {
+          throw new IllegalStateException("The broker is away");
+        });
   }
 
   private static Message message(String key) {
@@ -271,11 +270,10 @@ final class DurableFileTest {
           };
       producer
           .outbox()
-          .inTransaction(
-              connection -> {
-                setRetention(connection, Duration.ZERO);
-                return mayCompact.getAndSet(true);
-              });
+          .inTransaction(connection -> {
+            setRetention(connection, Duration.ZERO);
+            return mayCompact.getAndSet(true);
+          });
       Patience.until("a compaction has filled the disk", full::get);
       for (int i = 0; i < 3; i++) {
         String reported =
@@ -366,11 +364,10 @@ final class DurableFileTest {
     CompletableFuture<Bowline> connection = new CompletableFuture<>();
     DurableProducer producer =
         DurableProducer.at(database, "shop")
-            .open(
-                () -> {
-                  connecting.complete(true);
-                  return connection.join();
-                });
+            .open(() -> {
+              connecting.complete(true);
+              return connection.join();
+            });
     Patience.until("it connects", connecting::isDone);
     Thread.currentThread().interrupt();
     producer.close();

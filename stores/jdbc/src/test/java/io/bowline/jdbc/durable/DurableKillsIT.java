@@ -120,9 +120,8 @@ final class DurableKillsIT {
       Patience.until("nothing waits", () -> last.pending().rows() == 0);
     }
     assertTrue(stored.size() > 10);
-    firsts.forEach(
-        (key, numbers) ->
-            assertEquals(numbers.stream().sorted().toList(), numbers, "first arrivals of " + key));
+    firsts.forEach((key, numbers) ->
+        assertEquals(numbers.stream().sorted().toList(), numbers, "first arrivals of " + key));
   }
 
   @Test

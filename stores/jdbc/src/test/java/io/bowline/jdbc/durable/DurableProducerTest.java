@@ -171,11 +171,10 @@ final class DurableProducerTest {
         CountDownLatch begun = new CountDownLatch(SENDERS);
         for (int i = 0; i < SENDERS; i++) {
           Message message = message(first + i);
-          senders.execute(
-              () -> {
-                begun.countDown();
-                stored.add(producer.send(message));
-              });
+          senders.execute(() -> {
+            begun.countDown();
+            stored.add(producer.send(message));
+          });
         }
         assertTrue(begun.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
         senders.shutdownNow();

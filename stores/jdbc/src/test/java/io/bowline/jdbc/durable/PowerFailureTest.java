@@ -186,13 +186,12 @@ final class PowerFailureTest {
         bowline.admin().ensure(TopicSpec.of(TOPIC));
         bowline.admin().ensure(TopicSpec.of(FORGOTTEN));
       }
-      broker.failMatching(
-          message -> {
-            if (message.key() != null) {
-              delivered.merge(message.key(), keyNumber(message), Math::max);
-            }
-            return false;
-          });
+      broker.failMatching(message -> {
+        if (message.key() != null) {
+          delivered.merge(message.key(), keyNumber(message), Math::max);
+        }
+        return false;
+      });
     }
 
     private static long keyNumber(Outgoing message) {
@@ -212,13 +211,12 @@ final class PowerFailureTest {
           DurableProducer.at(database, "shop")
               .forced(forced)
               .forgetKeys(FORGOTTEN, Duration.ofMillis(100))
-              .open(
-                  () -> {
-                    if (phase.compareTo(Phase.DRAIN) < 0) {
-                      throw new IllegalStateException("The broker is away");
-                    }
-                    return Bowline.connect(broker.address());
-                  });
+              .open(() -> {
+                if (phase.compareTo(Phase.DRAIN) < 0) {
+                  throw new IllegalStateException("The broker is away");
+                }
+                return Bowline.connect(broker.address());
+              });
       phase = Phase.OUTAGE;
       return producer;
     }
@@ -296,15 +294,14 @@ final class PowerFailureTest {
 
     private void send(DurableProducer producer, int threads, int messagesEach) {
       IntStream.range(0, threads)
-          .mapToObj(
-              thread ->
-                  CompletableFuture.runAsync(
-                      () -> {
-                        for (int i = 0; i < messagesEach; i++) {
-                          sendNext(producer, TOPIC, "key-" + thread + "-" + i % 2);
-                        }
-                      },
-                      task -> new Thread(task).start()))
+          .mapToObj(thread ->
+              CompletableFuture.runAsync(
+                  () -> {
+                    for (int i = 0; i < messagesEach; i++) {
+                      sendNext(producer, TOPIC, "key-" + thread + "-" + i % 2);
+                    }
+                  },
+                  task -> new Thread(task).start()))
           .toList()
           .forEach(CompletableFuture::join);
     }
@@ -387,13 +384,12 @@ final class PowerFailureTest {
 
     private static void assertReached(
         Map<String, Long> least, Map<String, Long> found, String what) {
-      least.forEach(
-          (key, number) ->
-              assertTrue(
-                  found.getOrDefault(key, 0L) >= number,
-                  () ->
-                      "the %s of %s end at %s, not at %d"
-                          .formatted(what, key, found.get(key), number)));
+      least.forEach((key, number) ->
+          assertTrue(
+              found.getOrDefault(key, 0L) >= number,
+              () ->
+                  "the %s of %s end at %s, not at %d"
+                      .formatted(what, key, found.get(key), number)));
     }
   }
 }

@@ -41,10 +41,9 @@ final class PrivateFileTest {
   private static void storeMessage(Path path) {
     try (DurableProducer producer =
         DurableProducer.at(path, "shop")
-            .open(
-                () -> {
-                  throw new IllegalStateException("the broker is away");
-                })) {
+            .open(() -> {
+              throw new IllegalStateException("the broker is away");
+            })) {
       producer.send(Message.to("orders").text("a card number"));
     }
   }

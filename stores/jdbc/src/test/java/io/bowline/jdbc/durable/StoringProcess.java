@@ -80,13 +80,12 @@ final class StoringProcess {
   private static void interruptNowAndThen(Thread storing) {
     SplittableRandom random = new SplittableRandom(7);
     Thread interrupting =
-        new Thread(
-            () -> {
-              while (storing.isAlive()) {
-                LockSupport.parkNanos(random.nextInt(5_000_000));
-                storing.interrupt();
-              }
-            });
+        new Thread(() -> {
+          while (storing.isAlive()) {
+            LockSupport.parkNanos(random.nextInt(5_000_000));
+            storing.interrupt();
+          }
+        });
     interrupting.setDaemon(true);
     interrupting.start();
   }

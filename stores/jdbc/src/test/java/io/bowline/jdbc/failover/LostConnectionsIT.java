@@ -79,14 +79,13 @@ final class LostConnectionsIT {
   @Test
   void workOfAnOutboxIsRepeatedIfTheServerEndedItsSession() throws Exception {
     JdbcOutbox outbox = JdbcOutbox.in(kind.source(), name);
-    outbox.inTransaction(
-        connection -> {
-          fixture.pay("user-7", connection);
-          if (calls.incrementAndGet() == 1) {
-            end(sql -> JdbcCalls.execute(connection, sql));
-          }
-          return outbox.append(connection, Message.to(fixture.topic).text("100"));
-        });
+    outbox.inTransaction(connection -> {
+      fixture.pay("user-7", connection);
+      if (calls.incrementAndGet() == 1) {
+        end(sql -> JdbcCalls.execute(connection, sql));
+      }
+      return outbox.append(connection, Message.to(fixture.topic).text("100"));
+    });
     assertEquals(1, fixture.paid("user-7"));
     assertEquals(1, outbox.pending().rows());
   }

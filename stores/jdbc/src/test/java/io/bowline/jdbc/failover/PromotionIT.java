@@ -123,10 +123,9 @@ final class PromotionIT {
     tables.sql("select pg_reload_conf()");
     Patience.until(
         "it is synchronous",
-        TestDatabases.holds(
-            () ->
-                tables.count("select count(*) from pg_stat_replication where sync_state = 'sync'")
-                    == 1));
+        TestDatabases.holds(() ->
+            tables.count("select count(*) from pg_stat_replication where sync_state = 'sync'")
+                == 1));
     createEffects();
     ReliableConsumer consumer = startService();
     append("before");
@@ -144,10 +143,9 @@ final class PromotionIT {
     try (Connection watch = TestDatabases.source(replica.server()).getConnection()) {
       Patience.until(
           "it is replicated",
-          TestDatabases.holds(
-              () ->
-                  TestDatabases.queryBoolean(
-                      watch, "select count(*) > 0 from pg_class where relname = 'effects'")));
+          TestDatabases.holds(() ->
+              TestDatabases.queryBoolean(
+                  watch, "select count(*) > 0 from pg_class where relname = 'effects'")));
     }
   }
 

@@ -108,11 +108,10 @@ final class ReplacedServerIT {
     AtomicInteger calls = new AtomicInteger();
     try (JdbcInbox inbox = JdbcInbox.in(pool, "billing").open()) {
       var handler =
-          inbox.handler(
-              (received, connection) -> {
-                calls.incrementAndGet();
-                fixture.deduct(received, connection);
-              });
+          inbox.handler((received, connection) -> {
+            calls.incrementAndGet();
+            fixture.deduct(received, connection);
+          });
       Patience.until(
           "the message takes effect",
           () -> {

@@ -73,31 +73,29 @@ final class ServerChangeIT {
             bowline
                 .consumer("orders", "billing")
                 .gapStore(JdbcGapStore.in(database))
-                .intercept(
-                    call -> {
-                      boolean fails =
-                          call.messages().get(0).text().equals("lost")
-                              && !hasFailedOver.getAndSet(true);
-                      if (fails) {
-                        nextIsSent.await();
-                        awaitReplication(tables, replica);
-                        replica.replication().freeze();
-                      }
-                      call.proceed();
-                      if (fails) {
-                        primary.kill();
-                        replica.replication().cutAll();
-                        replica.promote();
-                      }
-                    })
+                .intercept(call -> {
+                  boolean fails =
+                      call.messages().get(0).text().equals("lost")
+                          && !hasFailedOver.getAndSet(true);
+                  if (fails) {
+                    nextIsSent.await();
+                    awaitReplication(tables, replica);
+                    replica.replication().freeze();
+                  }
+                  call.proceed();
+                  if (fails) {
+                    primary.kill();
+                    replica.replication().cutAll();
+                    replica.promote();
+                  }
+                })
                 .start(
-                    inbox.handler(
-                        (message, connection) -> {
-                          try (Statement insert = connection.createStatement()) {
-                            insert.execute(
-                                "insert into invoices (name) values ('" + message.text() + "')");
-                          }
-                        }));
+                    inbox.handler((message, connection) -> {
+                      try (Statement insert = connection.createStatement()) {
+                        insert.execute(
+                            "insert into invoices (name) values ('" + message.text() + "')");
+                      }
+                    }));
         ReliableProducer producer = bowline.producer("shop").open();
 
         Runnable awaitAcknowledgements =

@@ -80,14 +80,13 @@ final class VanishedNodeIT {
     lost.beat("lost", Duration.ofMillis(1)); // the first renewal also checks the rights
     lost.take("lost", lost.lanes(), Duration.ofMillis(1));
     List<LaneLease> taken = new ArrayList<>();
-    source.beforeCommit.set(
-        connection ->
-            Patience.until(
-                "the other relay has all lanes",
-                () -> {
-                  taken.addAll(other.take("other", other.lanes(), Duration.ofHours(1)));
-                  return taken.size() == other.lanes();
-                }));
+    source.beforeCommit.set(connection ->
+        Patience.until(
+            "the other relay has all lanes",
+            () -> {
+              taken.addAll(other.take("other", other.lanes(), Duration.ofHours(1)));
+              return taken.size() == other.lanes();
+            }));
 
     assertThrows(JdbcStoreException.class, () -> lost.beat("lost", Duration.ofSeconds(10)));
 

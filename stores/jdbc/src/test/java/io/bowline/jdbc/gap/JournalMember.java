@@ -58,15 +58,14 @@ public final class JournalMember {
           .consumer(arguments[1], arguments[1])
           .onGap(gap -> write(journal, GAP + gap))
           .retry(Retry.forever().backoff(Duration.ofMillis(200), Duration.ofMillis(500)))
-          .start(
-              message -> {
-                String key = message.key().orElseThrow();
-                int lane = message.origin().lane();
-                if (Files.exists(failing(Path.of(arguments[2]), key, lane))) {
-                  throw new IOException("on purpose");
-                }
-                write(journal, key + " " + message.text() + " " + lane);
-              });
+          .start(message -> {
+            String key = message.key().orElseThrow();
+            int lane = message.origin().lane();
+            if (Files.exists(failing(Path.of(arguments[2]), key, lane))) {
+              throw new IOException("on purpose");
+            }
+            write(journal, key + " " + message.text() + " " + lane);
+          });
       System.in.transferTo(OutputStream.nullOutputStream());
     }
   }

@@ -74,12 +74,11 @@ final class LostCommitsIT {
         bowline
             .consumer("orders", group)
             .gapStore(JdbcGapStore.in(observed()))
-            .start(
-                message -> {
-                  if (message.text().equals("waits")) {
-                    throw new Postponed("planned");
-                  }
-                });
+            .start(message -> {
+              if (message.text().equals("waits")) {
+                throw new Postponed("planned");
+              }
+            });
   }
 
   /** Records statements, and can fail the commit of a save after it has succeeded. */

@@ -85,11 +85,10 @@ final class CaughtFailuresIT {
 
   /** Runs the code after one effect and, unless it throws, before another. */
   private void between(Code code) throws Exception {
-    after(
-        connection -> {
-          code.in(connection);
-          fixture.pay("user-8", connection);
-        });
+    after(connection -> {
+      code.in(connection);
+      fixture.pay("user-8", connection);
+    });
   }
 
   /** Runs the code after an effect. */
@@ -110,12 +109,11 @@ final class CaughtFailuresIT {
               .handle(message);
       case OUTBOX -> {
         JdbcOutbox outbox = JdbcOutbox.in(fixture.database, name);
-        outbox.inTransaction(
-            connection -> {
-              String id = outbox.append(connection, Message.to(fixture.topic).text("100"));
-              handler.handle(message, connection);
-              return id;
-            });
+        outbox.inTransaction(connection -> {
+          String id = outbox.append(connection, Message.to(fixture.topic).text("100"));
+          handler.handle(message, connection);
+          return id;
+        });
       }
     }
   }
@@ -192,17 +190,16 @@ final class CaughtFailuresIT {
 
   @Test
   void aFailureThatIsRolledBackToASavepointIsHarmless() throws Exception {
-    between(
-        connection -> {
-          Savepoint before = connection.setSavepoint();
-          fixture.pay("user-8", connection);
-          catchDuplicateKey(unwrapped(connection));
-          connection.rollback(before);
-          execute(connection, "savepoint later");
-          catchDuplicateKey(connection);
-          execute(connection, "rollback to savepoint later");
-          connection.releaseSavepoint(before);
-        });
+    between(connection -> {
+      Savepoint before = connection.setSavepoint();
+      fixture.pay("user-8", connection);
+      catchDuplicateKey(unwrapped(connection));
+      connection.rollback(before);
+      execute(connection, "savepoint later");
+      catchDuplicateKey(connection);
+      execute(connection, "rollback to savepoint later");
+      connection.releaseSavepoint(before);
+    });
     assertAppliedOnce();
     assertEquals(1, calls.get());
   }
@@ -261,11 +258,10 @@ final class CaughtFailuresIT {
   @Test
   void aSavepointAfterADeadlockDoesNotHideIt() throws Exception {
     try (Deadlock deadlock = deadlock()) {
-      between(
-          connection -> {
-            once(deadlock::defeat).in(connection);
-            connection.rollback(connection.setSavepoint());
-          });
+      between(connection -> {
+        once(deadlock::defeat).in(connection);
+        connection.rollback(connection.setSavepoint());
+      });
     }
     assertAppliedOnce();
   }
@@ -338,30 +334,28 @@ final class CaughtFailuresIT {
   void aLockTimeoutRepeatsTheTransaction() throws Exception {
     String lock = "select n from " + name + " where id = 1 for update";
     between(
-        once(
-            connection -> {
-              try (Connection other = fixture.database.getConnection()) {
-                other.setAutoCommit(false);
-                execute(other, lock);
-                try {
-                  execute(connection, lock + " nowait");
-                } finally {
-                  other.rollback();
-                }
-              }
-            }));
+        once(connection -> {
+          try (Connection other = fixture.database.getConnection()) {
+            other.setAutoCommit(false);
+            execute(other, lock);
+            try {
+              execute(connection, lock + " nowait");
+            } finally {
+              other.rollback();
+            }
+          }
+        }));
     assertEquals(2, calls.get());
     assertAppliedOnce();
   }
 
   @Test
   void aLockTimeoutThatIsRolledBackToASavepointIsHarmless() throws Exception {
-    between(
-        connection -> {
-          Savepoint before = connection.setSavepoint();
-          catchLockTimeout(connection);
-          connection.rollback(before);
-        });
+    between(connection -> {
+      Savepoint before = connection.setSavepoint();
+      catchLockTimeout(connection);
+      connection.rollback(before);
+    });
     assertAppliedOnce();
     assertEquals(1, calls.get());
   }
@@ -373,11 +367,10 @@ final class CaughtFailuresIT {
     try (LeasedLocks locks = LeasedLocks.in(JdbcLockLeases.in(fixture.database, name));
         HeldLock lock = locks.take("user-7", Patience.limit()).orElseThrow();
         Deadlock deadlock = deadlock()) {
-      between(
-          connection -> {
-            fence.pass(connection, lock);
-            once(deadlock::defeat).in(connection);
-          });
+      between(connection -> {
+        fence.pass(connection, lock);
+        once(deadlock::defeat).in(connection);
+      });
     }
     assertAppliedOnce();
     assertEquals(
@@ -389,26 +382,24 @@ final class CaughtFailuresIT {
     if (place == Place.OUTBOX) {
       return; // its work may roll back
     }
-    between(
-        connection -> {
-          try (Statement statement = connection.createStatement();
-              ResultSet row = statement.executeQuery("select 1")) {
-            assertThrows(
-                IllegalStateException.class, () -> row.getStatement().getConnection().rollback());
-          }
-        });
+    between(connection -> {
+      try (Statement statement = connection.createStatement();
+          ResultSet row = statement.executeQuery("select 1")) {
+        assertThrows(
+            IllegalStateException.class, () -> row.getStatement().getConnection().rollback());
+      }
+    });
     assertAppliedOnce();
   }
 
   @Test
   void aRollbackOnAnUnwrappedConnectionCommitsNoPart() throws Exception {
-    assertRefused(
-        connection -> {
-          Connection own = unwrapped(connection);
-          catchDuplicateKey(own);
-          own.rollback();
-          fixture.pay("user-8", connection);
-        });
+    assertRefused(connection -> {
+      Connection own = unwrapped(connection);
+      catchDuplicateKey(own);
+      own.rollback();
+      fixture.pay("user-8", connection);
+    });
   }
 
   /** As its error handler does. Only procedures of MariaDB and MySQL can end the transaction. */

@@ -68,12 +68,11 @@ final class IdHeaderTest {
       case BATCHES ->
           consumer.startBatches(
               10,
-              inbox.batchHandler(
-                  (batch, connection) -> {
-                    for (var message : batch) {
-                      handler.handle(message);
-                    }
-                  }));
+              inbox.batchHandler((batch, connection) -> {
+                for (var message : batch) {
+                  handler.handle(message);
+                }
+              }));
       case DEDUPE_STORE -> consumer.dedupe(JdbcDedupeStore.in(database)).start(handler);
     }
     Patience.until("all is acknowledged", () -> broker.unaccepted("orders", "billing") == 0);

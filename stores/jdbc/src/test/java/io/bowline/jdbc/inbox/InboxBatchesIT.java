@@ -133,10 +133,9 @@ final class InboxBatchesIT {
   @Test
   void aFailedBatchLeavesNoRow() throws Exception {
     BatchHandler failing =
-        inbox.batchHandler(
-            (fresh, connection) -> {
-              throw new IllegalStateException("made by the test");
-            });
+        inbox.batchHandler((fresh, connection) -> {
+          throw new IllegalStateException("made by the test");
+        });
     assertThrows(IllegalStateException.class, () -> failing.handle(messages(ids(0, 9))));
     assertEquals(0, fixture.remembered());
   }
@@ -155,11 +154,10 @@ final class InboxBatchesIT {
     for (int at = 0; at < 80; at++) {
       List<Received> batch = new ArrayList<>(messages(ids(10 * at, 10 * at + 50)));
       Collections.shuffle(batch, random);
-      calls.add(
-          () -> {
-            handler.handle(batch);
-            return batch.size();
-          });
+      calls.add(() -> {
+        handler.handle(batch);
+        return batch.size();
+      });
     }
     // H2 repeats a blocked insert without a pause, so several waiters starve the row's holder.
     ExecutorService threads = Executors.newFixedThreadPool(kind == TestDatabases.H2 ? 2 : 4);
@@ -193,16 +191,14 @@ final class InboxBatchesIT {
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try (Connection watch = fixture.database.getConnection()) {
       BatchHandler failing =
-          inbox.batchHandler(
-              (fresh, connection) -> {
-                waiters.add(threads.submit(waiter));
-                waiters.add(threads.submit(waiter));
-                if (kind != TestDatabases.H2) { // which shows no wait for an insert
-                  Patience.until(
-                      "both wait", TestDatabases.holds(() -> kind.lockWaits(watch) >= 2));
-                }
-                throw new IllegalStateException("made by the test");
-              });
+          inbox.batchHandler((fresh, connection) -> {
+            waiters.add(threads.submit(waiter));
+            waiters.add(threads.submit(waiter));
+            if (kind != TestDatabases.H2) { // which shows no wait for an insert
+              Patience.until("both wait", TestDatabases.holds(() -> kind.lockWaits(watch) >= 2));
+            }
+            throw new IllegalStateException("made by the test");
+          });
       assertThrows(IllegalStateException.class, () -> failing.handle(batch));
       for (Future<Integer> call : waiters) {
         assertEquals(9, call.get());

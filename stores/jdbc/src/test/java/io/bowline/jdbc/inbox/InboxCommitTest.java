@@ -189,16 +189,15 @@ final class InboxCommitTest {
 
   @Test
   void aTransactionThatWasRolledBackUnnoticedIsRepeated() throws Exception {
-    handleUntilAcknowledged(
-        (message, connection) -> {
-          if (calls == 1) {
-            if (!managed) { // only a manager's connection can be used unobserved
-              assertThrows(SQLException.class, () -> connection.prepareStatement("no SQL"));
-            }
-            Objects.requireNonNull(latest).rollback();
-          }
-          fixture.pay("user-8", connection);
-        });
+    handleUntilAcknowledged((message, connection) -> {
+      if (calls == 1) {
+        if (!managed) { // only a manager's connection can be used unobserved
+          assertThrows(SQLException.class, () -> connection.prepareStatement("no SQL"));
+        }
+        Objects.requireNonNull(latest).rollback();
+      }
+      fixture.pay("user-8", connection);
+    });
     assertEquals(1, fixture.effects("m1"));
     assertEquals(1, fixture.paid("user-8"));
   }
@@ -213,13 +212,12 @@ final class InboxCommitTest {
 
   @Test
   void aDeadlockThatTheHandlerHidesIsRepeated() throws Exception {
-    handleUntilAcknowledged(
-        (message, connection) -> {
-          if (calls == 1) {
-            refused = "update";
-            assertThrows(SQLException.class, () -> fixture.pay("user-8", connection));
-          }
-        });
+    handleUntilAcknowledged((message, connection) -> {
+      if (calls == 1) {
+        refused = "update";
+        assertThrows(SQLException.class, () -> fixture.pay("user-8", connection));
+      }
+    });
     assertEquals(1, fixture.effects("m1"));
   }
 

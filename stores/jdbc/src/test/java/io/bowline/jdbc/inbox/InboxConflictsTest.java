@@ -60,14 +60,13 @@ final class InboxConflictsTest {
       settings
           .apply(bowline.consumer(topic, "billing").retry(Retry.attempts(5).backoff(SHORT, SHORT)))
           .start(
-              inbox.handler(
-                  (message, connection) -> {
-                    if (message.text().equals("next")) {
-                      continued.set(true);
-                    } else if (calls.incrementAndGet() <= failures) {
-                      conflict.handle(message, connection);
-                    }
-                  }));
+              inbox.handler((message, connection) -> {
+                if (message.text().equals("next")) {
+                  continued.set(true);
+                } else if (calls.incrementAndGet() <= failures) {
+                  conflict.handle(message, connection);
+                }
+              }));
       Patience.until("the key continues", continued::get);
     }
     return calls.get();

@@ -98,12 +98,11 @@ final class InboxLedgerIT {
     AtomicBoolean fails = new AtomicBoolean(true);
     consumer()
         .start(
-            inbox.handler(
-                (message, connection) -> {
-                  if (fails.getAndSet(false)) {
-                    throw new Unprocessable("no such account");
-                  }
-                }));
+            inbox.handler((message, connection) -> {
+              if (fails.getAndSet(false)) {
+                throw new Unprocessable("no such account");
+              }
+            }));
     Patience.until("the second is applied", () -> count("bowline_inbox") == 1);
 
     bowline.replay("orders.dead", "billing").all().run(Patience.limit());

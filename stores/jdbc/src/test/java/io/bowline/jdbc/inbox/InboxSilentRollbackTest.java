@@ -51,11 +51,10 @@ final class InboxSilentRollbackTest {
   @Test
   void aTransactionThatWasMarkedForRollbackFailsAndCanBeRepeated() throws Exception {
     Handler marking =
-        inbox.handler(
-            (message, connection) -> {
-              fixture.deduct(message, connection);
-              markedForRollback = true;
-            });
+        inbox.handler((message, connection) -> {
+          fixture.deduct(message, connection);
+          markedForRollback = true;
+        });
     Exception failure = assertThrows(Exception.class, () -> marking.handle(fixture.message("m1")));
     assertTrue(failure.toString().contains("has not committed"), failure::toString);
     assertEquals(0, fixture.effects("m1"));
@@ -67,10 +66,9 @@ final class InboxSilentRollbackTest {
   @Test
   void aFailureThatTheManagerSwallowsStillFailsTheCall() {
     Handler failing =
-        inbox.handler(
-            (message, connection) -> {
-              throw new ArithmeticException("planned");
-            });
+        inbox.handler((message, connection) -> {
+          throw new ArithmeticException("planned");
+        });
     assertThrows(ArithmeticException.class, () -> failing.handle(fixture.message("m1")));
   }
 }

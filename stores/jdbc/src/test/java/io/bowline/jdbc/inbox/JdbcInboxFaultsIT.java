@@ -103,20 +103,18 @@ final class JdbcInboxFaultsIT {
         JdbcInbox inbox = inbox(through(proxy))) {
       CountDownLatch atCommit = new CountDownLatch(1);
       Handler handler =
-          inbox.handler(
-              (message, connection) -> {
-                deduct(message, connection);
-                proxy.dropAnswers();
-                atCommit.countDown();
-              });
+          inbox.handler((message, connection) -> {
+            deduct(message, connection);
+            proxy.dropAnswers();
+            atCommit.countDown();
+          });
       long before = proxy.dropped();
       Future<?> cut =
-          threads.submit(
-              () -> {
-                assertTrue(atCommit.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
-                proxy.awaitDropped(before + 1, Patience.limit());
-                return proxy.cutAfterRequests();
-              });
+          threads.submit(() -> {
+            assertTrue(atCommit.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
+            proxy.awaitDropped(before + 1, Patience.limit());
+            return proxy.cutAfterRequests();
+          });
       handler.handle(fixture.message("m"));
       assertEquals(1, cut.get());
     }
@@ -130,13 +128,12 @@ final class JdbcInboxFaultsIT {
     try (FaultProxy proxy = proxy();
         JdbcInbox inbox = inbox(through(proxy))) {
       Handler handler =
-          inbox.handler(
-              (message, connection) -> {
-                deduct(message, connection);
-                if (calls.get() == 1) {
-                  assertEquals(1, proxy.cutAll());
-                }
-              });
+          inbox.handler((message, connection) -> {
+            deduct(message, connection);
+            if (calls.get() == 1) {
+              assertEquals(1, proxy.cutAll());
+            }
+          });
       handler.handle(fixture.message("m"));
     }
     assertEquals(2, calls.get());
@@ -156,14 +153,13 @@ final class JdbcInboxFaultsIT {
                 .purgeByHand()
                 .open()) {
       Handler handler =
-          inbox.handler(
-              (message, connection) -> {
-                deduct(message, connection);
-                if (calls.get() == 1) {
-                  JdbcCalls.execute(connection, "set wait_timeout = 3600"); // lifts the idle limit
-                  proxy.freezePresent();
-                }
-              });
+          inbox.handler((message, connection) -> {
+            deduct(message, connection);
+            if (calls.get() == 1) {
+              JdbcCalls.execute(connection, "set wait_timeout = 3600"); // lifts the idle limit
+              proxy.freezePresent();
+            }
+          });
       Postponed error = assertThrows(Postponed.class, () -> handler.handle(fixture.message("m")));
       assertInstanceOf(SQLException.class, error.getCause());
       assertEquals(1, calls.get());
@@ -200,15 +196,14 @@ final class JdbcInboxFaultsIT {
   private boolean cross(JdbcInbox inbox, String id, String first, String second) throws Exception {
     AtomicBoolean again = new AtomicBoolean();
     inbox
-        .handler(
-            (message, connection) -> {
-              calls.incrementAndGet();
-              fixture.pay(first, connection);
-              if (!again.getAndSet(true)) {
-                both.await(Patience.limit().toSeconds(), TimeUnit.SECONDS);
-              }
-              fixture.pay(second, connection);
-            })
+        .handler((message, connection) -> {
+          calls.incrementAndGet();
+          fixture.pay(first, connection);
+          if (!again.getAndSet(true)) {
+            both.await(Patience.limit().toSeconds(), TimeUnit.SECONDS);
+          }
+          fixture.pay(second, connection);
+        })
         .handle(fixture.message(id));
     return true;
   }
@@ -227,19 +222,17 @@ final class JdbcInboxFaultsIT {
                 .open();
         JdbcInbox quick = inbox(server.address())) {
       Handler paused =
-          still.handler(
-              (message, connection) -> {
-                deduct(message, connection);
-                inside.countDown();
-                assertTrue(proceed.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
-                fixture.pay("user-8", connection);
-              });
+          still.handler((message, connection) -> {
+            deduct(message, connection);
+            inside.countDown();
+            assertTrue(proceed.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
+            fixture.pay("user-8", connection);
+          });
       Future<?> first =
-          threads.submit(
-              () -> {
-                paused.handle(fixture.message("m"));
-                return true;
-              });
+          threads.submit(() -> {
+            paused.handle(fixture.message("m"));
+            return true;
+          });
       assertTrue(inside.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
       Patience.until(
           "the other one does it", TestDatabases.holds(() -> handled(quick.handler(this::deduct))));
@@ -258,11 +251,10 @@ final class JdbcInboxFaultsIT {
             .purgeByHand()
             .open()) {
       Handler slow =
-          inbox.handler(
-              (message, connection) -> {
-                deduct(message, connection);
-                outlastTimeout(connection);
-              });
+          inbox.handler((message, connection) -> {
+            deduct(message, connection);
+            outlastTimeout(connection);
+          });
       SQLException error =
           assertThrows(SQLTimeoutException.class, () -> slow.handle(fixture.message("m")));
       assertTrue(error.toString().contains("timeout of 2000 ms"), error::toString);

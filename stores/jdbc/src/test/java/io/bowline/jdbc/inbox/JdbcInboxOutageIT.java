@@ -68,11 +68,10 @@ final class JdbcInboxOutageIT {
   void aDatabaseThatIsFullOrSaysSoInTheHandlerPostpones() throws Exception {
     try (JdbcInbox inbox = inbox(fixture.database)) {
       Handler handler =
-          inbox.handler(
-              (message, connection) -> {
-                deduct(message, connection);
-                fill(connection);
-              });
+          inbox.handler((message, connection) -> {
+            deduct(message, connection);
+            fill(connection);
+          });
       Postponed error = assertThrows(Postponed.class, () -> handler.handle(fixture.message("m")));
       assertInstanceOf(SQLException.class, error.getCause());
     }
@@ -125,11 +124,10 @@ final class JdbcInboxOutageIT {
       there.sql(notes(disk, there));
       try (JdbcInbox inbox = inbox(pool)) {
         staysUntilRepaired(
-            inbox.handler(
-                (message, connection) -> {
-                  there.deduct(message, connection);
-                  note(connection);
-                }),
+            inbox.handler((message, connection) -> {
+              there.deduct(message, connection);
+              note(connection);
+            }),
             () -> room(disk, own, there));
       }
       assertEquals(1, there.effects("m"));

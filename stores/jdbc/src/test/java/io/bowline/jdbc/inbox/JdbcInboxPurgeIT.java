@@ -92,11 +92,10 @@ final class JdbcInboxPurgeIT {
     for (int member = 0; member < MEMBERS; member++) {
       long seed = SEED + member;
       members.add(
-          threads.submit(
-              () -> {
-                deliver(ids(), seed);
-                return true;
-              }));
+          threads.submit(() -> {
+            deliver(ids(), seed);
+            return true;
+          }));
     }
     threads.shutdown();
     long purged = 0;

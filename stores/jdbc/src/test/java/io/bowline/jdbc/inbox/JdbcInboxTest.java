@@ -74,13 +74,12 @@ final class JdbcInboxTest {
   void aBatchIsOneTransactionOfWhatWasNotDoneBefore() throws Exception {
     List<List<String>> seen = new ArrayList<>();
     BatchHandler handler =
-        inbox.batchHandler(
-            (messages, connection) -> {
-              seen.add(messages.stream().map(Received::id).toList());
-              for (Received message : messages) {
-                fixture.deduct(message, connection);
-              }
-            });
+        inbox.batchHandler((messages, connection) -> {
+          seen.add(messages.stream().map(Received::id).toList());
+          for (Received message : messages) {
+            fixture.deduct(message, connection);
+          }
+        });
     handler.handle(messages("b", "a"));
     handler.handle(messages("c", "b", "d", "a"));
     handler.handle(messages("c", "d"));
@@ -124,13 +123,12 @@ final class JdbcInboxTest {
   @Test
   void aBatchThatFailsLeavesNothing() throws Exception {
     BatchHandler handler =
-        inbox.batchHandler(
-            (messages, connection) -> {
-              for (Received message : messages) {
-                fixture.deduct(message, connection);
-              }
-              throw new IllegalStateException("a test");
-            });
+        inbox.batchHandler((messages, connection) -> {
+          for (Received message : messages) {
+            fixture.deduct(message, connection);
+          }
+          throw new IllegalStateException("a test");
+        });
     assertThrows(IllegalStateException.class, () -> handler.handle(messages("a", "b")));
     assertEquals(0, fixture.paid("user-7"));
     assertEquals(0, fixture.remembered());
@@ -168,14 +166,13 @@ final class JdbcInboxTest {
   void aRollbackByTheServerCommitsNoPart() throws Exception {
     AtomicInteger calls = new AtomicInteger();
     Handler handler =
-        inbox.handler(
-            (message, connection) -> {
-              fixture.deduct(message, connection);
-              if (calls.incrementAndGet() == 1) {
-                lose(connection);
-              }
-              fixture.pay("user-8", connection);
-            });
+        inbox.handler((message, connection) -> {
+          fixture.deduct(message, connection);
+          if (calls.incrementAndGet() == 1) {
+            lose(connection);
+          }
+          fixture.pay("user-8", connection);
+        });
     handler.handle(fixture.message("m"));
     assertEquals(2, calls.get(), "it was done again from the start");
     assertEquals(1, fixture.effects("m"));
@@ -199,13 +196,12 @@ final class JdbcInboxTest {
   @Test
   void aHandlerMayGoBackToASavepointOfItsOwn() throws Exception {
     inbox
-        .handler(
-            (message, connection) -> {
-              fixture.pay("user-8", connection);
-              Savepoint before = connection.setSavepoint();
-              fixture.deduct(message, connection);
-              connection.rollback(before);
-            })
+        .handler((message, connection) -> {
+          fixture.pay("user-8", connection);
+          Savepoint before = connection.setSavepoint();
+          fixture.deduct(message, connection);
+          connection.rollback(before);
+        })
         .handle(fixture.message("m"));
     assertEquals(0, fixture.effects("m"));
     assertEquals(1, fixture.paid("user-8"));

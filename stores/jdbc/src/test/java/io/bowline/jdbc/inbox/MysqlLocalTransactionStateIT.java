@@ -42,11 +42,10 @@ final class MysqlLocalTransactionStateIT {
         new InboxFixture(new UrlDataSource(address + "&useLocalTransactionState=true"));
     try (JdbcInbox inbox = JdbcInbox.in(beans.database, "billing").open()) {
       Handler failing =
-          inbox.handler(
-              (message, connection) -> {
-                beans.deduct(message, connection);
-                throw new IllegalStateException("the handler fails");
-              });
+          inbox.handler((message, connection) -> {
+            beans.deduct(message, connection);
+            throw new IllegalStateException("the handler fails");
+          });
 
       assertThrows(IllegalStateException.class, () -> failing.handle(beans.message("m-1")));
 

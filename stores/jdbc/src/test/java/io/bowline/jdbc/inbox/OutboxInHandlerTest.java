@@ -100,13 +100,12 @@ final class OutboxInHandlerTest {
     OutboxRelay.of(orders, bowline.producer("shop")).start();
     AtomicInteger calls = new AtomicInteger();
     Handler handler =
-        wrap.apply(
-            (order, connection) -> {
-              work.handle(order, connection);
-              if (calls.incrementAndGet() == 1) {
-                throw new IllegalStateException("out of stock");
-              }
-            });
+        wrap.apply((order, connection) -> {
+          work.handle(order, connection);
+          if (calls.incrementAndGet() == 1) {
+            throw new IllegalStateException("out of stock");
+          }
+        });
     try (ReliableConsumer consumer = bowline.consumer("orders", "billing").start(handler)) {
       Patience.until("it is repeated", () -> calls.get() == 2, consumer::health);
     }

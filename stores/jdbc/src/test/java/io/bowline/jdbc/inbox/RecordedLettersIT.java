@@ -252,10 +252,9 @@ final class RecordedLettersIT {
   @Test
   void aLetterOfAGroupWithoutAnInboxNeedsNoDatabase() {
     member()
-        .start(
-            order -> {
-              throw new Unprocessable("no account");
-            });
+        .start(order -> {
+          throw new Unprocessable("no account");
+        });
     sendAndAwait(order("a", "bad"));
 
     assertEquals(1, letter("a").discard(Patience.limit()).discarded());
@@ -314,11 +313,10 @@ final class RecordedLettersIT {
         .backoff(SOON, SOON)
         .start(
             open(JdbcInbox.in(unreliable, group))
-                .handler(
-                    (order, connection) -> {
-                      isAway.set(calls.incrementAndGet() == 1);
-                      throw new Unprocessable("no account");
-                    }));
+                .handler((order, connection) -> {
+                  isAway.set(calls.incrementAndGet() == 1);
+                  throw new Unprocessable("no account");
+                }));
     producer.send(order("a", "bad")).join();
 
     Patience.until("the record was tried often", () -> refusals.get() > 10);
@@ -353,10 +351,9 @@ final class RecordedLettersIT {
         .retryStore(JdbcRetryStore.in(database), Duration.ZERO)
         .start(
             inbox()
-                .handler(
-                    (order, connection) -> {
-                      throw new IllegalStateException("the ledger is closed");
-                    }));
+                .handler((order, connection) -> {
+                  throw new IllegalStateException("the ledger is closed");
+                }));
     AppendOrigin origin = new AppendOrigin("shop-1", 4711);
     sendAndAwait(order("a", "late").withAppendOrigin(origin));
 
@@ -369,13 +366,12 @@ final class RecordedLettersIT {
   void anInboxInsideTheHandlerRecordsOnlyTheMessagesThatReachIt() {
     Handler inner = inbox().handler(bill);
     member()
-        .start(
-            order -> {
-              if (order.id().equals("outside")) {
-                throw new Unprocessable("not for the inbox");
-              }
-              inner.handle(order);
-            });
+        .start(order -> {
+          if (order.id().equals("outside")) {
+            throw new Unprocessable("not for the inbox");
+          }
+          inner.handle(order);
+        });
     sendAndAwait(order("inside", "bad"), order("outside", "bad"));
 
     assertEquals(Map.of("inside", State.RECORDED), states());
@@ -404,12 +400,11 @@ final class RecordedLettersIT {
         .shed(BacklogPolicy.above(1), order -> order.id().startsWith("later"), "parked")
         .start(
             inbox()
-                .handler(
-                    (order, connection) -> {
-                      if (order.id().equals("first")) { // keeps the backlog high
-                        Patience.until("one is shed", () -> !broker.stored("parked").isEmpty());
-                      }
-                    }));
+                .handler((order, connection) -> {
+                  if (order.id().equals("first")) { // keeps the backlog high
+                    Patience.until("one is shed", () -> !broker.stored("parked").isEmpty());
+                  }
+                }));
 
     Patience.until(
         "a message is shed",

@@ -193,10 +193,9 @@ final class SelfCheckIT {
             .consumer("orders", "billing")
             .gapStore(JdbcGapStore.in(database))
             .start(
-                inbox.handler(
-                    (message, connection) -> {
-                      throw new Postponed("the tax service is away");
-                    }));
+                inbox.handler((message, connection) -> {
+                  throw new Postponed("the tax service is away");
+                }));
     Patience.until(
         "it is noted",
         () -> count(database, "bowline_inbox_unsettled where verdict = 'ON_ITS_WAY'") == 1);

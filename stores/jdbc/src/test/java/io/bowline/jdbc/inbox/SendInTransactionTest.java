@@ -96,17 +96,16 @@ final class SendInTransactionTest {
   void aRefusalInAHandlerKeepsItsMessageWhateverTheHandlerMakesOfIt(boolean swallows) {
     AtomicInteger calls = new AtomicInteger();
     ReliableConsumer consumer =
-        handleOneOrder(
-            (order, connection) -> {
-              calls.incrementAndGet();
-              try {
-                producer.send(INVOICE).join();
-              } catch (RuntimeException failure) {
-                if (!swallows) {
-                  throw new Unprocessable("no invoice");
-                }
-              }
-            });
+        handleOneOrder((order, connection) -> {
+          calls.incrementAndGet();
+          try {
+            producer.send(INVOICE).join();
+          } catch (RuntimeException failure) {
+            if (!swallows) {
+              throw new Unprocessable("no invoice");
+            }
+          }
+        });
     Patience.until(
         "the call is repeated, or the message has gone",
         () -> calls.get() > 3 || broker.unaccepted("orders", "billing") == 0);
@@ -118,11 +117,10 @@ final class SendInTransactionTest {
   @Test
   void anInboxDoesNotCommitBeforeAnExplicitSendIsConfirmed() {
     broker.limitMessages(50_000);
-    handleOneOrder(
-        (order, connection) -> {
-          Message invoice = order.attempt() == 1 ? INVOICE.body(new byte[60_000]) : INVOICE;
-          var unused = OutsideTransaction.send(() -> producer.send(invoice));
-        });
+    handleOneOrder((order, connection) -> {
+      Message invoice = order.attempt() == 1 ? INVOICE.body(new byte[60_000]) : INVOICE;
+      var unused = OutsideTransaction.send(() -> producer.send(invoice));
+    });
     Patience.until("it is settled", () -> broker.unaccepted("orders", "billing") == 0);
     assertEquals(1, broker.stored("invoices").size());
   }

@@ -150,11 +150,10 @@ final class SerializationFailuresIT {
     AtomicInteger transactions = new AtomicInteger();
     try (JdbcInbox inbox = openInbox()) {
       Handler handler =
-          inbox.handler(
-              (message, connection) -> {
-                transactions.incrementAndGet();
-                payAfterOtherTransaction(message, connection);
-              });
+          inbox.handler((message, connection) -> {
+            transactions.incrementAndGet();
+            payAfterOtherTransaction(message, connection);
+          });
       assertThrows(Postponed.class, () -> handler.handle(beans.message("m")));
       transactions.set(0);
 

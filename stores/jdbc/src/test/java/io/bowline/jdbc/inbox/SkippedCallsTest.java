@@ -47,13 +47,12 @@ final class SkippedCallsTest {
               .circuitBreaker(CircuitBreaker.after(3).backoff(HOUR, HOUR))
               .filter(message -> !message.text().equals("filtered"))
               .start(
-                  inbox.handler(
-                      (message, connection) -> {
-                        if (message.text().equals("new")) {
-                          failures.incrementAndGet();
-                          throw new IOException("the partner is down");
-                        }
-                      }));
+                  inbox.handler((message, connection) -> {
+                    if (message.text().equals("new")) {
+                      failures.incrementAndGet();
+                      throw new IOException("the partner is down");
+                    }
+                  }));
       Patience.until(
           "the circuit is open",
           () -> failures.get() > 3 || consumer.health().reason().contains("held back"));

@@ -278,10 +278,9 @@ final class UnwritableDatabaseIT {
     consumer =
         prepare()
             .start(
-                inbox(
-                    (message, connection) -> {
-                      throw new Postponed("The tax service is away");
-                    }));
+                inbox((message, connection) -> {
+                  throw new Postponed("The tax service is away");
+                }));
     refuseInserts("bowline_inbox", "53100", 0);
     send();
     Patience.until("it pages", this::pages, consumer::health);
@@ -296,11 +295,10 @@ final class UnwritableDatabaseIT {
     consumer =
         prepare()
             .start(
-                inbox(
-                    (message, connection) -> {
-                      calls.incrementAndGet();
-                      throw new Postponed("The tax service is away");
-                    }));
+                inbox((message, connection) -> {
+                  calls.incrementAndGet();
+                  throw new Postponed("The tax service is away");
+                }));
 
     send();
 

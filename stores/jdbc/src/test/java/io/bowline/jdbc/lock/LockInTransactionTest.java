@@ -47,11 +47,10 @@ final class LockInTransactionTest {
   @Test
   void anInboxKeepsItUntilTheCommitAndMayTakeItAgain() throws Exception {
     inbox
-        .handler(
-            (message, connection) -> {
-              assertEquals(takeAndClose(), takeAndClose());
-              assertFalse(isFree());
-            })
+        .handler((message, connection) -> {
+          assertEquals(takeAndClose(), takeAndClose());
+          assertFalse(isFree());
+        })
         .handle(fixture.message("m"));
 
     assertTrue(isFree());
@@ -64,12 +63,11 @@ final class LockInTransactionTest {
     assertThrows(
         IOException.class,
         () ->
-            outbox.inTransaction(
-                connection -> {
-                  takeAndClose();
-                  assertFalse(isFree());
-                  throw new IOException("out of stock");
-                }));
+            outbox.inTransaction(connection -> {
+              takeAndClose();
+              assertFalse(isFree());
+              throw new IOException("out of stock");
+            }));
 
     assertTrue(isFree());
   }

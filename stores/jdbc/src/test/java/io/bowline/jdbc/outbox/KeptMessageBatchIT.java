@@ -54,9 +54,8 @@ final class KeptMessageBatchIT {
     JdbcOutbox outbox = JdbcOutbox.in(database, "shop");
     List<Message> messages =
         Stream.of(ids)
-            .map(
-                id ->
-                    Message.to("orders").id(id).key(id.substring(0, 1)).body(new byte[BODY_BYTES]))
+            .map(id ->
+                Message.to("orders").id(id).key(id.substring(0, 1)).body(new byte[BODY_BYTES]))
             .toList();
     outbox.inTransaction(connection -> outbox.append(connection, messages));
     try (Bowline bowline = Bowline.connect("memory://kept-" + UUID.randomUUID())) {

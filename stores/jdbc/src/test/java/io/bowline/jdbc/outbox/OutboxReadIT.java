@@ -172,12 +172,11 @@ final class OutboxReadIT {
     List<Boolean> unparked = new ArrayList<>();
     JdbcOutbox relays =
         JdbcOutbox.in(
-            watched(
-                sql -> {
-                  if (sql.contains(before) && unparked.isEmpty()) {
-                    unparked.add(outbox.unpark(token));
-                  }
-                }),
+            watched(sql -> {
+              if (sql.contains(before) && unparked.isEmpty()) {
+                unparked.add(outbox.unpark(token));
+              }
+            }),
             name);
     List<String> both = List.of("1", "2");
     assertEquals(both.subList(0, readAtOnce), first(relays, lanes, MINUTE.toMillis()));
@@ -230,23 +229,21 @@ final class OutboxReadIT {
     append(numbered, message("0", 1));
     List<Integer> calls = new ArrayList<>();
     String id =
-        numbered.inTransaction(
-            connection -> {
-              calls.add(calls.size());
-              if (calls.size() == 1) {
-                throw new SQLTransactionRollbackException("a test", "40001", 1213);
-              }
-              return numbered.append(connection, message("1", 1));
-            });
+        numbered.inTransaction(connection -> {
+          calls.add(calls.size());
+          if (calls.size() == 1) {
+            throw new SQLTransactionRollbackException("a test", "40001", 1213);
+          }
+          return numbered.append(connection, message("1", 1));
+        });
     assertEquals("1", id);
     assertEquals(2, calls.size());
     assertEquals(2, numbered.pending().rows());
     assertThrows(
         SQLTransactionRollbackException.class,
         () ->
-            numbered.inTransaction(
-                connection -> {
-                  throw new SQLTransactionRollbackException("for ever", "40001", 1213);
-                }));
+            numbered.inTransaction(connection -> {
+              throw new SQLTransactionRollbackException("for ever", "40001", 1213);
+            }));
   }
 }

@@ -111,21 +111,20 @@ final class GrowingUnderLoadIT {
   @Test
   void growingKeepsTheOrderOfEveryKey() throws Exception {
     Journal journal =
-        story(
-            lanes -> {
-              AtomicBoolean killed = new AtomicBoolean();
-              bowline
-                  .admin()
-                  .grow(
-                      topic,
-                      lanes,
-                      SETTLE,
-                      (growth, left) -> {
-                        if (growth.state() == Growth.State.MOVING && !killed.getAndSet(true)) {
-                          killAndReplace();
-                        }
-                      });
-            });
+        story(lanes -> {
+          AtomicBoolean killed = new AtomicBoolean();
+          bowline
+              .admin()
+              .grow(
+                  topic,
+                  lanes,
+                  SETTLE,
+                  (growth, left) -> {
+                    if (growth.state() == Growth.State.MOVING && !killed.getAndSet(true)) {
+                      killAndReplace();
+                    }
+                  });
+        });
     assertEquals(Set.of(), journal.overtaken);
   }
 
@@ -134,16 +133,15 @@ final class GrowingUnderLoadIT {
     String hosts = Servers.kafka().address().substring("kafka://".length());
     try (Admin admin = Admin.create(Map.<String, Object>of("bootstrap.servers", hosts))) {
       Journal journal =
-          story(
-              lanes -> {
-                admin
-                    .createPartitions(Map.of(topic, NewPartitions.increaseTo(lanes)))
-                    .all()
-                    .toCompletionStage()
-                    .toCompletableFuture()
-                    .join();
-                killAndReplace();
-              });
+          story(lanes -> {
+            admin
+                .createPartitions(Map.of(topic, NewPartitions.increaseTo(lanes)))
+                .all()
+                .toCompletionStage()
+                .toCompletableFuture()
+                .join();
+            killAndReplace();
+          });
       assertNotEquals(Set.of(), journal.overtaken);
     }
   }
@@ -191,9 +189,8 @@ final class GrowingUnderLoadIT {
         TimeUnit.NANOSECONDS.toMillis(slowestSend.get()),
         journal.overtaken.size());
     assertEquals(List.of(), failedSends);
-    sent.forEach(
-        (key, count) ->
-            assertEquals(count, journal.handled.getOrDefault(key, Set.of()).size(), key));
+    sent.forEach((key, count) ->
+        assertEquals(count, journal.handled.getOrDefault(key, Set.of()).size(), key));
     assertEquals(List.of(), journal.gaps);
     return journal;
   }
@@ -217,15 +214,14 @@ final class GrowingUnderLoadIT {
     var unused =
         producer
             .send(message)
-            .whenComplete(
-                (receipt, failure) -> {
-                  slowestSend.accumulateAndGet(System.nanoTime() - began, Math::max);
-                  if (failure == null) {
-                    highestLane.accumulateAndGet(receipt.lane(), Math::max);
-                  } else {
-                    failedSends.add(failure);
-                  }
-                });
+            .whenComplete((receipt, failure) -> {
+              slowestSend.accumulateAndGet(System.nanoTime() - began, Math::max);
+              if (failure == null) {
+                highestLane.accumulateAndGet(receipt.lane(), Math::max);
+              } else {
+                failedSends.add(failure);
+              }
+            });
   }
 
   private void append(JdbcOutbox outbox, List<Message> batch) {

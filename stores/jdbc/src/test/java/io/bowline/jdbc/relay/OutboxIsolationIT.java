@@ -405,12 +405,11 @@ final class OutboxIsolationIT {
     open(TestDatabases.H2);
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
     AtomicBoolean exists = new AtomicBoolean();
-    broker.onLookup(
-        topic -> {
-          if (topic.equals(AUDIT) && answered.join() && !exists.get()) {
-            throw new TransportException(Verdict.REFUSED, "there is no such topic");
-          }
-        });
+    broker.onLookup(topic -> {
+      if (topic.equals(AUDIT) && answered.join() && !exists.get()) {
+        throw new TransportException(Verdict.REFUSED, "there is no such topic");
+      }
+    });
     try {
       append(AUDIT, keys("k", 1_000), MANY, "stuck");
       append(ORDERS, keys("k", 10), 10, "others");

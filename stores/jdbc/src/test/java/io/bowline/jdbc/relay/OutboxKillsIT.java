@@ -238,9 +238,8 @@ final class OutboxKillsIT {
     assertEquals(committed, arrived, "nothing that was rolled back");
     consumers.forEach(ReliableConsumer::close);
     assertEquals(committed.size(), count("id"), "each once");
-    firstNumbers.forEach(
-        (key, numbers) ->
-            assertEquals(numbers.stream().sorted().toList(), numbers, "first arrivals of " + key));
+    firstNumbers.forEach((key, numbers) ->
+        assertEquals(numbers.stream().sorted().toList(), numbers, "first arrivals of " + key));
     assertTrue(relays.stream().allMatch(RelayProcess::isAlive));
     System.out.printf(
         "[bowline] OutboxKillsIT: %d faults, %d messages, %d duplicates%n",

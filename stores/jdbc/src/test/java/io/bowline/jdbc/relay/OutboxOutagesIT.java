@@ -111,9 +111,8 @@ final class OutboxOutagesIT {
       Patience.until("nothing waits", () -> outbox.pending().rows() == 0);
       Patience.until("the relay has all lanes", () -> relay.lanes() == outbox.lanes());
     }
-    arrivals.forEach(
-        (key, numbers) ->
-            assertEquals(numbers.stream().sorted().toList(), numbers, "first arrivals of " + key));
+    arrivals.forEach((key, numbers) ->
+        assertEquals(numbers.stream().sorted().toList(), numbers, "first arrivals of " + key));
   }
 
   private boolean appendsAgain() {

@@ -205,10 +205,9 @@ final class OutboxRelayTest {
   private static long waitingForBroker(String outbox) {
     return Thread.getAllStackTraces().entrySet().stream()
         .filter(thread -> thread.getKey().getName().contains(outbox))
-        .filter(
-            thread ->
-                Stream.of(thread.getValue())
-                    .anyMatch(frame -> frame.getMethodName().equals("awaitUnblocked")))
+        .filter(thread ->
+            Stream.of(thread.getValue())
+                .anyMatch(frame -> frame.getMethodName().equals("awaitUnblocked")))
         .count();
   }
 

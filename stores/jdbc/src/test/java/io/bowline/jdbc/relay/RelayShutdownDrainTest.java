@@ -119,10 +119,9 @@ final class RelayShutdownDrainTest {
 
   @Test
   void theLastRelayReportsRowsThatItCannotSendInsteadOfWaiting() {
-    broker.onLookup(
-        topic -> {
-          throw new TransportException(Verdict.REFUSED, "no such topic");
-        });
+    broker.onLookup(topic -> {
+      throw new TransportException(Verdict.REFUSED, "no such topic");
+    });
     append("audit", 3);
     assertCloses(beginClosing(start()));
     assertTrue(warnings.contain(remaining + 3));

@@ -47,11 +47,10 @@ final class ReleasedAppendsAndDatabaseNamesIT {
 
   static Stream<Arguments> samples() {
     return Stream.of(TestDatabases.values())
-        .flatMap(
-            kind ->
-                ReleasedTables.versions()
-                    .filter(version -> version >= ReleasedTables.WITH_DATABASE_NAMES)
-                    .mapToObj(version -> Arguments.of(kind, version)));
+        .flatMap(kind ->
+            ReleasedTables.versions()
+                .filter(version -> version >= ReleasedTables.WITH_DATABASE_NAMES)
+                .mapToObj(version -> Arguments.of(kind, version)));
   }
 
   @Test
@@ -75,14 +74,13 @@ final class ReleasedAppendsAndDatabaseNamesIT {
         .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(1))
         .parkKey()
         .start(
-            new ReleasedTablesWriter.RoutedHandler(
-                message -> {
-                  if (message.id().equals("same") && message.text().equals("north")) {
-                    throw new Unprocessable("no such bean");
-                  }
-                  attempts.add(message.attempt());
-                  bodies.add(message.text());
-                }));
+            new ReleasedTablesWriter.RoutedHandler(message -> {
+              if (message.id().equals("same") && message.text().equals("north")) {
+                throw new Unprocessable("no such bean");
+              }
+              attempts.add(message.attempt());
+              bodies.add(message.text());
+            }));
     Patience.until("the key is parked", () -> keys.summary().parked() == 1, keys::summary);
     assertTrue(keys.edit("user-1", "same", "corrected".getBytes(UTF_8)));
     Patience.until("the store is empty", () -> keys.summary().keys() == 0, keys::summary);

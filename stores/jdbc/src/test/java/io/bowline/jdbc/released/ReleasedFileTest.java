@@ -88,11 +88,10 @@ public final class ReleasedFileTest {
     try (DurableProducer producer = file.open(ReleasedTablesWriter::noBroker)) {
       producer
           .outbox()
-          .inTransaction(
-              connection -> {
-                JdbcCalls.execute(connection, "delete from bowline_gap_chain");
-                return true;
-              });
+          .inTransaction(connection -> {
+            JdbcCalls.execute(connection, "delete from bowline_gap_chain");
+            return true;
+          });
     }
   }
 

@@ -46,11 +46,10 @@ final class ReleasedPlacementsAndNumbersIT {
 
   static Stream<Arguments> samples() {
     return Stream.of(TestDatabases.values())
-        .flatMap(
-            kind ->
-                ReleasedTables.versions()
-                    .filter(version -> version >= ReleasedTables.WITH_PLACEMENTS)
-                    .mapToObj(version -> Arguments.of(kind, version)));
+        .flatMap(kind ->
+            ReleasedTables.versions()
+                .filter(version -> version >= ReleasedTables.WITH_PLACEMENTS)
+                .mapToObj(version -> Arguments.of(kind, version)));
   }
 
   @Test

@@ -496,13 +496,12 @@ public final class ReleasedTablesWriter {
     InMemoryBroker broker = InMemoryBroker.named("released-" + UUID.randomUUID());
     try (Bowline bowline = Bowline.connect(broker.address())) {
       retrying(bowline, database)
-          .start(
-              message -> {
-                if (message.id().startsWith("bad")) {
-                  throw new Unprocessable("no such bean");
-                }
-                throw new IllegalStateException("the partner is down");
-              });
+          .start(message -> {
+            if (message.id().startsWith("bad")) {
+              throw new Unprocessable("no such bean");
+            }
+            throw new IllegalStateException("the partner is down");
+          });
       List<Message> messages =
           List.of(
               WHOLE.tag("paid"),
@@ -556,10 +555,9 @@ public final class ReleasedTablesWriter {
       routing(bowline, database)
           .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(1))
           .start(
-              new RoutedHandler(
-                  message -> {
-                    throw new IllegalStateException("the partner is down");
-                  }));
+              new RoutedHandler(message -> {
+                throw new IllegalStateException("the partner is down");
+              }));
       List<Message> messages = List.of(routed("same", "north"), routed("same", "south"));
       assertTrue(bowline.producer("shop").open().sendAll(messages).join().allConfirmed());
       Patience.until("all are stored", () -> broker.unaccepted(ROUTED_TOPIC, GROUP) == 0);
@@ -568,11 +566,10 @@ public final class ReleasedTablesWriter {
       AtomicBoolean failed = new AtomicBoolean();
       routing(bowline, database)
           .start(
-              new RoutedHandler(
-                  message -> {
-                    failed.set(true);
-                    throw new IllegalStateException("the partner is down");
-                  }));
+              new RoutedHandler(message -> {
+                failed.set(true);
+                throw new IllegalStateException("the partner is down");
+              }));
       bowline.producer("shop").open().send(routed("counted", "north")).join();
       Patience.until("it has failed", failed::get);
     }

@@ -64,11 +64,10 @@ final class ReleasedWaitingMessagesIT {
 
   static Stream<Arguments> samples() {
     return Stream.of(TestDatabases.values())
-        .flatMap(
-            kind ->
-                ReleasedTables.versions()
-                    .filter(version -> version >= ReleasedTables.WITH_WAITING)
-                    .mapToObj(version -> Arguments.of(kind, version)));
+        .flatMap(kind ->
+            ReleasedTables.versions()
+                .filter(version -> version >= ReleasedTables.WITH_WAITING)
+                .mapToObj(version -> Arguments.of(kind, version)));
   }
 
   private List<String> ids(String topic) {

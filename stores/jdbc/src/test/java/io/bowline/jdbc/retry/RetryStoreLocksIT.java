@@ -63,15 +63,14 @@ final class RetryStoreLocksIT {
      */
     <T> T during(Runnable first, Supplier<T> second) throws Exception {
       CompletableFuture<T> result = new CompletableFuture<>();
-      source.beforeCommit.set(
-          open -> {
-            result.completeAsync(() -> repeated(second), task -> new Thread(task).start());
-            try (Connection watch = database.getConnection()) {
-              Patience.until(
-                  "the second call waits or has ended",
-                  TestDatabases.holds(() -> result.isDone() || kind.lockWaits(watch) > 0));
-            }
-          });
+      source.beforeCommit.set(open -> {
+        result.completeAsync(() -> repeated(second), task -> new Thread(task).start());
+        try (Connection watch = database.getConnection()) {
+          Patience.until(
+              "the second call waits or has ended",
+              TestDatabases.holds(() -> result.isDone() || kind.lockWaits(watch) > 0));
+        }
+      });
       try {
         first.run();
       } catch (JdbcStoreException ended) {
@@ -182,12 +181,11 @@ final class RetryStoreLocksIT {
     Members two = new Members(TestDatabases.MARIADB);
     String lanes = "select count(*) from bowline_retry_lane where topic = '" + topic + "'";
     List<String> counted = new ArrayList<>();
-    two.source.beforeCommit.set(
-        open -> {
-          counted.add(ask(open, lanes));
-          two.other.queues.claim(1);
-          counted.add(ask(open, lanes));
-        });
+    two.source.beforeCommit.set(open -> {
+      counted.add(ask(open, lanes));
+      two.other.queues.claim(1);
+      counted.add(ask(open, lanes));
+    });
     two.slow.queues.claim(0);
     assertEquals(List.of("1", "2"), counted);
   }

@@ -42,13 +42,12 @@ public final class ScheduleFixture {
 
   /** Commits messages that are due at the same time. */
   public void schedule(Instant due, List<String> ids) throws Exception {
-    outbox.inTransaction(
-        connection -> {
-          for (String id : ids) {
-            outbox.schedule(connection, message(id), due);
-          }
-          return true;
-        });
+    outbox.inTransaction(connection -> {
+      for (String id : ids) {
+        outbox.schedule(connection, message(id), due);
+      }
+      return true;
+    });
   }
 
   public Connection begin() throws SQLException {

@@ -74,13 +74,11 @@ final class ScheduledRelayTest {
 
   @Test
   void appendedAndScheduledMessagesKeepTheirTags() throws Exception {
-    fixture.outbox.inTransaction(
-        connection -> {
-          fixture.outbox.append(connection, ScheduleFixture.message("k-1").tag("order.new"));
-          fixture.outbox.schedule(
-              connection, ScheduleFixture.message("k-2").tag("order.due"), PAST);
-          return true;
-        });
+    fixture.outbox.inTransaction(connection -> {
+      fixture.outbox.append(connection, ScheduleFixture.message("k-1").tag("order.new"));
+      fixture.outbox.schedule(connection, ScheduleFixture.message("k-2").tag("order.due"), PAST);
+      return true;
+    });
     relay().start();
     Patience.until("both are sent", () -> sent().size() == 2);
     assertEquals(

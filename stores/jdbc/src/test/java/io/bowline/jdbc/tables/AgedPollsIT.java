@@ -80,13 +80,12 @@ final class AgedPollsIT {
   private long scheduledPages(int from, int to) throws Exception {
     addScheduled(from, to);
     JdbcOutbox relay = writer.through(database);
-    return pages(
-        () -> {
-          writer.schedule(Instant.now().minusSeconds(1), List.of("a-" + ++number));
-          assertFalse(relay.overdue().isZero());
-          assertEquals(1, relay.releaseDue());
-          return relay.overdue();
-        });
+    return pages(() -> {
+      writer.schedule(Instant.now().minusSeconds(1), List.of("a-" + ++number));
+      assertFalse(relay.overdue().isZero());
+      assertEquals(1, relay.releaseDue());
+      return relay.overdue();
+    });
   }
 
   private void addKeys(int from, int to) throws SQLException {
@@ -103,14 +102,13 @@ final class AgedPollsIT {
     addKeys(from, to);
     RetryFixture member = new RetryFixture(database, "beans");
     settle(() -> member.lease(1));
-    return pages(
-        () -> {
-          member.append(RetryFixture.messages("k" + ++number, RetryFixture.DUE, "m"));
-          List<Leased> leased = member.lease(10);
-          assertEquals(1, leased.size());
-          member.finish(leased);
-          return member.lease(10);
-        });
+    return pages(() -> {
+      member.append(RetryFixture.messages("k" + ++number, RetryFixture.DUE, "m"));
+      List<Leased> leased = member.lease(10);
+      assertEquals(1, leased.size());
+      member.finish(leased);
+      return member.lease(10);
+    });
   }
 
   /** The least of some messages, since a poll reads from the beginning now and then. */

@@ -126,12 +126,11 @@ final class AgedStoresIT {
     Map<String, Long> small = costs(0, SMALL);
     Map<String, Long> large = costs(SMALL, 10 * SMALL);
     Map<String, String> grown = new TreeMap<>();
-    large.forEach(
-        (store, rows) -> {
-          if (rows > 1.5 * small.getOrDefault(store, 0L) + SPARE_ROWS) {
-            grown.put(store, small.get(store) + " rows, then " + rows);
-          }
-        });
+    large.forEach((store, rows) -> {
+      if (rows > 1.5 * small.getOrDefault(store, 0L) + SPARE_ROWS) {
+        grown.put(store, small.get(store) + " rows, then " + rows);
+      }
+    });
     assertEquals(Map.of(), grown);
   }
 

@@ -108,12 +108,11 @@ final class ExpiredRowSweeperIT {
     List<Long> claimed = new ArrayList<>();
     ExpiredRowSweeper first =
         sweep(
-            LOCKS.withDeletion(
-                (transaction, page, expiry) -> {
-                  page.forEach(row -> claimed.add(row.timeMillis()));
-                  CompletableFuture.runAsync(() -> pass(second)).join();
-                  return 0;
-                }));
+            LOCKS.withDeletion((transaction, page, expiry) -> {
+              page.forEach(row -> claimed.add(row.timeMillis()));
+              CompletableFuture.runAsync(() -> pass(second)).join();
+              return 0;
+            }));
     first.runStep();
     assertFalse(claimed.isEmpty());
     assertEquals(claimed, left());
@@ -126,12 +125,10 @@ final class ExpiredRowSweeperIT {
     insert(3, row -> row);
     ExpiredRowSweeper sweep =
         sweep(
-            LOCKS.withDeletion(
-                (transaction, page, expiry) -> {
-                  transaction.update(
-                      "update bowline_lock set free_at = ? where token = 2", expiry + 1);
-                  return LOCKS.deleteIfExpired(transaction, page, expiry);
-                }));
+            LOCKS.withDeletion((transaction, page, expiry) -> {
+              transaction.update("update bowline_lock set free_at = ? where token = 2", expiry + 1);
+              return LOCKS.deleteIfExpired(transaction, page, expiry);
+            }));
     pass(sweep);
     assertEquals(List.of(2L), left());
   }

@@ -107,11 +107,10 @@ final class GrantsIT {
             .keySequences(name)
             .scheduling();
     Message message = Message.to("beans").key("k").id("1");
-    outbox.inTransaction(
-        connection -> {
-          outbox.verify(connection, message, outbox.schedule(connection, message, Instant.EPOCH));
-          return true;
-        });
+    outbox.inTransaction(connection -> {
+      outbox.verify(connection, message, outbox.schedule(connection, message, Instant.EPOCH));
+      return true;
+    });
     assertEquals(true, outbox.inTransaction(c -> outbox.reschedule(c, "1", Instant.EPOCH)));
     assertEquals(true, outbox.inTransaction(connection -> outbox.cancel(connection, "1")));
   }

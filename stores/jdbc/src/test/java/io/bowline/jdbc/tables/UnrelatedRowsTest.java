@@ -105,10 +105,9 @@ final class UnrelatedRowsTest {
     run(t -> t.update("update bowline_outbox set key_number = 7 where message_id = 'm0'"));
     run(t -> t.update("update bowline_outbox set key_number = -1 where message_id = 'm2'"));
     boolean dropped =
-        run(
-            t ->
-                new ParkedMessageRows(t, "trades", KEY_DIGEST)
-                    .replaceOrDeleteRefusedMessage("m1", null, "trades"));
+        run(t ->
+            new ParkedMessageRows(t, "trades", KEY_DIGEST)
+                .replaceOrDeleteRefusedMessage("m1", null, "trades"));
     assertTrue(dropped);
     assertEquals(
         List.of(7L, -1L, 3L), queryNumbers("select key_number from bowline_outbox order by id"));
@@ -119,13 +118,12 @@ final class UnrelatedRowsTest {
     SequenceKey key = new SequenceKey("beans", "k");
     List<SequenceKey> both = List.of(key, new SequenceKey("beans", "other"));
     List<Long> next =
-        run(
-            t -> {
-              KeySequenceRows.assignNextNumbers(t, "trades", both);
-              KeySequenceRows.raiseCounter(t, "trades", key, 7);
-              KeySequenceRows.raiseCounter(t, "trades", key, 3);
-              return KeySequenceRows.assignNextNumbers(t, "trades", both);
-            });
+        run(t -> {
+          KeySequenceRows.assignNextNumbers(t, "trades", both);
+          KeySequenceRows.raiseCounter(t, "trades", key, 7);
+          KeySequenceRows.raiseCounter(t, "trades", key, 3);
+          return KeySequenceRows.assignNextNumbers(t, "trades", both);
+        });
     assertEquals(List.of(8L, 2L), next);
   }
 
@@ -148,12 +146,11 @@ final class UnrelatedRowsTest {
     assertInstanceOf(Answer.Mine.class, store.claim(message));
     Claim late = new Claim(message, "late");
     boolean taken =
-        run(
-            t -> {
-              DedupeRows rows = new DedupeRows(t);
-              DedupeRows.extendLeases(t, List.of(late), Duration.ZERO);
-              return rows.tryTakeOverExpiredClaim(late, HOUR);
-            });
+        run(t -> {
+          DedupeRows rows = new DedupeRows(t);
+          DedupeRows.extendLeases(t, List.of(late), Duration.ZERO);
+          return rows.tryTakeOverExpiredClaim(late, HOUR);
+        });
     assertFalse(taken);
   }
 

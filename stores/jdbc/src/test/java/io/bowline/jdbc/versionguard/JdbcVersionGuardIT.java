@@ -90,15 +90,13 @@ final class JdbcVersionGuardIT {
     CountDownLatch begin = new CountDownLatch(1);
     List<Future<?>> members =
         List.of(1, 2, 3).stream()
-            .<Future<?>>map(
-                member ->
-                    threads.submit(
-                        () -> {
-                          assertTrue(begin.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
-                          Handler handler = guard().handler(this::apply);
-                          VersionVictim.deliver(handler, fixture, new Random(SEED + member));
-                          return true;
-                        }))
+            .<Future<?>>map(member ->
+                threads.submit(() -> {
+                  assertTrue(begin.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
+                  Handler handler = guard().handler(this::apply);
+                  VersionVictim.deliver(handler, fixture, new Random(SEED + member));
+                  return true;
+                }))
             .toList();
     begin.countDown();
     for (Future<?> member : members) {
@@ -116,10 +114,9 @@ final class JdbcVersionGuardIT {
 
   private static void reject(JdbcVersionGuard guard, Received message) {
     Handler rejecting =
-        guard.handler(
-            (any, connection) -> {
-              throw new Unprocessable("a test");
-            });
+        guard.handler((any, connection) -> {
+          throw new Unprocessable("a test");
+        });
     assertThrows(Unprocessable.class, () -> rejecting.handle(message));
   }
 
@@ -163,11 +160,10 @@ final class JdbcVersionGuardIT {
   void aFailedHandlerDoesNotAdvanceTheKey() throws Exception {
     JdbcVersionGuard guard = guard();
     Handler failing =
-        guard.handler(
-            (message, connection) -> {
-              fixture.apply(message, connection);
-              throw new IllegalStateException("a test");
-            });
+        guard.handler((message, connection) -> {
+          fixture.apply(message, connection);
+          throw new IllegalStateException("a test");
+        });
     for (long number : new long[] {1, 1}) {
       Received message = fixture.message("a", number);
       assertThrows(IllegalStateException.class, () -> failing.handle(message));

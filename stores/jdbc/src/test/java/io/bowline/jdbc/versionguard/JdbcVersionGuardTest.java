@@ -190,11 +190,10 @@ final class JdbcVersionGuardTest {
               .consumer(fixture.topic, "billing")
               .retry(Retry.attempts(2).backoff(Duration.ofMillis(500), Duration.ofMillis(500)))
               .deadLetters("dead")
-              .start(
-                  message -> {
-                    tried.add(message.text());
-                    handler.handle(message);
-                  });
+              .start(message -> {
+                tried.add(message.text());
+                handler.handle(message);
+              });
       while (guard.pastHoles() == 0 && sent < 500) {
         String text = Integer.toString(++sent);
         producer.send(Message.to(fixture.topic).key("a").text(text)).join();
@@ -219,10 +218,9 @@ final class JdbcVersionGuardTest {
     }
     if (fails) {
       Handler failing =
-          guard.handler(
-              (message, connection) -> {
-                throw new IOException("planned");
-              });
+          guard.handler((message, connection) -> {
+            throw new IOException("planned");
+          });
       assertThrows(IOException.class, () -> failing.handle(fixture.message("a", 1)));
     } else {
       handler.handle(fixture.message("a", 1));
@@ -418,13 +416,12 @@ final class JdbcVersionGuardTest {
               guard()
                   .passUnnumbered()
                   .open()
-                  .handler(
-                      (message, connection) -> {
-                        if (message.key().isPresent()) {
-                          shedding.await();
-                          fixture.apply(message, connection);
-                        }
-                      }));
+                  .handler((message, connection) -> {
+                    if (message.key().isPresent()) {
+                      shedding.await();
+                      fixture.apply(message, connection);
+                    }
+                  }));
       ReliableProducer producer = bowline.producer("trade").open();
       for (int number = 1; number <= 3; number++) {
         producer.send(Message.to(fixture.topic).key("a").text("" + number)).join();

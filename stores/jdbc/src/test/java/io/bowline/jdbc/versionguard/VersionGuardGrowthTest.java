@@ -36,13 +36,12 @@ class VersionGuardGrowthTest {
             .orElseThrow();
     JdbcVersionGuard guard = JdbcVersionGuard.in(database, "billing").open();
     Handler billing =
-        guard.handler(
-            (message, connection) -> {
-              if (message.text().equals("paid") && !billed.contains("placed")) {
-                throw new OutOfTurn("The order is not known yet");
-              }
-              billed.add(message.text());
-            });
+        guard.handler((message, connection) -> {
+          if (message.text().equals("paid") && !billed.contains("placed")) {
+            throw new OutOfTurn("The order is not known yet");
+          }
+          billed.add(message.text());
+        });
     try (Bowline bowline = Bowline.connect("memory://" + UUID.randomUUID())) {
       bowline.admin().ensure(TopicSpec.of("orders").lanes(1).groups("billing", "mailing"));
       Message message = Message.to("orders").key(key);

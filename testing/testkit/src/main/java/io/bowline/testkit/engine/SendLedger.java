@@ -236,12 +236,11 @@ public final class SendLedger {
     }
     Map<String, Integer> unexplained =
         order == Order.PIPELINED ? countFailedAndAbsentByKey() : Map.of();
-    arrivalStatesByKey.forEach(
-        (key, seen) -> {
-          if (seen.missingNumbers.size() > unexplained.getOrDefault(key, 0)) {
-            all.add("a consumer would miss " + seen.missingNumbers + " of key " + key);
-          }
-        });
+    arrivalStatesByKey.forEach((key, seen) -> {
+      if (seen.missingNumbers.size() > unexplained.getOrDefault(key, 0)) {
+        all.add("a consumer would miss " + seen.missingNumbers + " of key " + key);
+      }
+    });
     if (more > 0) {
       all.add("and " + more + " more");
     }

@@ -160,10 +160,8 @@ public final class LocalMongo implements BrokerServer {
         () -> {
           found.set(
               IntStream.range(0, nodes.size())
-                  .filter(
-                      i ->
-                          nodes.get(i).isAlive()
-                              && MongoAdminCommands.isPrimary(nodeAddresses.get(i)))
+                  .filter(i ->
+                      nodes.get(i).isAlive() && MongoAdminCommands.isPrimary(nodeAddresses.get(i)))
                   .findFirst()
                   .orElse(-1));
           return found.get() >= 0;

@@ -102,14 +102,13 @@ public final class LocalRabbitSetup {
 
   /** Copies the files to the folder of the configuration, where the node can read them. */
   void copyTlsFiles(ServerWorkspace folder) {
-    tlsFilesByName.forEach(
-        (name, file) -> {
-          try {
-            folder.write(name, Files.readString(file));
-          } catch (IOException e) {
-            throw new UncheckedIOException("Cannot read " + file, e);
-          }
-        });
+    tlsFilesByName.forEach((name, file) -> {
+      try {
+        folder.write(name, Files.readString(file));
+      } catch (IOException e) {
+        throw new UncheckedIOException("Cannot read " + file, e);
+      }
+    });
   }
 
   @Override

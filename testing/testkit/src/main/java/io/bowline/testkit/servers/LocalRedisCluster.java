@@ -57,10 +57,8 @@ public final class LocalRedisCluster implements AutoCloseable {
             "CLUSTER ADDSLOTSRANGE " + firstSlot(shard) + " " + (firstSlot(shard + 1) - 1),
             "+OK");
       }
-      primariesThenReplicas.forEach(
-          other ->
-              repeatUntilAnswerHas(
-                  other, "CLUSTER MEET 127.0.0.1 " + port(node) + " " + bus, "+OK"));
+      primariesThenReplicas.forEach(other ->
+          repeatUntilAnswerHas(other, "CLUSTER MEET 127.0.0.1 " + port(node) + " " + bus, "+OK"));
       primariesThenReplicas.add(node);
     }
     failOverAfter(Patience.limit());
@@ -115,10 +113,9 @@ public final class LocalRedisCluster implements AutoCloseable {
 
   /** Lets the cluster itself replace a primary that is silent for this long. All nodes must run. */
   public void failOverAfter(Duration nodeTimeout) {
-    primariesThenReplicas.forEach(
-        node ->
-            repeatUntilAnswerHas(
-                node, "CONFIG SET cluster-node-timeout " + nodeTimeout.toMillis(), "+OK"));
+    primariesThenReplicas.forEach(node ->
+        repeatUntilAnswerHas(
+            node, "CONFIG SET cluster-node-timeout " + nodeTimeout.toMillis(), "+OK"));
   }
 
   /** Ends the nodes and deletes their data. */

@@ -175,11 +175,10 @@ final class FailingKeyScenario {
                     .key(key)
                     .header("note", PADDING_HEADER_VALUE)
                     .text("a"))
-            .whenComplete(
-                (receipt, failure) -> {
-                  system.ledger.recordOutcome(id, SimulatedProducer.toOutcome(failure));
-                  completedSends++;
-                });
+            .whenComplete((receipt, failure) -> {
+              system.ledger.recordOutcome(id, SimulatedProducer.toOutcome(failure));
+              completedSends++;
+            });
   }
 
   private List<Health> healthOfMembers() {

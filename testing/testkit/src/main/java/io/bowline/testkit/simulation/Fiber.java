@@ -16,12 +16,11 @@ final class Fiber {
    * dozens.
    */
   private static final ExecutorService CARRIER_THREADS =
-      Executors.newCachedThreadPool(
-          work -> {
-            Thread thread = new Thread(work, "bowline-simulation");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(work -> {
+        Thread thread = new Thread(work, "bowline-simulation");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   final SimulatedMachine machine;
   private final Runnable work;

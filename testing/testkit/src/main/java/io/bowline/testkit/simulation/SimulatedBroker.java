@@ -124,10 +124,9 @@ final class SimulatedBroker {
   Optional<Fence> fenceAwaitingParentLane(StoredRecord storedMessage) {
     return Optional.ofNullable(storedMessage.message.headers().get(Watermark.HEADER))
         .flatMap(mark -> Fence.read(mark, storedMessage.message.lane()))
-        .filter(
-            fence ->
-                lanes(TOPIC).get(fence.parent()).unacceptedByOffset.keySet().stream()
-                    .anyMatch(offset -> offset <= fence.position()));
+        .filter(fence ->
+            lanes(TOPIC).get(fence.parent()).unacceptedByOffset.keySet().stream()
+                .anyMatch(offset -> offset <= fence.position()));
   }
 
   BrokerFlaw flaw() {

@@ -30,15 +30,13 @@ final class ClosingTogetherTest {
     bowline.admin().ensure(new TopicSpec("orders", 1, groups));
     List<ReliableConsumer> consumers =
         groups.stream()
-            .map(
-                group ->
-                    bowline
-                        .consumer("orders", group)
-                        .start(
-                            message -> {
-                              running.countDown();
-                              finish.await();
-                            }))
+            .map(group ->
+                bowline
+                    .consumer("orders", group)
+                    .start(message -> {
+                      running.countDown();
+                      finish.await();
+                    }))
             .toList();
     bowline.producer("shop").open().send(Message.to("orders").text("1")).join();
     Patience.until("all handlers run", () -> running.getCount() == 0);

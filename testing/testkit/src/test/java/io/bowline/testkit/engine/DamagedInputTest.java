@@ -88,13 +88,12 @@ class DamagedInputTest {
         "2026-12-29T15:12:32.847Z",
         text ->
             DeadLetterHeaderReader.deadLetteredAt(received(Map.of(DeadLetterHeaders.AT, text)))
-                .ifPresent(
-                    at ->
-                        assertEquals(
-                            at.getEpochSecond(),
-                            Instant.ofEpochMilli(at.toEpochMilli())
-                                .atOffset(ZoneOffset.UTC)
-                                .toEpochSecond())));
+                .ifPresent(at ->
+                    assertEquals(
+                        at.getEpochSecond(),
+                        Instant.ofEpochMilli(at.toEpochMilli())
+                            .atOffset(ZoneOffset.UTC)
+                            .toEpochSecond())));
     mutations.checkTextVariants(
         "1",
         text ->
@@ -110,12 +109,11 @@ class DamagedInputTest {
         "rabbitmq://anna:s%40t@a.example:5672,[::1]:5673/vhost?heartbeat=5&x=y",
         text ->
             tryParse(() -> BrokerAddress.parse(text), IllegalArgumentException.class)
-                .ifPresent(
-                    address -> {
-                      assertTrue(address.toString().startsWith(address.scheme()));
-                      tryParse(() -> address.hosts(1), IllegalArgumentException.class)
-                          .ifPresent(hosts -> assertFalse(hosts.contains("")));
-                    }));
+                .ifPresent(address -> {
+                  assertTrue(address.toString().startsWith(address.scheme()));
+                  tryParse(() -> address.hosts(1), IllegalArgumentException.class)
+                      .ifPresent(hosts -> assertFalse(hosts.contains("")));
+                }));
   }
 
   @Test
@@ -127,12 +125,10 @@ class DamagedInputTest {
                     () -> TopicBrokerPlacementCodec.read(text.getBytes(UTF_8)),
                     IllegalStateException.class,
                     IllegalArgumentException.class)
-                .ifPresent(
-                    read ->
-                        assertEquals(
-                            read,
-                            TopicBrokerPlacementCodec.read(
-                                TopicBrokerPlacementCodec.write(read)))));
+                .ifPresent(read ->
+                    assertEquals(
+                        read,
+                        TopicBrokerPlacementCodec.read(TopicBrokerPlacementCodec.write(read)))));
   }
 
   @Test

@@ -189,10 +189,9 @@ class DeadLetterActionsTest {
         fixture
             .bowline
             .consumer("dead", "billing.replay")
-            .start(
-                letter -> {
-                  throw new IllegalStateException("never acknowledged");
-                })) {
+            .start(letter -> {
+              throw new IllegalStateException("never acknowledged");
+            })) {
       ReplayReport report =
           fixture.replay().quiet(Duration.ofMillis(50)).all().run(Duration.ofSeconds(1));
       assertEquals(End.TIMEOUT, report.end(), () -> report + " beside " + other.group());

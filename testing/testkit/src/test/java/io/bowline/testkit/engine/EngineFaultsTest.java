@@ -89,9 +89,8 @@ class EngineFaultsTest {
   }
 
   private static Outcome outcome(CompletableFuture<Receipt> send) {
-    return send.handle(
-            (receipt, failure) ->
-                failure instanceof SendException ended ? ended.outcome() : Outcome.CONFIRMED)
+    return send.handle((receipt, failure) ->
+            failure instanceof SendException ended ? ended.outcome() : Outcome.CONFIRMED)
         .join();
   }
 
@@ -199,13 +198,12 @@ class EngineFaultsTest {
                 .consumer("orders", "billing")
                 .retry(Retry.attempts(2).backoff(ofMillis(1), ofMillis(20)))
                 .deadLetters("dead")
-                .start(
-                    message -> {
-                      if (message.text().equals("4")) {
-                        throw new IllegalStateException("poison");
-                      }
-                      ledger.effect(message);
-                    })) {
+                .start(message -> {
+                  if (message.text().equals("4")) {
+                    throw new IllegalStateException("poison");
+                  }
+                  ledger.effect(message);
+                })) {
       broker.cutAfterStoring(0);
       for (int i = 0; i < 10; i++) {
         send(producer, i).join();

@@ -122,13 +122,10 @@ final class FilteredGroupTest {
         billing("order.*")
             .retry(Retry.attempts(2).backoff(Duration.ofMillis(50), Duration.ofMillis(50)))
             .retryStore(new InMemoryRetryStore(), Duration.ZERO)
-            .start(
-                message -> {
-                  note(message);
-                  throw message.attempt() == 1
-                      ? new IllegalStateException()
-                      : new Unprocessable("no");
-                });
+            .start(message -> {
+              note(message);
+              throw message.attempt() == 1 ? new IllegalStateException() : new Unprocessable("no");
+            });
     send("order.paid");
     Patience.until("it is dead", () -> broker.stored("dead").size() == 1);
     failing.close();

@@ -45,12 +45,11 @@ final class Ledger {
   /** Keys whose first effects were not in order. */
   synchronized List<String> inversions() {
     List<String> inverted = new ArrayList<>();
-    firstEffects.forEach(
-        (key, effects) -> {
-          if (!effects.stream().sorted().toList().equals(effects)) {
-            inverted.add(key + effects);
-          }
-        });
+    firstEffects.forEach((key, effects) -> {
+      if (!effects.stream().sorted().toList().equals(effects)) {
+        inverted.add(key + effects);
+      }
+    });
     return inverted;
   }
 

@@ -80,12 +80,11 @@ final class ReleasedDeadLettersTest {
             .map(line -> line.split(": ?", 2))
             .collect(Collectors.toMap(part -> part[0], part -> part[1]));
     Map<String, String> headers = new HashMap<>();
-    parts.forEach(
-        (name, value) -> {
-          if (name.startsWith("header ")) {
-            headers.put(name.substring("header ".length()), value);
-          }
-        });
+    parts.forEach((name, value) -> {
+      if (name.startsWith("header ")) {
+        headers.put(name.substring("header ".length()), value);
+      }
+    });
     String id = Objects.requireNonNull(parts.get("id"));
     byte[] body = Objects.requireNonNull(parts.get("body")).getBytes(UTF_8);
     return new Outgoing(id, "dead", 0, parts.get("key"), headers, body);

@@ -39,10 +39,9 @@ final class ReleasedDeadLettersWriter {
   void write() throws IOException {
     try (ReplayFixture fixture = new ReplayFixture();
         ReliableConsumer consumer =
-            fixture.consumer(
-                message -> {
-                  throw new Unprocessable("no bean: 7", new IOException("the store is closed"));
-                })) {
+            fixture.consumer(message -> {
+              throw new Unprocessable("no bean: 7", new IOException("the store is closed"));
+            })) {
       fixture.send(Message.to("orders").id("twice").key("user-7").text("100"));
       Patience.until("it is dead", () -> fixture.deadLetters() == 1);
       assertEquals(1, fixture.replay().all().run(ReplayFixture.LONG).replayed());

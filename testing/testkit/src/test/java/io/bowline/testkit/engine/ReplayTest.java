@@ -49,13 +49,12 @@ class ReplayTest {
     AtomicBoolean fixed = new AtomicBoolean();
     AtomicInteger handled = new AtomicInteger();
     try (ReliableConsumer consumer =
-        fixture.consumer(
-            message -> {
-              if (!fixed.get()) {
-                throw new Unprocessable("no such bean");
-              }
-              handled.incrementAndGet();
-            })) {
+        fixture.consumer(message -> {
+          if (!fixed.get()) {
+            throw new Unprocessable("no such bean");
+          }
+          handled.incrementAndGet();
+        })) {
       fixture.send(Message.to("orders").id("id-1").key("k").header("h", "v").text("100"));
       Patience.until("it is dead", () -> fixture.deadLetters() == 1);
       fixed.set(true);
@@ -160,14 +159,13 @@ class ReplayTest {
     fixture.send(dead("a1", "a"), dead("a2", "a"));
     fixture
         .replay()
-        .where(
-            letter -> {
-              if (letter.id().equals("a2")) {
-                Patience.until("a1 is written back", () -> fixture.ids("dead").size() == 3);
-                fixture.send(dead("a3", "a"));
-              }
-              return false;
-            })
+        .where(letter -> {
+          if (letter.id().equals("a2")) {
+            Patience.until("a1 is written back", () -> fixture.ids("dead").size() == 3);
+            fixture.send(dead("a3", "a"));
+          }
+          return false;
+        })
         .run(LONG);
     assertEquals(List.of("a1", "a2", "a1", "a3", "a2"), fixture.ids("dead"));
     fixture.replay().all().run(LONG);
@@ -209,10 +207,9 @@ class ReplayTest {
   @SuppressWarnings("try") // a consumer runs while the block does
   void aLetterReplayedTooOftenStaysAndIsReported() {
     try (ReliableConsumer consumer =
-        fixture.consumer(
-            message -> {
-              throw new Unprocessable("never");
-            })) {
+        fixture.consumer(message -> {
+          throw new Unprocessable("never");
+        })) {
       fixture.send(Message.to("orders").id("id-1").key("k").text("100"));
       for (int times = 1; times <= 2; times++) {
         Patience.until("it is dead", () -> fixture.deadLetters() == 1);
@@ -231,10 +228,9 @@ class ReplayTest {
   @SuppressWarnings("try") // a consumer runs while the block does
   void aLetterThatFailsAgainIsLeftToTheNextReplay() {
     try (ReliableConsumer consumer =
-        fixture.consumer(
-            message -> {
-              throw new Unprocessable("never");
-            })) {
+        fixture.consumer(message -> {
+          throw new Unprocessable("never");
+        })) {
       fixture.send(
           Message.to("orders").key("a").text("1"),
           Message.to("orders").key("b").text("2"),

@@ -85,10 +85,9 @@ class ReplayToGroupTest {
     fixture.send(dead("a", "k"));
     fixture.replay().all().onlyToGroup().run(LONG);
     try (ReliableConsumer failing =
-        fixture.consumer(
-            message -> {
-              throw new Unprocessable("still wrong");
-            })) {
+        fixture.consumer(message -> {
+          throw new Unprocessable("still wrong");
+        })) {
       Patience.until("it is dead", () -> fixture.broker.unaccepted("orders", failing.group()) == 0);
     }
     assertFalse(
@@ -176,10 +175,9 @@ class ReplayToGroupTest {
             .bowline
             .consumer("refunds", "billing")
             .deadLetters("dead")
-            .start(
-                refund -> {
-                  throw new Unprocessable("down");
-                })) {
+            .start(refund -> {
+              throw new Unprocessable("down");
+            })) {
       Patience.until(
           "it is dead", () -> fixture.broker.unaccepted("refunds", failing.group()) == 0);
     }
@@ -240,11 +238,10 @@ class ReplayToGroupTest {
             .lagEvery(Duration.ofMillis(10))
             .onBacklog(BacklogPolicy.above(0), high::complete)
             .shed(BacklogPolicy.above(0), message -> message.id().equals("minor"), "dead")
-            .start(
-                message -> {
-                  handled.add(message.id());
-                  peakEnded.await();
-                })) {
+            .start(message -> {
+              handled.add(message.id());
+              peakEnded.await();
+            })) {
       Patience.until("the backlog is high", () -> high.isDone() && handled.contains("slow"));
       fixture.send(Message.to("orders").id("minor").key("minor"));
       Patience.until("it is shed", () -> fixture.deadLetters() == 1);

@@ -73,13 +73,12 @@ class ReplayTroubleTest {
     ReplayReport report =
         fixture
             .replay()
-            .where(
-                letter -> {
-                  if (dropped.compareAndSet(false, true)) {
-                    fixture.broker.expireMembers("dead", "billing.replay");
-                  }
-                  return true;
-                })
+            .where(letter -> {
+              if (dropped.compareAndSet(false, true)) {
+                fixture.broker.expireMembers("dead", "billing.replay");
+              }
+              return true;
+            })
             .run(LONG);
     assertEquals(1, report.comesAgain());
     assertEquals(2, report.replayed());
@@ -93,10 +92,9 @@ class ReplayTroubleTest {
     ReplayReport report =
         fixture
             .replay()
-            .where(
-                letter -> {
-                  throw new IllegalStateException("no choice");
-                })
+            .where(letter -> {
+              throw new IllegalStateException("no choice");
+            })
             .run(LONG);
     assertEquals(End.TROUBLE, report.end());
     assertTrue(String.valueOf(report.trouble()).contains("no choice"));

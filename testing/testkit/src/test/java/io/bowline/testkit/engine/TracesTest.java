@@ -112,11 +112,10 @@ final class TracesTest {
   void theHandlersOwnWorkIsAPartOfItsSpan() throws InterruptedException {
     producer.send(Message.to("orders").text("100")).join();
     Received received =
-        handledBy(
-            message -> {
-              Observation.createNotStarted("query", receiving.registry)
-                  .observe(() -> seen.add(message));
-            });
+        handledBy(message -> {
+          Observation.createNotStarted("query", receiving.registry)
+              .observe(() -> seen.add(message));
+        });
     assertNotEquals("", received.id());
     assertEquals(
         only(receiving.spans("process orders")).getSpanId(),
@@ -141,10 +140,9 @@ final class TracesTest {
             receiver
                 .consumer("orders", "billing")
                 .deadLetters("dead")
-                .start(
-                    message -> {
-                      throw new Unprocessable("no such bean");
-                    });
+                .start(message -> {
+                  throw new Unprocessable("no such bean");
+                });
         ReliableConsumer mending = receiver.consumer("dead", "mending").start(seen::add)) {
       Received dead = next();
       assertNotEquals("", dead.id());

@@ -443,11 +443,10 @@ final class CombinationScenario {
     check(newest.joins <= 2, "a member without its database joins again and again");
     ordinaryTraffic();
 
-    group.members.forEach(
-        member -> {
-          member.cutOff = true;
-          member.joins = 0;
-        });
+    group.members.forEach(member -> {
+      member.cutOff = true;
+      member.joins = 0;
+    });
     sendBurst(12, 12);
     pass(ofSeconds(45));
     for (CombinationGroup.Member member : group.members) {
@@ -534,9 +533,8 @@ final class CombinationScenario {
     var unused =
         producer
             .send(job.key == null ? message : message.key(job.key))
-            .whenComplete(
-                (receipt, failure) ->
-                    ledger.recordOutcome(job.id, SimulatedProducer.toOutcome(failure)));
+            .whenComplete((receipt, failure) ->
+                ledger.recordOutcome(job.id, SimulatedProducer.toOutcome(failure)));
   }
 
   private void drain() {

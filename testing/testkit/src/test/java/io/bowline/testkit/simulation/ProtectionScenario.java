@@ -124,12 +124,11 @@ final class ProtectionScenario {
     network = new SimulatedFaultRates(time);
     network.endFaults();
     ledger = new SimulationLedger(time);
-    ledger.setMessageStoredListener(
-        message -> {
-          if (message.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC)) {
-            deadLettered(Integer.parseInt(message.messageId()));
-          }
-        });
+    ledger.setMessageStoredListener(message -> {
+      if (message.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC)) {
+        deadLettered(Integer.parseInt(message.messageId()));
+      }
+    });
     broker = new SimulatedBroker(time, machine("broker"), ledger, BrokerFlaw.NONE);
     broker.createTopic(SimulatedBroker.TOPIC, 2);
     broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);

@@ -143,11 +143,10 @@ final class RelayScenario {
           () -> require(all || stored.contains(id), id + " waits beside a healthy relay"));
       pass(Duration.ofMillis(200));
     }
-    calls.forEach(
-        (machine, count) ->
-            require(
-                count <= seconds * MAX_CALLS_A_SECOND,
-                machine.name + " called its store " + count + " times"));
+    calls.forEach((machine, count) ->
+        require(
+            count <= seconds * MAX_CALLS_A_SECOND,
+            machine.name + " called its store " + count + " times"));
     require(
         instances.stream().mapToInt(one -> one.relay.lanes()).sum() >= outbox.lanes(),
         "some lanes have no relay");

@@ -116,13 +116,12 @@ final class TrafficScenario {
       time.schedule(
           broker.machine(), interval.multipliedBy(order), () -> broker.store(message, false));
     }
-    ledger.setMessageStoredListener(
-        letter -> {
-          if (letter.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC) && letter.key() != null) {
-            deadLetters.add(letter.headers().get(ORDER_HEADER));
-            lastLetterAt = now();
-          }
-        });
+    ledger.setMessageStoredListener(letter -> {
+      if (letter.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC) && letter.key() != null) {
+        deadLetters.add(letter.headers().get(ORDER_HEADER));
+        lastLetterAt = now();
+      }
+    });
   }
 
   private SimulatedMachine createMachine(String name) {

@@ -101,13 +101,12 @@ public final class InMemoryBroker {
    * messages are kept.
    */
   public void kill() {
-    changeAndSignal(
-        () -> {
-          killed = true;
-          paused = false;
-          sendProcessor.cutConnections();
-          removeMembers(member -> true);
-        });
+    changeAndSignal(() -> {
+      killed = true;
+      paused = false;
+      sendProcessor.cutConnections();
+      removeMembers(member -> true);
+    });
   }
 
   /** Restarts the broker after {@link #kill}. */
@@ -181,21 +180,19 @@ public final class InMemoryBroker {
 
   /** The stored messages of a topic, by lane, oldest first. */
   public List<Outgoing> stored(String topic) {
-    return withLock(
-        () -> {
-          List<Outgoing> all = new ArrayList<>();
-          requireTopic(topic).lanes.forEach(lane -> lane.forEach(kept -> all.add(kept.message())));
-          return all;
-        });
+    return withLock(() -> {
+      List<Outgoing> all = new ArrayList<>();
+      requireTopic(topic).lanes.forEach(lane -> lane.forEach(kept -> all.add(kept.message())));
+      return all;
+    });
   }
 
   /** The number of messages of a topic that a group has not accepted. */
   public int unaccepted(String topic, String group) {
-    return withLock(
-        () ->
-            requireTopic(topic).getOrCreateGroup(group).lanes.stream()
-                .mapToInt(GroupLaneQueue::unacceptedCount)
-                .sum());
+    return withLock(() ->
+        requireTopic(topic).getOrCreateGroup(group).lanes.stream()
+            .mapToInt(GroupLaneQueue::unacceptedCount)
+            .sum());
   }
 
   @Override
@@ -297,19 +294,18 @@ public final class InMemoryBroker {
 
   /** Runs an operation that must be answered within the connect timeout. */
   <T> T runWhenReachable(Duration timeout, String description, Supplier<T> work) {
-    return withLock(
-        () -> {
-          if (!awaitReachable(timeout)) {
-            throw new TransportException(
-                Verdict.UNKNOWN,
-                description
-                    + ": no answer from "
-                    + address()
-                    + " within "
-                    + timeout
-                    + "; is it running?");
-          }
-          return work.get();
-        });
+    return withLock(() -> {
+      if (!awaitReachable(timeout)) {
+        throw new TransportException(
+            Verdict.UNKNOWN,
+            description
+                + ": no answer from "
+                + address()
+                + " within "
+                + timeout
+                + "; is it running?");
+      }
+      return work.get();
+    });
   }
 }

@@ -84,16 +84,15 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     } else {
       transport.consumingConnection().unanswered(this, "the broker does not answer");
     }
-    return broker.withLock(
-        () -> {
-          List<MemoryDelivery> taken =
-              broker.isReachable() ? takeRoundRobin(maxDeliveries, freeCapacityOfLane) : List.of();
-          long left = deadlineNanos - System.nanoTime();
-          if (taken.isEmpty() && left > 0) {
-            awaitChange(Math.min(left, LEASE_CHECK_INTERVAL_NANOS));
-          }
-          return taken;
-        });
+    return broker.withLock(() -> {
+      List<MemoryDelivery> taken =
+          broker.isReachable() ? takeRoundRobin(maxDeliveries, freeCapacityOfLane) : List.of();
+      long left = deadlineNanos - System.nanoTime();
+      if (taken.isEmpty() && left > 0) {
+        awaitChange(Math.min(left, LEASE_CHECK_INTERVAL_NANOS));
+      }
+      return taken;
+    });
   }
 
   /** Takes one message of each lane in turn, until none has both a message and room. */
@@ -220,13 +219,12 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     if (unsentSettlements.isEmpty()) {
       return;
     }
-    broker.changeAndSignal(
-        () -> {
-          if (broker.isReachable()) {
-            unsentSettlements.forEach(this::applySettlement);
-            unsentSettlements.clear();
-          }
-        });
+    broker.changeAndSignal(() -> {
+      if (broker.isReachable()) {
+        unsentSettlements.forEach(this::applySettlement);
+        unsentSettlements.clear();
+      }
+    });
   }
 
   private void applySettlement(MemoryDelivery accepted) {
@@ -243,16 +241,15 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
 
   @Override
   public Map<Integer, Integer> fencedLanes() {
-    return broker.withLock(
-        () -> {
-          Map<Integer, Integer> parents = new TreeMap<>();
-          for (int lane : assignedLanes) {
-            Optional<Fence> next = group.lanes.get(lane).fenceAtHeadOfLane();
-            next.filter(fence -> !group.hasFinishedParentLaneUpTo(fence))
-                .ifPresent(closed -> parents.put(lane, closed.parent()));
-          }
-          return parents;
-        });
+    return broker.withLock(() -> {
+      Map<Integer, Integer> parents = new TreeMap<>();
+      for (int lane : assignedLanes) {
+        Optional<Fence> next = group.lanes.get(lane).fenceAtHeadOfLane();
+        next.filter(fence -> !group.hasFinishedParentLaneUpTo(fence))
+            .ifPresent(closed -> parents.put(lane, closed.parent()));
+      }
+      return parents;
+    });
   }
 
   @Override
@@ -288,13 +285,12 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     } else if (!assignedLanes.isEmpty()) {
       listener.revoking(Set.copyOf(assignedLanes));
     }
-    broker.changeAndSignal(
-        () -> {
-          if (broker.awaitReachable(transport.connectTimeout())) {
-            unsentSettlements.forEach(this::applySettlement);
-          }
-          group.removeMembers(other -> other == member);
-        });
+    broker.changeAndSignal(() -> {
+      if (broker.awaitReachable(transport.connectTimeout())) {
+        unsentSettlements.forEach(this::applySettlement);
+      }
+      group.removeMembers(other -> other == member);
+    });
     unsentSettlements.clear();
     transport.consumingConnection().answered(this);
     closed = true;

@@ -382,15 +382,11 @@ public final class KafkaAdmin
     Map<String, Set<String>> readers = new HashMap<>();
     if (!all.isEmpty()) {
       KafkaAdminCalls.await(admin.get().listConsumerGroupOffsets(all).all(), requestTimeout, tried)
-          .forEach(
-              (group, offsets) ->
-                  offsets
-                      .keySet()
-                      .forEach(
-                          at ->
-                              readers
-                                  .computeIfAbsent(at.topic(), any -> new TreeSet<>())
-                                  .add(group)));
+          .forEach((group, offsets) ->
+              offsets
+                  .keySet()
+                  .forEach(at ->
+                      readers.computeIfAbsent(at.topic(), any -> new TreeSet<>()).add(group)));
     }
     Map<String, List<String>> groups = new HashMap<>();
     topics.forEach(topic -> groups.put(topic, List.copyOf(readers.getOrDefault(topic, Set.of()))));

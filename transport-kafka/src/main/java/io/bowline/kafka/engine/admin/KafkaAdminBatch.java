@@ -158,11 +158,10 @@ final class KafkaAdminBatch
   @Override
   public Fact<Boolean> unreadFor(String topic, String group, Duration age) {
     return prepareQuery(topic, group)
-        .flatMap(
-            query ->
-                offsets
-                    .offsetsYoungerThan(topic, age)
-                    .map(younger -> query.hasUnreadBefore(descriptionOf(topic), () -> younger)))
+        .flatMap(query ->
+            offsets
+                .offsetsYoungerThan(topic, age)
+                .map(younger -> query.hasUnreadBefore(descriptionOf(topic), () -> younger)))
         .map(Fact::of)
         .orElseGet(() -> single.unreadFor(topic, group, age));
   }
@@ -171,9 +170,8 @@ final class KafkaAdminBatch
   private Optional<KafkaBacklogQuery> prepareQuery(String topic, String group) {
     return offsets
         .offsetsOf(topic, group)
-        .map(
-            known ->
-                new KafkaBacklogQuery(admin, lookups, topic, group, requestTimeout).use(known));
+        .map(known ->
+            new KafkaBacklogQuery(admin, lookups, topic, group, requestTimeout).use(known));
   }
 
   private TopicDescription descriptionOf(String topic) {

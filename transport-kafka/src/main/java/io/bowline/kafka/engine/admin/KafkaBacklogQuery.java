@@ -107,22 +107,20 @@ final class KafkaBacklogQuery {
         fetchOffsets(partitions, OffsetKind.STABLE_END);
     Map<Integer, Long> lanes = new HashMap<>();
     Set<Integer> held = new TreeSet<>();
-    stable.forEach(
-        (partition, end) -> {
-          OffsetAndMetadata position = committed.get(partition);
-          boolean isOpen = end.offset() < Objects.requireNonNull(last.get(partition)).offset();
-          if (isOpen && position != null && position.offset() >= end.offset()) {
-            held.add(partition.partition());
-          }
-        });
-    last.forEach(
-        (partition, latest) ->
-            lanes.put(
-                partition.partition(),
-                countUnread(
-                    committed.get(partition),
-                    Objects.requireNonNull(first.get(partition)).offset(),
-                    latest.offset())));
+    stable.forEach((partition, end) -> {
+      OffsetAndMetadata position = committed.get(partition);
+      boolean isOpen = end.offset() < Objects.requireNonNull(last.get(partition)).offset();
+      if (isOpen && position != null && position.offset() >= end.offset()) {
+        held.add(partition.partition());
+      }
+    });
+    last.forEach((partition, latest) ->
+        lanes.put(
+            partition.partition(),
+            countUnread(
+                committed.get(partition),
+                Objects.requireNonNull(first.get(partition)).offset(),
+                latest.offset())));
     Backlog all = Backlog.ofLanes(topic, group, lanes, Quality.AT_MOST);
     return held.isEmpty()
         ? all
@@ -165,14 +163,13 @@ final class KafkaBacklogQuery {
   private static void dropCommitsAheadOfLog(
       Map<TopicPartition, OffsetAndMetadata> commits,
       Map<TopicPartition, ListOffsetsResultInfo> endOffsets) {
-    endOffsets.forEach(
-        (partition, end) ->
-            commits.computeIfPresent(
-                partition,
-                (same, commit) ->
-                    StartPositionResolver.isCommitAheadOfLog(commit, end.leaderEpoch())
-                        ? null
-                        : commit));
+    endOffsets.forEach((partition, end) ->
+        commits.computeIfPresent(
+            partition,
+            (same, commit) ->
+                StartPositionResolver.isCommitAheadOfLog(commit, end.leaderEpoch())
+                    ? null
+                    : commit));
   }
 
   /**
@@ -188,28 +185,27 @@ final class KafkaBacklogQuery {
     dropCommitsAheadOfLog(committed, last);
     List<KafkaBacklogCursor.OffsetRange> ranges = new ArrayList<>();
     List<Loss> losses = new ArrayList<>();
-    last.forEach(
-        (partition, latest) -> {
-          long oldest = Objects.requireNonNull(first.get(partition)).offset();
-          OffsetAndMetadata commit = committed.get(partition);
-          long unread = countUnread(commit, oldest, latest.offset());
-          ranges.add(
-              new KafkaBacklogCursor.OffsetRange(
-                  partition, oldest, latest.offset() - unread, latest.offset()));
-          LaneStartLookup.PartitionLogState log =
-              new LaneStartLookup.PartitionLogState(oldest, latest.leaderEpoch());
-          Uuid id = description.topicId();
-          int lane = partition.partition();
-          if (commit == null) {
-            if (everCommitted.contains(partition)) {
-              losses.add(KafkaMessageLosses.byDeletion(id, lane, log));
-            }
-          } else if (commit.offset() < oldest) {
-            losses.add(KafkaMessageLosses.byRetention(id, lane, commit.offset(), log));
-          } else if (commit.offset() > latest.offset()) {
-            losses.add(KafkaMessageLosses.byTruncation(id, lane, commit.offset(), log));
-          }
-        });
+    last.forEach((partition, latest) -> {
+      long oldest = Objects.requireNonNull(first.get(partition)).offset();
+      OffsetAndMetadata commit = committed.get(partition);
+      long unread = countUnread(commit, oldest, latest.offset());
+      ranges.add(
+          new KafkaBacklogCursor.OffsetRange(
+              partition, oldest, latest.offset() - unread, latest.offset()));
+      LaneStartLookup.PartitionLogState log =
+          new LaneStartLookup.PartitionLogState(oldest, latest.leaderEpoch());
+      Uuid id = description.topicId();
+      int lane = partition.partition();
+      if (commit == null) {
+        if (everCommitted.contains(partition)) {
+          losses.add(KafkaMessageLosses.byDeletion(id, lane, log));
+        }
+      } else if (commit.offset() < oldest) {
+        losses.add(KafkaMessageLosses.byRetention(id, lane, commit.offset(), log));
+      } else if (commit.offset() > latest.offset()) {
+        losses.add(KafkaMessageLosses.byTruncation(id, lane, commit.offset(), log));
+      }
+    });
     return new KafkaBacklogCursor.UnreadRanges(topic, ranges, losses);
   }
 
@@ -266,20 +262,19 @@ final class KafkaBacklogQuery {
     Map<TopicPartition, ListOffsetsResultInfo> last = fetchOffsets(partitions, OffsetKind.END);
     dropCommitsAheadOfLog(committed, last);
     return last.entrySet().stream()
-        .anyMatch(
-            each -> {
-              TopicPartition partition = each.getKey();
-              long end = each.getValue().offset();
-              // Messages without a known timestamp count as old.
-              long from = Objects.requireNonNull(younger.get(partition)).offset();
-              // A prefetched end offset may lie before the first young message.
-              long young = from < 0 ? 0 : Math.max(0, end - from);
-              return countUnread(
-                      committed.get(partition),
-                      Objects.requireNonNull(first.get(partition)).offset(),
-                      end)
-                  > young;
-            });
+        .anyMatch(each -> {
+          TopicPartition partition = each.getKey();
+          long end = each.getValue().offset();
+          // Messages without a known timestamp count as old.
+          long from = Objects.requireNonNull(younger.get(partition)).offset();
+          // A prefetched end offset may lie before the first young message.
+          long young = from < 0 ? 0 : Math.max(0, end - from);
+          return countUnread(
+                  committed.get(partition),
+                  Objects.requireNonNull(first.get(partition)).offset(),
+                  end)
+              > young;
+        });
   }
 
   /**

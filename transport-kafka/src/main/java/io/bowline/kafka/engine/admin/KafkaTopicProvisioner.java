@@ -147,9 +147,8 @@ public final class KafkaTopicProvisioner {
     List<TopicDefinition> withFallbacks() {
       List<TopicDefinition> choices = new ArrayList<>(List.of(this));
       if (settings.size() > 1) {
-        settings.forEach(
-            (name, value) ->
-                choices.add(new TopicDefinition(spec, storage, replicas, Map.of(name, value))));
+        settings.forEach((name, value) ->
+            choices.add(new TopicDefinition(spec, storage, replicas, Map.of(name, value))));
       }
       choices.add(new TopicDefinition(spec, storage, replicas, Map.of()));
       return choices;
@@ -346,12 +345,9 @@ public final class KafkaTopicProvisioner {
       try {
         TopicDefinition created = createWithLongestRetention(each, tried);
         LOG.info("Created topic {}: {}", topic, created);
-        refusal.ifPresent(
-            why ->
-                LOG.warn(
-                    "The cluster refused other settings of topic {}: {}",
-                    topic,
-                    describeRefusal(why)));
+        refusal.ifPresent(why ->
+            LOG.warn(
+                "The cluster refused other settings of topic {}: {}", topic, describeRefusal(why)));
         return Optional.of(created);
       } catch (TransportException e) {
         if (e.getCause() instanceof TopicExistsException) {
@@ -409,9 +405,8 @@ public final class KafkaTopicProvisioner {
         .filter(original -> topic.storage.retention().isEmpty())
         .flatMap(OriginalTopic::retention)
         .filter(time -> exceedsDefaultRetention(time, topic, operation))
-        .flatMap(
-            time ->
-                createUnlessRefused(topic.withSetting(TIME_SETTING, time.toMillis()), operation));
+        .flatMap(time ->
+            createUnlessRefused(topic.withSetting(TIME_SETTING, time.toMillis()), operation));
   }
 
   private Optional<TopicDefinition> createUnlessRefused(TopicDefinition topic, String operation) {
@@ -463,10 +458,8 @@ public final class KafkaTopicProvisioner {
     return Optional.ofNullable(originalByDeadLetterTopic.get(topic))
         .flatMap(origin -> settingsLookup.apply(origin.name()).value())
         .flatMap(ofOrigin -> ofOrigin.number(MAX_MESSAGE_BYTES_SETTING))
-        .map(
-            bytes ->
-                Math.min(
-                    Integer.MAX_VALUE, bytes + KafkaClientSettings.MESSAGE_COPY_HEADROOM_BYTES));
+        .map(bytes ->
+            Math.min(Integer.MAX_VALUE, bytes + KafkaClientSettings.MESSAGE_COPY_HEADROOM_BYTES));
   }
 
   private static String describeRefusal(TransportException refusal) {

@@ -50,20 +50,18 @@ record KafkaTrimRequests(Admin admin, Duration requestTimeout) {
             .map(group -> group.groupId())
             .toList();
     return await(admin.describeConsumerGroups(groups).all(), topic).values().stream()
-        .filter(
-            group ->
-                group.members().stream()
-                    .flatMap(member -> member.assignment().topicPartitions().stream())
-                    .anyMatch(partition -> partition.topic().equals(topic)))
+        .filter(group ->
+            group.members().stream()
+                .flatMap(member -> member.assignment().topicPartitions().stream())
+                .anyMatch(partition -> partition.topic().equals(topic)))
         .map(group -> group.groupId())
         .toList();
   }
 
   void deleteBefore(String topic, Map<Integer, Long> positions) {
     Map<TopicPartition, RecordsToDelete> records = new HashMap<>();
-    positions.forEach(
-        (lane, position) ->
-            records.put(new TopicPartition(topic, lane), RecordsToDelete.beforeOffset(position)));
+    positions.forEach((lane, position) ->
+        records.put(new TopicPartition(topic, lane), RecordsToDelete.beforeOffset(position)));
     await(admin.deleteRecords(records).all(), topic);
   }
 

@@ -26,9 +26,8 @@ public final class DeadLetterRetention {
     return SETTINGS.stream()
             .allMatch(name -> settings.number(name).isPresent() && !settings.isSetForTopic(name))
         || SETTINGS.stream()
-            .allMatch(
-                name ->
-                    settings.isSetForTopic(name) && settings.number(name).orElse(0L) == NO_LIMIT);
+            .allMatch(name ->
+                settings.isSetForTopic(name) && settings.number(name).orElse(0L) == NO_LIMIT);
   }
 
   static Optional<Finding> findInheritedLimit(

@@ -170,11 +170,10 @@ public final class KafkaAudit {
 
   /** The settings of one broker, since they should be the same on all. */
   private Fact<TopicOrBrokerConfig> readBrokerSettings(Fact<Collection<Node>> nodes) {
-    return nodes.then(
-        all ->
-            all.isEmpty()
-                ? Fact.unknown("the cluster named no broker", "repeat the audit")
-                : brokerSettings.readOnce(() -> readSettingsOf(all.iterator().next())));
+    return nodes.then(all ->
+        all.isEmpty()
+            ? Fact.unknown("the cluster named no broker", "repeat the audit")
+            : brokerSettings.readOnce(() -> readSettingsOf(all.iterator().next())));
   }
 
   private Fact<TopicOrBrokerConfig> readSettingsOf(Node broker) {

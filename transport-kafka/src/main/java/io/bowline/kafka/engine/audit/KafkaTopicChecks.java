@@ -71,11 +71,10 @@ public final class KafkaTopicChecks {
     return settings
         .number(RETENTION_SETTING)
         .map(millis -> Fact.of(millis < 0 ? TopicAudit.FOR_EVER : Duration.ofMillis(millis)))
-        .orElseGet(
-            () ->
-                Fact.unknown(
-                    "this broker does not report " + RETENTION_SETTING,
-                    "ask the operator of the broker"));
+        .orElseGet(() ->
+            Fact.unknown(
+                "this broker does not report " + RETENTION_SETTING,
+                "ask the operator of the broker"));
   }
 
   /** All findings except those that need the list of brokers. */

@@ -168,9 +168,8 @@ public final class BatchedAdminLookups {
     keys.forEach(
         key -> byGroup.computeIfAbsent(key.group, any -> new ArrayList<>()).add(key.partition));
     Map<String, ListConsumerGroupOffsetsSpec> wanted = new HashMap<>();
-    byGroup.forEach(
-        (group, some) ->
-            wanted.put(group, new ListConsumerGroupOffsetsSpec().topicPartitions(some)));
+    byGroup.forEach((group, some) ->
+        wanted.put(group, new ListConsumerGroupOffsetsSpec().topicPartitions(some)));
     var options =
         new ListConsumerGroupOffsetsOptions().requireStable(true).timeoutMs(timeoutMillis);
     ListConsumerGroupOffsetsResult result = admin.get().listConsumerGroupOffsets(wanted, options);

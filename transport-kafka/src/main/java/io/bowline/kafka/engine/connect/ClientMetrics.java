@@ -123,12 +123,11 @@ public final class ClientMetrics {
     Map<String, Double> counts = new HashMap<>();
     producer
         .metrics()
-        .forEach(
-            (name, metric) -> {
-              if (name.name().equals(RETRY_METRIC) && name.group().equals(TOPIC_METRIC_GROUP)) {
-                counts.put(name.tags().getOrDefault("topic", ""), readValue(metric));
-              }
-            });
+        .forEach((name, metric) -> {
+          if (name.name().equals(RETRY_METRIC) && name.group().equals(TOPIC_METRIC_GROUP)) {
+            counts.put(name.tags().getOrDefault("topic", ""), readValue(metric));
+          }
+        });
     return counts;
   }
 
@@ -139,10 +138,8 @@ public final class ClientMetrics {
   /** Whether a login or TLS handshake of the client with these metrics has ever failed. */
   public static boolean hasFailedLogin(Map<MetricName, ? extends Metric> metrics) {
     return metrics.entrySet().stream()
-        .anyMatch(
-            one ->
-                FAILED_LOGIN_METRICS.contains(one.getKey().name())
-                    && readValue(one.getValue()) > 0);
+        .anyMatch(one ->
+            FAILED_LOGIN_METRICS.contains(one.getKey().name()) && readValue(one.getValue()) > 0);
   }
 
   /** How many responses the client with these metrics has received from all brokers. */

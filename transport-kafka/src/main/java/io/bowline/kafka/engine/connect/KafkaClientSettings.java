@@ -153,17 +153,10 @@ public final class KafkaClientSettings {
    */
   private static void refuseUnsafe(TransportConfig config, Map<String, String> properties) {
     List<String> unsafe = new ArrayList<>();
-    properties.forEach(
-        (name, value) ->
-            RefusedProperties.reason(name, value)
-                .ifPresent(
-                    why ->
-                        unsafe.add(
-                            "property "
-                                + name
-                                + (isSecret(name) ? "" : "=" + value)
-                                + ": "
-                                + why)));
+    properties.forEach((name, value) ->
+        RefusedProperties.reason(name, value)
+            .ifPresent(why ->
+                unsafe.add("property " + name + (isSecret(name) ? "" : "=" + value) + ": " + why)));
     if (!unsafe.isEmpty()) {
       String remedy = unsafe.size() == 1 ? "the property" : "these properties";
       throw openFailure(config, String.join("; ", unsafe) + ". Remove " + remedy);
@@ -433,12 +426,11 @@ public final class KafkaClientSettings {
 
   private Map<String, Object> commonSettings(Set<String> namesKnownToClient) {
     Map<String, Object> settings = new HashMap<>(plugInSettings);
-    userProperties.forEach(
-        (name, value) -> {
-          if (namesKnownToClient.contains(name) || !isKafkaClientProperty(name)) {
-            settings.put(name, value);
-          }
-        });
+    userProperties.forEach((name, value) -> {
+      if (namesKnownToClient.contains(name) || !isKafkaClientProperty(name)) {
+        settings.put(name, value);
+      }
+    });
     return settings;
   }
 

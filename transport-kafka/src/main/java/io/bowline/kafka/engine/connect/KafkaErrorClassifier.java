@@ -185,15 +185,14 @@ public final class KafkaErrorClassifier {
     return RULES.stream()
         .filter(row -> row.matches(phase, failure) && !isChangeOfUser(failure))
         .findFirst()
-        .orElseGet(
-            () ->
-                new ErrorRule(
-                    phase,
-                    failure.getClass(),
-                    null,
-                    Verdict.UNKNOWN,
-                    "nothing is proven",
-                    adviceWhenUnsure(phase)));
+        .orElseGet(() ->
+            new ErrorRule(
+                phase,
+                failure.getClass(),
+                null,
+                Verdict.UNKNOWN,
+                "nothing is proven",
+                adviceWhenUnsure(phase)));
   }
 
   private static String adviceWhenUnsure(FailurePhase phase) {

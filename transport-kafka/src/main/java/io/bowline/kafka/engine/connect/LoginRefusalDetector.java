@@ -63,12 +63,10 @@ public final class LoginRefusalDetector {
     var unused =
         brokerQuery
             .get()
-            .whenComplete(
-                (answer, trouble) -> {
-                  queryInFlight.set(false);
-                  onQueryEnded.accept(
-                      trouble == null ? null : KafkaAdminCalls.unwrapCause(trouble));
-                });
+            .whenComplete((answer, trouble) -> {
+              queryInFlight.set(false);
+              onQueryEnded.accept(trouble == null ? null : KafkaAdminCalls.unwrapCause(trouble));
+            });
     return true;
   }
 

@@ -164,14 +164,13 @@ public final class LookupBatcher<K, V> {
 
   private static <V> void forwardResult(KafkaFuture<V> from, CompletableFuture<V> to) {
     var unused =
-        from.whenComplete(
-            (answer, failure) -> {
-              if (failure == null) {
-                to.complete(answer);
-              } else {
-                to.completeExceptionally(KafkaAdminCalls.unwrapCause(failure));
-              }
-            });
+        from.whenComplete((answer, failure) -> {
+          if (failure == null) {
+            to.complete(answer);
+          } else {
+            to.completeExceptionally(KafkaAdminCalls.unwrapCause(failure));
+          }
+        });
   }
 
   private void onAnswered(long requestNumber, long sentAtNanos) {

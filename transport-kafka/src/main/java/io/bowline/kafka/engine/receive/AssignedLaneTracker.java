@@ -218,15 +218,14 @@ final class AssignedLaneTracker {
       return Map.of();
     }
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-    progressByLane.forEach(
-        (lane, progress) -> {
-          boolean lists = listsFinishedOffsets && isListDue.test(progress);
-          String list = lists ? progress.listFinished(listCharsOfLane()) : "";
-          if (progress.committableOffset().isPresent()
-              || (lists && progress.isNewListAtCommittedOffset(list))) {
-            offsets.put(toPartition(lane), toCommitWithLeaderEpoch(progress, list));
-          }
-        });
+    progressByLane.forEach((lane, progress) -> {
+      boolean lists = listsFinishedOffsets && isListDue.test(progress);
+      String list = lists ? progress.listFinished(listCharsOfLane()) : "";
+      if (progress.committableOffset().isPresent()
+          || (lists && progress.isNewListAtCommittedOffset(list))) {
+        offsets.put(toPartition(lane), toCommitWithLeaderEpoch(progress, list));
+      }
+    });
     return offsets;
   }
 
@@ -259,15 +258,13 @@ final class AssignedLaneTracker {
    */
   Runnable createCommitCallback(Map<TopicPartition, OffsetAndMetadata> offsets) {
     Map<PartitionProgress, OffsetAndMetadata> reached = new HashMap<>();
-    offsets.forEach(
-        (partition, commit) ->
-            reached.put(Objects.requireNonNull(progressByLane.get(partition.partition())), commit));
+    offsets.forEach((partition, commit) ->
+        reached.put(Objects.requireNonNull(progressByLane.get(partition.partition())), commit));
     return () ->
-        reached.forEach(
-            (progress, commit) -> {
-              progress.markCommitted(commit.offset());
-              progress.markListCommitted(FinishedOffsets.listOf(commit));
-            });
+        reached.forEach((progress, commit) -> {
+          progress.markCommitted(commit.offset());
+          progress.markListCommitted(FinishedOffsets.listOf(commit));
+        });
   }
 
   /** Sets the metadata of the commits from now on. */

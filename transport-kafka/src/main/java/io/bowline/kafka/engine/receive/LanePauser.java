@@ -192,10 +192,9 @@ final class LanePauser {
   void pauseUntilPositioned(Set<Integer> waitingLanes) {
     dropLanes(waitingLanes);
     pauseInClient(waitingLanes);
-    waitingLanes.forEach(
-        lane ->
-            UninterruptibleCalls.runRetryingOnInterrupt(
-                () -> consumer.seek(lanes.toPartition(lane), 0)));
+    waitingLanes.forEach(lane ->
+        UninterruptibleCalls.runRetryingOnInterrupt(
+            () -> consumer.seek(lanes.toPartition(lane), 0)));
   }
 
   /** Forgets the pauses and evictions of these lanes, for example after they were revoked. */

@@ -138,12 +138,11 @@ public final class NewLaneFences {
    */
   Map<Integer, Integer> parentsOfFencedLanes() {
     Map<Integer, Integer> waiting = new TreeMap<>();
-    fencesByLane.forEach(
-        (lane, fence) -> {
-          if (!fence.parentFinished) {
-            waiting.put(lane, fence.parentLane);
-          }
-        });
+    fencesByLane.forEach((lane, fence) -> {
+      if (!fence.parentFinished) {
+        waiting.put(lane, fence.parentLane);
+      }
+    });
     return waiting;
   }
 

@@ -147,14 +147,13 @@ final class PartitionProgress {
     int epoch = Math.max(leaderEpoch.get(), finishedBefore.leaderEpoch());
     var list = new FinishedOffsets.ListWriter(reached, epoch, maxChars);
     long[] start = {reached};
-    unacceptedOffsets.forEachWhile(
-        offset -> {
-          if (offset < acceptedEnd && !finishedBefore.contains(offset)) {
-            list.add(start[0], offset);
-            start[0] = offset + 1;
-          }
-          return offset < acceptedEnd && !list.isFull();
-        });
+    unacceptedOffsets.forEachWhile(offset -> {
+      if (offset < acceptedEnd && !finishedBefore.contains(offset)) {
+        list.add(start[0], offset);
+        start[0] = offset + 1;
+      }
+      return offset < acceptedEnd && !list.isFull();
+    });
     list.add(start[0], acceptedEnd);
     finishedBefore.addTo(list, Math.max(reached, acceptedEnd));
     return list.finish();

@@ -213,15 +213,14 @@ final class PollFailureTracker {
    */
   Map<Integer, String> describeLaneFailures(long now, IntPredicate isFetching) {
     Map<Integer, String> reasons = new HashMap<>();
-    failuresByLane.forEach(
-        (lane, failure) -> {
-          if (!isFetching.test(lane)) {
-            failure.retriedSinceNanos = now;
-          }
-          if (now - failure.retriedSinceNanos < FAILURE_EXPIRY_NANOS) {
-            reasons.put(lane, failure.reason);
-          }
-        });
+    failuresByLane.forEach((lane, failure) -> {
+      if (!isFetching.test(lane)) {
+        failure.retriedSinceNanos = now;
+      }
+      if (now - failure.retriedSinceNanos < FAILURE_EXPIRY_NANOS) {
+        reasons.put(lane, failure.reason);
+      }
+    });
     failuresByLane.keySet().retainAll(reasons.keySet());
     return reasons;
   }

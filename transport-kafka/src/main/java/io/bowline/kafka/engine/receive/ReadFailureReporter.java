@@ -130,14 +130,13 @@ final class ReadFailureReporter {
         .forEach((lane, why) -> byCause.computeIfAbsent(why, any -> new ArrayList<>()).add(lane));
     List<String> parts = new ArrayList<>();
     List<Integer> others = new ArrayList<>();
-    byCause.forEach(
-        (why, some) -> {
-          if (parts.size() < MAX_LISTED_CAUSES) {
-            parts.add(formatLanes(some) + ": " + why);
-          } else {
-            others.addAll(some);
-          }
-        });
+    byCause.forEach((why, some) -> {
+      if (parts.size() < MAX_LISTED_CAUSES) {
+        parts.add(formatLanes(some) + ": " + why);
+      } else {
+        others.addAll(some);
+      }
+    });
     if (!others.isEmpty()) {
       parts.add(formatLanes(others) + " cannot be read either");
     }

@@ -120,12 +120,11 @@ public final class StartOffsetCommitter {
             () ->
                 KafkaAdminCalls.await(
                     admin.get().listOffsets(wanted, options).all(), timeout, operationDescription))
-        .forEach(
-            (partition, found) -> {
-              if (found.offset() >= 0) {
-                offsets.put(partition, new OffsetAndMetadata(found.offset()));
-              }
-            });
+        .forEach((partition, found) -> {
+          if (found.offset() >= 0) {
+            offsets.put(partition, new OffsetAndMetadata(found.offset()));
+          }
+        });
     return offsets;
   }
 

@@ -135,12 +135,11 @@ public final class StartPositionResolver {
   /** Why lanes have no position, if their look-ups fail. */
   Map<Integer, String> failuresByLane() {
     Map<Integer, String> reasons = new HashMap<>();
-    lanesAwaitingPosition.forEach(
-        (lane, state) -> {
-          if (state.lookupFailureReason != null) {
-            reasons.put(lane, state.lookupFailureReason);
-          }
-        });
+    lanesAwaitingPosition.forEach((lane, state) -> {
+      if (state.lookupFailureReason != null) {
+        reasons.put(lane, state.lookupFailureReason);
+      }
+    });
     return reasons;
   }
 
@@ -162,20 +161,19 @@ public final class StartPositionResolver {
     }
     sendDueLookups(now);
     List<LaneStart> starts = new ArrayList<>();
-    lanesAwaitingPosition.forEach(
-        (lane, state) -> {
-          try {
-            LaneStart start = resolveStart(lane, state, now).orElse(null);
-            if (start != null) {
-              state.lookupFailureReason = null;
-              if (start.kind() != StartKind.SKIPPED_AHEAD || !hasRecords.test(lane)) {
-                starts.add(start);
-              }
-            }
-          } catch (CompletionException e) {
-            onLookupFailed(lane, state, e, now);
+    lanesAwaitingPosition.forEach((lane, state) -> {
+      try {
+        LaneStart start = resolveStart(lane, state, now).orElse(null);
+        if (start != null) {
+          state.lookupFailureReason = null;
+          if (start.kind() != StartKind.SKIPPED_AHEAD || !hasRecords.test(lane)) {
+            starts.add(start);
           }
-        });
+        }
+      } catch (CompletionException e) {
+        onLookupFailed(lane, state, e, now);
+      }
+    });
     starts.forEach(start -> lanesAwaitingPosition.remove(start.lane()));
     logLanesWithoutCommit(starts);
     return starts;
@@ -202,18 +200,16 @@ public final class StartPositionResolver {
 
   private void sendDueLookups(long now) {
     Set<Integer> due = new HashSet<>();
-    lanesAwaitingPosition.forEach(
-        (lane, state) -> {
-          if (state.lookup == null && now - state.nextLookupNanos >= 0) {
-            due.add(lane);
-          }
-        });
+    lanesAwaitingPosition.forEach((lane, state) -> {
+      if (state.lookup == null && now - state.nextLookupNanos >= 0) {
+        due.add(lane);
+      }
+    });
     if (!due.isEmpty()) {
       lookups
           .apply(due)
-          .forEach(
-              (lane, lookup) ->
-                  Objects.requireNonNull(lanesAwaitingPosition.get(lane)).lookup = lookup);
+          .forEach((lane, lookup) ->
+              Objects.requireNonNull(lanesAwaitingPosition.get(lane)).lookup = lookup);
     }
   }
 

@@ -98,11 +98,10 @@ public final class SubscribedTopicMonitor {
     var unused =
         topicLookup
             .get()
-            .whenComplete(
-                (seen, failure) -> {
-                  onLookupCompleted(seen, failure);
-                  lookupInFlight.set(false);
-                });
+            .whenComplete((seen, failure) -> {
+              onLookupCompleted(seen, failure);
+              lookupInFlight.set(false);
+            });
   }
 
   /**

@@ -137,22 +137,19 @@ public final class SubscriptionAdminRequests {
    */
   public CompletableFuture<SubscribedTopicMonitor.TopicSnapshot> lookUpTopic() {
     return lookUpTopic(sharedLookups.topicLookups)
-        .exceptionallyCompose(
-            failure ->
-                KafkaAdminCalls.unwrapCause(failure) instanceof TimeoutException
-                        && sharedLookups.backgroundAdmin.hasAnsweredWithin(TOPIC_CHECK_TIMEOUT)
-                    ? lookUpTopic(sharedLookups.silentLaneLookups)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            KafkaAdminCalls.unwrapCause(failure) instanceof TimeoutException
+                    && sharedLookups.backgroundAdmin.hasAnsweredWithin(TOPIC_CHECK_TIMEOUT)
+                ? lookUpTopic(sharedLookups.silentLaneLookups)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletableFuture<SubscribedTopicMonitor.TopicSnapshot> lookUpTopic(
       BatchedAdminLookups lookups) {
     return lookups
         .topic(topic)
-        .thenApply(
-            found ->
-                new SubscribedTopicMonitor.TopicSnapshot(
-                    found.topicId(), found.partitions().size()));
+        .thenApply(found ->
+            new SubscribedTopicMonitor.TopicSnapshot(found.topicId(), found.partitions().size()));
   }
 
   /**
@@ -281,10 +278,8 @@ public final class SubscriptionAdminRequests {
                 .get()
                 .describeProducers(List.of(partition), options)
                 .partitionResult(partition))
-        .thenApply(
-            all ->
-                all.activeProducers().stream()
-                    .anyMatch(SubscriptionAdminRequests::isTransactional));
+        .thenApply(all ->
+            all.activeProducers().stream().anyMatch(SubscriptionAdminRequests::isTransactional));
   }
 
   private static boolean isTransactional(ProducerState producer) {

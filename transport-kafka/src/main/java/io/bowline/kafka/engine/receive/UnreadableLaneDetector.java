@@ -77,24 +77,22 @@ public final class UnreadableLaneDetector {
         .removeIf(lane -> lane.getValue().position != positions.getOrDefault(lane.getKey(), -1L));
     Set<Integer> due = new HashSet<>();
     Map<Integer, String> reasons = new HashMap<>();
-    positions.forEach(
-        (lane, position) -> {
-          IdleLaneState silence =
-              idleStateByLane.computeIfAbsent(lane, any -> new IdleLaneState(position, now));
-          applyFinishedLookup(silence, now);
-          if (silence.pendingEndOffset == null && now - silence.nextLookupNanos >= 0) {
-            due.add(lane);
-            silence.nextLookupNanos = now + CHECK_INTERVAL_NANOS;
-          }
-          if (silence.failureReason != null) {
-            reasons.put(lane, silence.failureReason);
-          }
-        });
+    positions.forEach((lane, position) -> {
+      IdleLaneState silence =
+          idleStateByLane.computeIfAbsent(lane, any -> new IdleLaneState(position, now));
+      applyFinishedLookup(silence, now);
+      if (silence.pendingEndOffset == null && now - silence.nextLookupNanos >= 0) {
+        due.add(lane);
+        silence.nextLookupNanos = now + CHECK_INTERVAL_NANOS;
+      }
+      if (silence.failureReason != null) {
+        reasons.put(lane, silence.failureReason);
+      }
+    });
     if (!due.isEmpty()) {
       Map<Integer, CompletableFuture<Long>> asked = endOffsetLookup.apply(due);
-      idleStateByLane.forEach(
-          (lane, silence) ->
-              silence.pendingEndOffset = asked.getOrDefault(lane, silence.pendingEndOffset));
+      idleStateByLane.forEach((lane, silence) ->
+          silence.pendingEndOffset = asked.getOrDefault(lane, silence.pendingEndOffset));
     }
     return reasons;
   }

@@ -456,12 +456,11 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
       lastRetirementCause = why;
     }
     LOG.info("Replacing the Kafka producer for {} to drop expired messages", config.address());
-    runInBackground(
-        () -> {
-          awaitWhile(
-              old::hasSendsInHealthyLanes, System.nanoTime() + config.confirmTimeout().toNanos());
-          disposeAndAwaitBroker(old, why);
-        });
+    runInBackground(() -> {
+      awaitWhile(
+          old::hasSendsInHealthyLanes, System.nanoTime() + config.confirmTimeout().toNanos());
+      disposeAndAwaitBroker(old, why);
+    });
   }
 
   /**
@@ -474,21 +473,18 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
         && (old.hasSendMatching(KafkaSend::isWithdrawn) || old.hasOverdueSends())
         && tryDetachClient(old)) {
       LOG.info("Closing a Kafka producer for {} to drop a relay's messages", config.address());
-      runInBackground(
-          () -> {
-            awaitWhile(
-                () -> old.hasSendMatching(send -> !send.isWithdrawn()),
-                System.nanoTime() + WITHDRAWAL_TIMEOUT_NANOS);
-            disposeAndAwaitBroker(
-                old, new CancellationException("a relay has withdrawn its messages"));
-            reportConnectionRestored();
-          });
+      runInBackground(() -> {
+        awaitWhile(
+            () -> old.hasSendMatching(send -> !send.isWithdrawn()),
+            System.nanoTime() + WITHDRAWAL_TIMEOUT_NANOS);
+        disposeAndAwaitBroker(old, new CancellationException("a relay has withdrawn its messages"));
+        reportConnectionRestored();
+      });
     } else if (connection.isLost()) {
-      runInBackground(
-          () -> {
-            loginRefusalDetector.awaitBrokerReachable(() -> closed);
-            reportConnectionRestored();
-          });
+      runInBackground(() -> {
+        loginRefusalDetector.awaitBrokerReachable(() -> closed);
+        reportConnectionRestored();
+      });
     }
   }
 

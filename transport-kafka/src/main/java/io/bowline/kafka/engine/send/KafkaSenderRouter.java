@@ -101,9 +101,8 @@ public final class KafkaSenderRouter implements AutoCloseable {
             relaySenders.senders(),
             pipelinedRelaySenders.beginClosing())
         .flatMap(List::stream)
-        .forEach(
-            sender ->
-                sender.closeWithinRemainingTimeout(Duration.ofNanos(System.nanoTime() - start)));
+        .forEach(sender ->
+            sender.closeWithinRemainingTimeout(Duration.ofNanos(System.nanoTime() - start)));
   }
 
   /** Reports the senders as one connection, which is blocked while any buffer is full. */

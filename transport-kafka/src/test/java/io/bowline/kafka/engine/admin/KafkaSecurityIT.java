@@ -447,11 +447,10 @@ final class KafkaSecurityIT {
       kafka.plain.store(own, 0, "last");
       try (KafkaConsumer<byte[], byte[]> plain = kafka.plain.consumer()) {
         plain.assign(List.of(new TopicPartition(own, 0)));
-        PlainKafka.await(
-            () -> {
-              plain.seekToBeginning(plain.assignment());
-              return plain.poll(Patience.limit()).iterator().next().offset() > 0;
-            });
+        PlainKafka.await(() -> {
+          plain.seekToBeginning(plain.assignment());
+          return plain.poll(Patience.limit()).iterator().next().offset() > 0;
+        });
       }
       try (Member member = new Member(transport, own, own)) {
         assertFalse(
@@ -498,10 +497,9 @@ final class KafkaSecurityIT {
       ReliableConsumer failing =
           owner
               .consumer(spec, own)
-              .start(
-                  message -> {
-                    throw new Unprocessable("not yet");
-                  });
+              .start(message -> {
+                throw new Unprocessable("not yet");
+              });
       PlainKafka.await(() -> kafka.plain.end(dead, 0) == 1);
       failing.close();
       String reader = TopicSpec.replayGroup(own);
@@ -630,10 +628,9 @@ final class KafkaSecurityIT {
       operator.admin().ensure(spec.deadLetters(refused), month);
       seeing.admin().ensure(spec.deadLetters(allowed), month);
       Map.of(hidden, FOR_EVER, refused, Duration.ofDays(7), allowed, FOR_EVER)
-          .forEach(
-              (dead, kept) ->
-                  assertEquals(
-                      Optional.of(kept), operator.admin().audit(dead).retention().value(), dead));
+          .forEach((dead, kept) ->
+              assertEquals(
+                  Optional.of(kept), operator.admin().audit(dead).retention().value(), dead));
     }
   }
 
@@ -678,13 +675,12 @@ final class KafkaSecurityIT {
       kafka.server.kill();
       kafka.server.start();
       long start = System.nanoTime();
-      PlainKafka.await(
-          () -> {
-            TransportException failure =
-                failure(transport.send(PlainKafka.message(topic, 0, "k", "b")));
-            assertFalse(failure.isOfMessage(), failure::toString);
-            return failure.verdict() == Verdict.REFUSED;
-          });
+      PlainKafka.await(() -> {
+        TransportException failure =
+            failure(transport.send(PlainKafka.message(topic, 0, "k", "b")));
+        assertFalse(failure.isOfMessage(), failure::toString);
+        return failure.verdict() == Verdict.REFUSED;
+      });
       long millis = (System.nanoTime() - start) / 1_000_000;
       System.out.printf("[bowline] A login taken away was refused after %d ms%n", millis);
       kafka.user(guest, SecuredKafka.SECRET);

@@ -118,13 +118,12 @@ final class KafkaTopicGrowthIT extends GrowthConformance {
       if (stores) {
         consumer.retryStore(new InMemoryRetryStore(), Duration.ofMillis(500));
       }
-      consumer.start(
-          one -> {
-            if (one.text().equals("paid") && handled.isEmpty()) {
-              throw new OutOfTurn("The order is not known yet");
-            }
-            handled.add(one.text());
-          });
+      consumer.start(one -> {
+        if (one.text().equals("paid") && handled.isEmpty()) {
+          throw new OutOfTurn("The order is not known yet");
+        }
+        handled.add(one.text());
+      });
       Patience.until("both are handled", () -> handled.size() == 2, () -> handled);
     }
     assertEquals(List.of("placed", "paid"), handled);

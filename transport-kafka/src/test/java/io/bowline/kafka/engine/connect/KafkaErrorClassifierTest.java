@@ -195,11 +195,10 @@ final class KafkaErrorClassifierTest {
     Set<KafkaErrorClassifier.ErrorRule> tested =
         rows()
             .map(Arguments::get)
-            .flatMap(
-                row ->
-                    KafkaErrorClassifier.RULES.stream()
-                        .filter(known -> known.matches((FailurePhase) row[0], (Throwable) row[1]))
-                        .limit(1))
+            .flatMap(row ->
+                KafkaErrorClassifier.RULES.stream()
+                    .filter(known -> known.matches((FailurePhase) row[0], (Throwable) row[1]))
+                    .limit(1))
             .collect(Collectors.toSet());
     assertEquals(Set.copyOf(KafkaErrorClassifier.RULES), tested);
   }
@@ -209,11 +208,10 @@ final class KafkaErrorClassifierTest {
     List<String> ofMessage =
         rows()
             .map(Arguments::get)
-            .filter(
-                row ->
-                    KafkaErrorClassifier.toTransportException(
-                            (FailurePhase) row[0], "Trying", (Throwable) row[1])
-                        .isOfMessage())
+            .filter(row ->
+                KafkaErrorClassifier.toTransportException(
+                        (FailurePhase) row[0], "Trying", (Throwable) row[1])
+                    .isOfMessage())
             .map(row -> row[0] + " " + ((Throwable) row[1]).getMessage())
             .toList();
     assertEquals(

@@ -105,12 +105,11 @@ final class KafkaSenderTest {
   @Test
   void aRetryLongBeforeTheSendProvesNothingAgainstIt() {
     fixture.producer().retries = 1;
-    await(
-        () -> {
-          CompletableFuture<Receipt> send = fixture.send("a");
-          fixture.producer().errorNext(new RecordTooLargeException("2 MB"));
-          return failure(send).verdict() == Verdict.REFUSED;
-        });
+    await(() -> {
+      CompletableFuture<Receipt> send = fixture.send("a");
+      fixture.producer().errorNext(new RecordTooLargeException("2 MB"));
+      return failure(send).verdict() == Verdict.REFUSED;
+    });
   }
 
   @Test

@@ -122,10 +122,9 @@ final class KafkaSubscriptionTest {
 
   private void store(TopicPartition lane, int from, int to, byte[] body) {
     IntStream.range(from, to)
-        .forEach(
-            offset ->
-                consumer.addRecord(
-                    new ConsumerRecord<>("orders", lane.partition(), offset, null, body)));
+        .forEach(offset ->
+            consumer.addRecord(
+                new ConsumerRecord<>("orders", lane.partition(), offset, null, body)));
   }
 
   private Map<TopicPartition, OffsetAndMetadata> offset(TopicPartition lane, long offset) {
@@ -307,11 +306,10 @@ final class KafkaSubscriptionTest {
   }
 
   private void pollWithoutRoomUntil(BooleanSupplier holds) {
-    PlainKafka.await(
-        () -> {
-          assertEquals(List.of(), subscription.poll(9, lane -> 0, Duration.ZERO));
-          return holds.getAsBoolean();
-        });
+    PlainKafka.await(() -> {
+      assertEquals(List.of(), subscription.poll(9, lane -> 0, Duration.ZERO));
+      return holds.getAsBoolean();
+    });
   }
 
   @Test
@@ -372,12 +370,11 @@ final class KafkaSubscriptionTest {
     subscription.accept(subscription.poll(10, PATIENCE).get(0));
     lanes.heard.clear();
     consumer.rebalancing = true;
-    consumer.schedulePollTask(
-        () -> {
-          consumer.rebalancing = false;
-          consumer.rebalance(List.of(LANE_0, LANE_1, new TopicPartition("orders", 2)));
-          consumer.rebalancing = true;
-        });
+    consumer.schedulePollTask(() -> {
+      consumer.rebalancing = false;
+      consumer.rebalance(List.of(LANE_0, LANE_1, new TopicPartition("orders", 2)));
+      consumer.rebalancing = true;
+    });
     subscription.close();
     assertEquals(offset(LANE_0, 1), consumer.lastCommit);
     assertEquals(List.of("revoking [0, 1]"), lanes.heard);

@@ -20,11 +20,10 @@ final class UnreadableLaneDetectorTest {
   private int requests;
   private long now;
   private final UnreadableLaneDetector silent =
-      new UnreadableLaneDetector(
-          lanes -> {
-            requests++;
-            return Map.of(0, end);
-          });
+      new UnreadableLaneDetector(lanes -> {
+        requests++;
+        return Map.of(0, end);
+      });
 
   /** Checks once a second, and returns the last result. */
   private Map<Integer, String> after(int seconds, Map<Integer, Long> positions) {

@@ -221,13 +221,12 @@ final class KafkaOrderTest {
     CompletableFuture<Integer> openedMeanwhile =
         fixture
             .send("a")
-            .handle(
-                (receipt, failure) -> {
-                  first.errorNext(new OutOfOrderSequenceException("5 after 3"));
-                  await(KafkaOrderTest::nothingIsDisposing);
-                  var unused = fixture.send("b");
-                  return fixture.opened.size();
-                });
+            .handle((receipt, failure) -> {
+              first.errorNext(new OutOfOrderSequenceException("5 after 3"));
+              await(KafkaOrderTest::nothingIsDisposing);
+              var unused = fixture.send("b");
+              return fixture.opened.size();
+            });
     fixture.passDeadlines();
     assertEquals(1, openedMeanwhile.join());
     fixture.sendUntilTaken("a").clear();

@@ -313,11 +313,10 @@ final class KafkaSenderRouterTest {
     assertEquals("a".repeat(7) + "b", producer.sent().substring(1));
 
     producer.roomInBuffer = 1_000;
-    SenderFixture.await(
-        () -> {
-          while (producer.completeNext()) {}
-          return producer.sent().length() == 201;
-        });
+    SenderFixture.await(() -> {
+      while (producer.completeNext()) {}
+      return producer.sent().length() == 201;
+    });
   }
 
   private void handOverInRun(String topic, int lane) {

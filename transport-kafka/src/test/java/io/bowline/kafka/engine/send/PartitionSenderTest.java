@@ -135,11 +135,10 @@ final class PartitionSenderTest {
     assertEquals("0" + "a".repeat(7) + "h", fixture.producer().sent());
     fixture.producer().roomInBuffer = 1_000;
     fixture.producer().confirm('a');
-    await(
-        () -> {
-          fixture.producer().completeNext();
-          return fixture.producer().sent().length() == 102;
-        });
+    await(() -> {
+      fixture.producer().completeNext();
+      return fixture.producer().sent().length() == 102;
+    });
   }
 
   @Test
@@ -204,12 +203,11 @@ final class PartitionSenderTest {
           blocked.incrementAndGet();
           callback.onCompletion(null, missing);
         };
-    await(
-        () -> {
-          int before = blocked.get();
-          assertEquals(Verdict.NOT_STORED, failure(fixture.send("a")).verdict());
-          return blocked.get() == before;
-        });
+    await(() -> {
+      int before = blocked.get();
+      assertEquals(Verdict.NOT_STORED, failure(fixture.send("a")).verdict());
+      return blocked.get() == before;
+    });
     fixture.producer().lookupFailure = null;
     fixture.producer().answer = null;
     fixture.sendUntilTaken("a").clear();

@@ -109,12 +109,11 @@ public final class SenderFixture implements BrokerEvents, AutoCloseable {
   /** Sends until a message is in flight; what was turned away before that. */
   List<CompletableFuture<Receipt>> sendUntilTaken(String letter) {
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
-    await(
-        () -> {
-          CompletableFuture<Receipt> send = send(letter);
-          sends.add(send);
-          return !send.isDone();
-        });
+    await(() -> {
+      CompletableFuture<Receipt> send = send(letter);
+      sends.add(send);
+      return !send.isDone();
+    });
     return sends;
   }
 

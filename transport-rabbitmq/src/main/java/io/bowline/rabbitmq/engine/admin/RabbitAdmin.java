@@ -134,24 +134,22 @@ public final class RabbitAdmin
         Optional.ofNullable(knownLayouts.get(spec.topic()))
             .filter(known -> mode == Mode.LOOK && known.queue() == null)
             .map(known -> compareLanes(spec, known))
-            .orElseGet(
-                () -> {
-                  topics.evictFromCache(spec.topic());
-                  return topics.withChannel(
-                      "ensure topic " + spec.topic(),
-                      channels -> provideTopic(channels, spec, mode, knownLayouts));
-                });
+            .orElseGet(() -> {
+              topics.evictFromCache(spec.topic());
+              return topics.withChannel(
+                  "ensure topic " + spec.topic(),
+                  channels -> provideTopic(channels, spec, mode, knownLayouts));
+            });
     List<Part> parts = new ArrayList<>(topic.parts());
     storage
         .retention()
-        .ifPresent(
-            time ->
-                parts.add(
-                    Part.compared(
-                        "retention of topic " + spec.topic(),
-                        time.toString(),
-                        "that RabbitMQ keeps each message until it is acknowledged: remove the"
-                            + " setting")));
+        .ifPresent(time ->
+            parts.add(
+                Part.compared(
+                    "retention of topic " + spec.topic(),
+                    time.toString(),
+                    "that RabbitMQ keeps each message until it is acknowledged: remove the"
+                        + " setting")));
     if (topic.layout().lanes() == spec.lanes()) {
       if (mode == Mode.MAKE) {
         storage.replicas().ifPresent(count -> groups.setReplicas(spec.topic(), count));
@@ -159,13 +157,12 @@ public final class RabbitAdmin
       if (spec.groups().isEmpty()) {
         storage
             .replicas()
-            .ifPresent(
-                count ->
-                    parts.add(
-                        Part.compared(
-                            "replicas of topic " + spec.topic(),
-                            "" + count,
-                            "no queue to apply them to: name the groups")));
+            .ifPresent(count ->
+                parts.add(
+                    Part.compared(
+                        "replicas of topic " + spec.topic(),
+                        "" + count,
+                        "no queue to apply them to: name the groups")));
       }
       for (String group : spec.groups()) {
         parts.addAll(provideGroup(spec.topic(), group, topic, storage, mode));
@@ -210,9 +207,8 @@ public final class RabbitAdmin
         channels -> {
           queues.forEach(
               name -> channels.runRequest("delete queue " + name, on -> on.queueDelete(name)));
-          exchanges.forEach(
-              name ->
-                  channels.runRequest("delete exchange " + name, on -> on.exchangeDelete(name)));
+          exchanges.forEach(name ->
+              channels.runRequest("delete exchange " + name, on -> on.exchangeDelete(name)));
           return true;
         });
     topics.evictFromCache(topic);
@@ -367,12 +363,11 @@ public final class RabbitAdmin
   private static <T> List<T> requireListing(String subject, Fact<List<T>> found) {
     return found
         .value()
-        .orElseThrow(
-            () ->
-                new TransportException(
-                    Verdict.REFUSED,
-                    "%s cannot be listed: %s. To enable it: %s"
-                        .formatted(subject, found.why(), found.remedy())));
+        .orElseThrow(() ->
+            new TransportException(
+                Verdict.REFUSED,
+                "%s cannot be listed: %s. To enable it: %s"
+                    .formatted(subject, found.why(), found.remedy())));
   }
 
   @Override

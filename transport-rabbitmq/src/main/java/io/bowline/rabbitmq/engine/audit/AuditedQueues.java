@@ -39,22 +39,20 @@ record AuditedQueues(
       QueueMapping mapping,
       RabbitRoutingChecks routing) {
     return api.listQueues(topic)
-        .then(
-            all -> {
-              List<ListedQueue> ofTopic = all.stream().filter(ListedQueue::wanted).toList();
-              List<ListedQueue> own = selectOwn(ofTopic, topic, groups, mapping);
-              Fact<List<RabbitQueueInfo>> settings = api.readSettings(own);
-              return Fact.of(
-                  new AuditedQueues(
-                      settings,
-                      api.readSettings(
-                          ofTopic.stream().filter(queue -> !own.contains(queue)).toList()),
-                      readDeadLetterQueues(api, settings.value().orElse(List.of()), routing),
-                      all.stream()
-                          .filter(ListedQueue::isTemporary)
-                          .map(ListedQueue::name)
-                          .collect(Collectors.toSet())));
-            });
+        .then(all -> {
+          List<ListedQueue> ofTopic = all.stream().filter(ListedQueue::wanted).toList();
+          List<ListedQueue> own = selectOwn(ofTopic, topic, groups, mapping);
+          Fact<List<RabbitQueueInfo>> settings = api.readSettings(own);
+          return Fact.of(
+              new AuditedQueues(
+                  settings,
+                  api.readSettings(ofTopic.stream().filter(queue -> !own.contains(queue)).toList()),
+                  readDeadLetterQueues(api, settings.value().orElse(List.of()), routing),
+                  all.stream()
+                      .filter(ListedQueue::isTemporary)
+                      .map(ListedQueue::name)
+                      .collect(Collectors.toSet())));
+        });
   }
 
   private static List<ListedQueue> selectOwn(

@@ -252,12 +252,11 @@ final class ManagementApi {
       throws IOException, InterruptedException {
     return fetchIfPresent("exchanges", vhost, exchange, "bindings", "source").stream()
         .flatMap(ParsedJsonValue::elements)
-        .map(
-            binding ->
-                new ExchangeRouter.Binding(
-                    binding.get("destination").text(),
-                    binding.get("destination_type").text().equals("queue"),
-                    binding.get("routing_key").text()))
+        .map(binding ->
+            new ExchangeRouter.Binding(
+                binding.get("destination").text(),
+                binding.get("destination_type").text().equals("queue"),
+                binding.get("routing_key").text()))
         .toList();
   }
 
@@ -293,9 +292,8 @@ final class ManagementApi {
           // Alarms are among a node's statistics, which may be turned off.
           boolean reported =
               nodes.stream()
-                  .allMatch(
-                      node ->
-                          !node.get("running").isTrue() || node.get("mem_alarm").value() != null);
+                  .allMatch(node ->
+                      !node.get("running").isTrue() || node.get("mem_alarm").value() != null);
           Set<String> alarmed = reported ? Set.of() : fetchAlarmedNodes();
           return nodes.stream().map(node -> toNodeFacts(node, alarmed)).toList();
         });

@@ -113,12 +113,11 @@ public final class RabbitAudit {
     findings.addAll(checksOf.apply(queues).checkAll());
     byRole
         .value()
-        .ifPresent(
-            all -> {
-              findings.addAll(checksOf.apply(all.others()).checkAsQueuesOfOthers());
-              findings.addAll(
-                  checksOf.apply(all.deadLetters()).checkAsDeadLetterQueues(all.temporary()));
-            });
+        .ifPresent(all -> {
+          findings.addAll(checksOf.apply(all.others()).checkAsQueuesOfOthers());
+          findings.addAll(
+              checksOf.apply(all.deadLetters()).checkAsDeadLetterQueues(all.temporary()));
+        });
     findings.addAll(cluster.checkAll(api.then(one -> one.alternateExchange(topic))));
     Durability durability =
         queues.value().map(RabbitQueueChecks::durability).orElse(Durability.UNVERIFIED);

@@ -153,19 +153,17 @@ final class RabbitClusterChecks {
     return alternateExchange.judge(
         check,
         one ->
-            one.map(
-                    name ->
-                        check.fail(
-                            "alternate exchange " + name,
-                            "Messages for which no group has a queue go there: they are confirmed,"
-                                + " but no group receives them.",
-                            "remove it from the policy; if it is an argument, declare a new"
-                                + " exchange"))
-                .orElseGet(
-                    () ->
-                        check.pass(
-                            "no alternate exchange",
-                            "A message without a queue is returned to the sender.")));
+            one.map(name ->
+                    check.fail(
+                        "alternate exchange " + name,
+                        "Messages for which no group has a queue go there: they are confirmed,"
+                            + " but no group receives them.",
+                        "remove it from the policy; if it is an argument, declare a new"
+                            + " exchange"))
+                .orElseGet(() ->
+                    check.pass(
+                        "no alternate exchange",
+                        "A message without a queue is returned to the sender.")));
   }
 
   private Finding checkAlarms() {
@@ -200,12 +198,11 @@ final class RabbitClusterChecks {
     return bugs.stream()
         .map(KnownBrokerBug::fixedIn)
         .max(Comparator.naturalOrder())
-        .map(
-            fixed ->
-                check.fail(
-                    read,
-                    bugs.stream().map(KnownBrokerBug::description).collect(Collectors.joining(" ")),
-                    "RabbitMQ " + fixed + " or later"))
+        .map(fixed ->
+            check.fail(
+                read,
+                bugs.stream().map(KnownBrokerBug::description).collect(Collectors.joining(" ")),
+                "RabbitMQ " + fixed + " or later"))
         .orElseGet(() -> check.pass(read, "No bug is known that loses confirmed messages."));
   }
 

@@ -150,15 +150,14 @@ final class RabbitQueueChecks {
   private List<Finding> toWarnings(List<Finding> findings, String role, String remedy) {
     return findings.stream()
         .filter(one -> !one.isFine())
-        .map(
-            one ->
-                new Finding(
-                    Check.warning(
-                        one.check().name(), SideQueueFindings.locationOf(role, findingLocation)),
-                    one.status(),
-                    one.read(),
-                    one.meaning(),
-                    queues.value().isPresent() ? remedy : one.remedy()))
+        .map(one ->
+            new Finding(
+                Check.warning(
+                    one.check().name(), SideQueueFindings.locationOf(role, findingLocation)),
+                one.status(),
+                one.read(),
+                one.meaning(),
+                queues.value().isPresent() ? remedy : one.remedy()))
         .toList();
   }
 

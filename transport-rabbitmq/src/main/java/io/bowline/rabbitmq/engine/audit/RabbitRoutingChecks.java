@@ -111,10 +111,9 @@ final class RabbitRoutingChecks {
 
   private List<String> laneQueuesWith(Reach reach, String group) {
     return IntStream.range(0, layout.lanes())
-        .filter(
-            lane ->
-                router.reach(topic, keyOf(lane), RabbitNames.queue(topic, group, lane)::equals)
-                    == reach)
+        .filter(lane ->
+            router.reach(topic, keyOf(lane), RabbitNames.queue(topic, group, lane)::equals)
+                == reach)
         .mapToObj(lane -> RabbitNames.queue(topic, group, lane))
         .toList();
   }
@@ -134,13 +133,11 @@ final class RabbitRoutingChecks {
     return queue
         .effectiveSetting("dead-letter-exchange")
         .map(Object::toString)
-        .map(
-            exchange ->
-                router.reach(
-                    exchange,
-                    key,
-                    one ->
-                        !one.equals(queue.name()) && !(exchange.equals(topic) && isLaneQueue(one))))
+        .map(exchange ->
+            router.reach(
+                exchange,
+                key,
+                one -> !one.equals(queue.name()) && !(exchange.equals(topic) && isLaneQueue(one))))
         .orElse(Reach.NONE);
   }
 

@@ -64,10 +64,9 @@ public final class ConsumerConnectionPool {
             .filter(one -> closed || one.getValue() + forLanes + 1 <= channelsPerConnection)
             .map(Map.Entry::getKey)
             .findFirst()
-            .orElseGet(
-                () ->
-                    new ReconnectingConnection(
-                        connections, CONNECTION_ROLE + "-" + (reservedChannels.size() + 1)));
+            .orElseGet(() ->
+                new ReconnectingConnection(
+                    connections, CONNECTION_ROLE + "-" + (reservedChannels.size() + 1)));
     reservedChannels.merge(chosen, forLanes + 1, Integer::sum);
     chosen.start();
     return new ChannelReservation(chosen, lanes, forLanes);

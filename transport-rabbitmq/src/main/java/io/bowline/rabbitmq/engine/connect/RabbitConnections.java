@@ -142,11 +142,10 @@ public final class RabbitConnections {
     } else {
       own.setSocketFactory(writes.socketFactory());
     }
-    own.setSocketConfigurator(
-        fresh -> {
-          socket.set(fresh);
-          configureSocket(fresh, role);
-        });
+    own.setSocketConfigurator(fresh -> {
+      socket.set(fresh);
+      configureSocket(fresh, role);
+    });
     String name = settings.connectionName() + " " + role;
     ExecutorService callbacks = newSameThreadExecutor();
     // With TLS the host's name is needed to check the certificate; without TLS all its

@@ -207,10 +207,9 @@ public final class RabbitSettings {
         config
             .credentials()
             .map(Supplier::get)
-            .orElseGet(
-                () ->
-                    Credentials.of(
-                        address().user().orElse("guest"), address().password().orElse("guest")));
+            .orElseGet(() ->
+                Credentials.of(
+                    address().user().orElse("guest"), address().password().orElse("guest")));
     if (login.token().isPresent()) {
       throw new TransportException(
           Verdict.REFUSED,

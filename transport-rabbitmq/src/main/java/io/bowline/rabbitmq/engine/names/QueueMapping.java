@@ -34,12 +34,11 @@ public final class QueueMapping {
    * @throws TransportException REFUSED if one lacks a name
    */
   public QueueMapping(Map<String, String> properties) {
-    properties.forEach(
-        (name, queue) -> {
-          if (name.startsWith(PROPERTY_PREFIX)) {
-            queuesByPropertySuffix.put(toValidPropertySuffix(name, queue), queue);
-          }
-        });
+    properties.forEach((name, queue) -> {
+      if (name.startsWith(PROPERTY_PREFIX)) {
+        queuesByPropertySuffix.put(toValidPropertySuffix(name, queue), queue);
+      }
+    });
     propertySuffixesFromAddress = Set.copyOf(queuesByPropertySuffix.keySet());
   }
 

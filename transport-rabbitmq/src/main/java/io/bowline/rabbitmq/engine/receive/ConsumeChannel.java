@@ -388,11 +388,10 @@ public final class ConsumeChannel {
    */
   boolean adaptPrefetchAndAck(PrefetchDemand demand) {
     boolean answered =
-        forEachLane(
-            (lane, consumer, now) -> {
-              consumer.collectRedeliveries(now);
-              consumer.adaptPrefetch(lane, demand, now);
-            });
+        forEachLane((lane, consumer, now) -> {
+          consumer.collectRedeliveries(now);
+          consumer.adaptPrefetch(lane, demand, now);
+        });
     if (hasPendingAcks()
         && !isAwaitingPrefetchChange()
         && (demand.mustFlushAcks() || areAcksDue(demand.startNanos()))) {
@@ -500,19 +499,18 @@ public final class ConsumeChannel {
   List<RequeuedMessages> messagesRequeuedOnClose() {
     distributeToLanes(System.nanoTime());
     List<RequeuedMessages> all = new ArrayList<>();
-    consumersByLane.forEach(
-        (lane, consumer) -> {
-          QueueTraits kind = target.queues.get(lane);
-          if (consumer.window().unsettledCount() > 0
-              && kind.mayCountDeliveries()
-              && !deletedLanes.contains(lane)) {
-            all.add(
-                new RequeuedMessages(
-                    lane,
-                    consumer.window().unsettledByRequeueCount(),
-                    kind.deliveryLimit(serverVersion)));
-          }
-        });
+    consumersByLane.forEach((lane, consumer) -> {
+      QueueTraits kind = target.queues.get(lane);
+      if (consumer.window().unsettledCount() > 0
+          && kind.mayCountDeliveries()
+          && !deletedLanes.contains(lane)) {
+        all.add(
+            new RequeuedMessages(
+                lane,
+                consumer.window().unsettledByRequeueCount(),
+                kind.deliveryLimit(serverVersion)));
+      }
+    });
     return all;
   }
 

@@ -106,12 +106,11 @@ public final class DeadLetterExchangeSender {
         .value()
         .flatMap(known -> known)
         .or(kind::deadLetterRoute)
-        .orElseThrow(
-            () ->
-                new TransportException(
-                    Verdict.NOT_STORED,
-                    "The management API no longer shows a dead-letter exchange of queue %s. Correct that, or set deadLetters"
-                        .formatted(queue)));
+        .orElseThrow(() ->
+            new TransportException(
+                Verdict.NOT_STORED,
+                "The management API no longer shows a dead-letter exchange of queue %s. Correct that, or set deadLetters"
+                    .formatted(queue)));
   }
 
   private static Executor newOnDemandExecutor() {

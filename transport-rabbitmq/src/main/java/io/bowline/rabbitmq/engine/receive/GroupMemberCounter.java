@@ -134,11 +134,10 @@ final class GroupMemberCounter {
       return current
           .asyncCompletableRpc(
               new AMQP.Queue.Declare.Builder().queue(membersQueue).passive().build())
-          .thenApply(
-              command ->
-                  command.getMethod() instanceof AMQP.Queue.DeclareOk counted
-                      ? counted.getConsumerCount()
-                      : 0);
+          .thenApply(command ->
+              command.getMethod() instanceof AMQP.Queue.DeclareOk counted
+                  ? counted.getConsumerCount()
+                  : 0);
     } catch (IOException | AlreadyClosedException e) {
       // The connection has ended, which the lanes' channels notice too.
       return null;

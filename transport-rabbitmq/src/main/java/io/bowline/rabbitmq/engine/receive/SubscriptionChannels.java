@@ -201,11 +201,10 @@ final class SubscriptionChannels {
   /** The lanes whose channels are open and meet a condition. */
   List<ChannelLaneSet> laneSetsMatching(Predicate<ConsumeChannel> condition) {
     return laneSets.stream()
-        .filter(
-            share -> {
-              ConsumeChannel channel = share.channel();
-              return channel != null && condition.test(channel);
-            })
+        .filter(share -> {
+          ConsumeChannel channel = share.channel();
+          return channel != null && condition.test(channel);
+        })
         .toList();
   }
 

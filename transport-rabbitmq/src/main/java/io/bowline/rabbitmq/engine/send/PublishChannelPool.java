@@ -208,11 +208,10 @@ final class PublishChannelPool {
   void onChannelEnded(
       PublishChannel channel, @Nullable PublishLane lane, ShutdownSignalException reason) {
     RabbitErrorClassifier.parseMaxBodyBytes(reason)
-        .ifPresent(
-            bytes -> {
-              maxBodyBytes = bytes;
-              largestSafeBodyBytes = bytes;
-            });
+        .ifPresent(bytes -> {
+          maxBodyBytes = bytes;
+          largestSafeBodyBytes = bytes;
+        });
     if (lane != null && openChannels.contains(channel)) {
       channelListener.onChannelEnded(lane.name().topic(), reason);
     }

@@ -82,9 +82,8 @@ final class WriteBackRouter {
         .filter(boundReplayGroups::contains)
         .map(group -> RabbitNames.replayRoutingKey(group.queue(message.lane())))
         // The queue's key is hidden, because readers would take it for the letter's tag.
-        .map(
-            key ->
-                new PublishRoute(RabbitNames.unboundRoutingKey(message.tag()), List.of(key), false))
+        .map(key ->
+            new PublishRoute(RabbitNames.unboundRoutingKey(message.tag()), List.of(key), false))
         .orElse(null);
   }
 }

@@ -63,11 +63,10 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
                 REJECTED_REASON,
                 "exchange",
                 message.getEnvelope().getExchange()));
-    death.forEach(
-        (name, value) -> {
-          headers.putIfAbsent("x-first-death-" + name, value);
-          headers.put("x-last-death-" + name, value);
-        });
+    death.forEach((name, value) -> {
+      headers.putIfAbsent("x-first-death-" + name, value);
+      headers.put("x-last-death-" + name, value);
+    });
     death.put("count", 1L);
     death.put("time", Date.from(now));
     death.put("routing-keys", List.of(message.getEnvelope().getRoutingKey()));

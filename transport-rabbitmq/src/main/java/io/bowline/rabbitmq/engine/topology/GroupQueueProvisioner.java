@@ -316,10 +316,9 @@ public final class GroupQueueProvisioner {
     // The queues are looked for again, since another process may just have created them.
     Optional<QueueDeletionRecord> lost =
         deletionRecord(topic, group)
-            .filter(
-                record ->
-                    record.haveQueuesExisted()
-                        && !findMissingLanes(topic, group, topicInfo.lanes()).isEmpty());
+            .filter(record ->
+                record.haveQueuesExisted()
+                    && !findMissingLanes(topic, group, topicInfo.lanes()).isEmpty());
     lost.ifPresent(QueueDeletionRecord::recordQueuesDeleted);
     String marker = RabbitNames.lateReplayMarkerExchange(topic, group);
     topics.runRequest(

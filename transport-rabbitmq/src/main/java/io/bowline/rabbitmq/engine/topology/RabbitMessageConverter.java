@@ -146,12 +146,11 @@ public final class RabbitMessageConverter {
         headers.put(ESCAPED_HEADER_PREFIX + name, headers.remove(name));
       }
     }
-    PROPERTY_SETTERS_BY_HEADER.forEach(
-        (name, setter) -> {
-          if (headers.remove(name) instanceof String value) {
-            setter.accept(properties, value);
-          }
-        });
+    PROPERTY_SETTERS_BY_HEADER.forEach((name, setter) -> {
+      if (headers.remove(name) instanceof String value) {
+        setter.accept(properties, value);
+      }
+    });
     headers.putAll(routeHeaders);
     if (message.key() != null) {
       headers.put(KEY_HEADER, message.key());
@@ -214,14 +213,13 @@ public final class RabbitMessageConverter {
     }
     List<RawMessage.Header> headers = new ArrayList<>();
     headersOrEmpty(from)
-        .forEach(
-            (name, value) -> {
-              if (isPropertyHeader(name)) {
-                properties.put(name.substring(PROPERTY_HEADER_PREFIX.length()), toText(value));
-              } else if (isProducerHeader(name, from)) {
-                headers.add(new RawMessage.Header(unescapeName(name), Optional.ofNullable(value)));
-              }
-            });
+        .forEach((name, value) -> {
+          if (isPropertyHeader(name)) {
+            properties.put(name.substring(PROPERTY_HEADER_PREFIX.length()), toText(value));
+          } else if (isProducerHeader(name, from)) {
+            headers.add(new RawMessage.Header(unescapeName(name), Optional.ofNullable(value)));
+          }
+        });
     keys.addTagProperties(properties);
     if (namedQueueGroup != null && !message.getEnvelope().getExchange().equals(topic)) {
       properties.put(NAMED_QUEUE_PROPERTY, topic + "/" + namedQueueGroup);
@@ -304,12 +302,11 @@ public final class RabbitMessageConverter {
   public static Map<String, String> readHeaders(AMQP.BasicProperties properties) {
     Map<String, String> shown = new HashMap<>();
     headersOrEmpty(properties)
-        .forEach(
-            (name, value) -> {
-              if (isProducerHeader(name, properties)) {
-                shown.put(unescapeName(name), toText(value));
-              }
-            });
+        .forEach((name, value) -> {
+          if (isProducerHeader(name, properties)) {
+            shown.put(unescapeName(name), toText(value));
+          }
+        });
     return Collections.unmodifiableMap(shown);
   }
 

@@ -97,14 +97,13 @@ abstract class AuditExperiments {
                 topic
                     .policy(LIMITED + "-first")
                     .bindLetters("0")
-                    .onChannel(
-                        channel ->
-                            channel.exchangeDeclare(
-                                topic.letters + "-first",
-                                "topic",
-                                true,
-                                false,
-                                Map.of("alternate-exchange", topic.letters)))
+                    .onChannel(channel ->
+                        channel.exchangeDeclare(
+                            topic.letters + "-first",
+                            "topic",
+                            true,
+                            false,
+                            Map.of("alternate-exchange", topic.letters)))
                     .ensure(),
             CRASHES,
             "dead-letter-strategy"),
@@ -256,12 +255,11 @@ abstract class AuditExperiments {
 
   private static void bindIndirectly(ExperimentTopic topic) throws Exception {
     unbind(topic)
-        .onChannel(
-            channel -> {
-              channel.exchangeDeclare(topic.letters, "fanout", true);
-              channel.exchangeBind(topic.letters, topic.name, "0");
-              channel.queueBind(topic.queue, topic.letters, "");
-            });
+        .onChannel(channel -> {
+          channel.exchangeDeclare(topic.letters, "fanout", true);
+          channel.exchangeBind(topic.letters, topic.name, "0");
+          channel.queueBind(topic.queue, topic.letters, "");
+        });
   }
 
   private static Remedy removePolicy(String words) {

@@ -113,12 +113,11 @@ final class ExperimentTopic implements AutoCloseable {
 
   /** Declares a direct exchange for dead letters, and binds their queue by this key. */
   ExperimentTopic bindLetters(String key) throws Exception {
-    return onChannel(
-        channel -> {
-          channel.exchangeDeclare(letters, "direct", true);
-          channel.queueDeclare(letters, true, false, false, Map.of("x-queue-type", "quorum"));
-          channel.queueBind(letters, letters, key);
-        });
+    return onChannel(channel -> {
+      channel.exchangeDeclare(letters, "direct", true);
+      channel.queueDeclare(letters, true, false, false, Map.of("x-queue-type", "quorum"));
+      channel.queueBind(letters, letters, key);
+    });
   }
 
   /** Sets the policy of billing's queue, such as {@code a=1 b=c}; an empty one deletes it. */
@@ -158,10 +157,9 @@ final class ExperimentTopic implements AutoCloseable {
 
   private static String toJson(Map<String, String> settings) {
     return settings.entrySet().stream()
-        .map(
-            one ->
-                (one.getValue().matches("\\d+") ? "\"%s\":%s" : "\"%s\":\"%s\"")
-                    .formatted(one.getKey(), one.getValue()))
+        .map(one ->
+            (one.getValue().matches("\\d+") ? "\"%s\":%s" : "\"%s\":\"%s\"")
+                .formatted(one.getKey(), one.getValue()))
         .collect(joining(",", "{", "}"));
   }
 
@@ -172,10 +170,9 @@ final class ExperimentTopic implements AutoCloseable {
     Supplier<Optional<Map<String, String>>> shown =
         () ->
             describe(queue)
-                .map(
-                    found ->
-                        found.get("effective_policy_definition").members().entrySet().stream()
-                            .collect(toMap(Map.Entry::getKey, one -> one.getValue().toString())));
+                .map(found ->
+                    found.get("effective_policy_definition").members().entrySet().stream()
+                        .collect(toMap(Map.Entry::getKey, one -> one.getValue().toString())));
     Patience.until(
         "the API shows " + expected, () -> shown.get().orElse(expected).equals(expected), shown);
     return this;

@@ -142,21 +142,19 @@ final class RabbitAuditExperimentsIT extends AuditExperiments {
   void aReplicatedQueueConfirmsNothingWhileItsReplicasAreFrozen() throws Exception {
     try (ExperimentTopic topic = new ExperimentTopic(address())) {
       assertEquals(Durability.REPLICATED_SYNC, topic.ensure().audit().durability());
-      topic.onChannel(
-          channel -> {
-            channel.confirmSelect();
-            cluster.pause(2);
-            cluster.pause(3);
-            try {
-              channel.basicPublish("", topic.queue, null, new byte[1]);
-              assertThrows(
-                  TimeoutException.class, () -> channel.waitForConfirms(FREEZE.toMillis()));
-            } finally {
-              cluster.resume(2);
-              cluster.resume(3);
-            }
-            assertTrue(channel.waitForConfirms(Patience.limit().toMillis()));
-          });
+      topic.onChannel(channel -> {
+        channel.confirmSelect();
+        cluster.pause(2);
+        cluster.pause(3);
+        try {
+          channel.basicPublish("", topic.queue, null, new byte[1]);
+          assertThrows(TimeoutException.class, () -> channel.waitForConfirms(FREEZE.toMillis()));
+        } finally {
+          cluster.resume(2);
+          cluster.resume(3);
+        }
+        assertTrue(channel.waitForConfirms(Patience.limit().toMillis()));
+      });
       topic.deleteQueues();
     }
   }

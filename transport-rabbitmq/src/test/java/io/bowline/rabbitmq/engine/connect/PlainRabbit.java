@@ -90,12 +90,11 @@ public final class PlainRabbit implements PlainClient {
     BasicProperties all = message.getProperties();
     Map<String, String> headers = new TreeMap<>();
     all.getHeaders()
-        .forEach(
-            (name, value) -> {
-              if (!name.startsWith("bowline-") && !name.startsWith("x-")) {
-                headers.put(name, shown(value));
-              }
-            });
+        .forEach((name, value) -> {
+          if (!name.startsWith("bowline-") && !name.startsWith("x-")) {
+            headers.put(name, shown(value));
+          }
+        });
     return String.join(
         " ",
         headers.toString(),

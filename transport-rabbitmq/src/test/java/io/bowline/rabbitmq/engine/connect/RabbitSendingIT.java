@@ -218,14 +218,9 @@ final class RabbitSendingIT {
       List<Transport> transports = List.of(env.transport(), env.open(Map.of()));
       List<CompletableFuture<Void>> both =
           IntStream.of(3, 7)
-              .mapToObj(
-                  lanes ->
-                      CompletableFuture.runAsync(
-                          () ->
-                              transports
-                                  .get(lanes % 2)
-                                  .admin()
-                                  .ensure(TopicSpec.of(topic).lanes(lanes))))
+              .mapToObj(lanes ->
+                  CompletableFuture.runAsync(() ->
+                      transports.get(lanes % 2).admin().ensure(TopicSpec.of(topic).lanes(lanes))))
               .toList();
       long refused = both.stream().filter(each -> !succeeded(each)).count();
       assertEquals(1, refused, "of two");

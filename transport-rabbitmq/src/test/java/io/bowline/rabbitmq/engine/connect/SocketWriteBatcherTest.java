@@ -83,14 +83,13 @@ final class SocketWriteBatcherTest {
     large[0] = 2;
     large[large.length - 1] = 3;
     CompletableFuture<byte[]> read =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return in.readNBytes(large.length + 2);
-              } catch (IOException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return in.readNBytes(large.length + 2);
+          } catch (IOException e) {
+            throw new IllegalStateException(e);
+          }
+        });
     run.begin();
     write(1);
     out.write(large, 0, large.length);

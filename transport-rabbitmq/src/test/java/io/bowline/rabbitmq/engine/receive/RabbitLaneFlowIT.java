@@ -218,14 +218,13 @@ final class RabbitLaneFlowIT {
     try (Subscription member = env.transport().subscribe(oneEach, listener)) {
       take(member, 2, lane -> 1);
       assertTrue(TransportCapabilityLookup.lanePausing(member).laneLimit(1).isPresent());
-      atFirstLoss.set(
-          () -> {
-            delete(1);
-            Patience.until(
-                "its channel has ended",
-                () -> TransportCapabilityLookup.lanePausing(member).laneLimit(1).isEmpty());
-            env.ensure(2);
-          });
+      atFirstLoss.set(() -> {
+        delete(1);
+        Patience.until(
+            "its channel has ended",
+            () -> TransportCapabilityLookup.lanePausing(member).laneLimit(1).isEmpty());
+        env.ensure(2);
+      });
       delete(0);
       Patience.until(
           "both lanes are lost",

@@ -324,10 +324,9 @@ final class RabbitDeadLetterQueuesIT {
     return service
         .consumer(topic, "mail")
         .deadLetters(dead)
-        .start(
-            message -> {
-              throw new Unprocessable("no template");
-            });
+        .start(message -> {
+          throw new Unprocessable("no template");
+        });
   }
 
   private ReplayReport replay(Bowline operator, String group) {

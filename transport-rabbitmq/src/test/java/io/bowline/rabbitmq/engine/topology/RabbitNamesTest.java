@@ -56,11 +56,10 @@ final class RabbitNamesTest {
       int expected = lanes;
       AtomicInteger questions = new AtomicInteger();
       int found =
-          RabbitTopicLookup.countLanes(
-              lane -> {
-                questions.incrementAndGet();
-                return lane < expected;
-              });
+          RabbitTopicLookup.countLanes(lane -> {
+            questions.incrementAndGet();
+            return lane < expected;
+          });
       assertEquals(expected, found, "after " + questions + " questions");
       assertEquals(Math.min(21, questions.get()), questions.get(), "for " + lanes);
     }

@@ -131,12 +131,11 @@ final class AdminTls extends JdkSslContext {
     var unused =
         handler
             .handshakeFuture()
-            .addListener(
-                handshake -> {
-                  if (connected.isSuccess() && !handshake.isSuccess()) {
-                    recordFailure(address, handshake.cause());
-                  }
-                });
+            .addListener(handshake -> {
+              if (connected.isSuccess() && !handshake.isSuccess()) {
+                recordFailure(address, handshake.cause());
+              }
+            });
     return handler;
   }
 

@@ -284,10 +284,9 @@ public final class RocketBrokerChecks {
     }
     List<RocketBrokerInfo> waitingForSome =
         topicBrokers.stream()
-            .filter(
-                one ->
-                    one.provablyHas(
-                        RocketBrokerInfo::mayElectReplicaNotWaitedFor, REPLICATION_SETTINGS))
+            .filter(one ->
+                one.provablyHas(
+                    RocketBrokerInfo::mayElectReplicaNotWaitedFor, REPLICATION_SETTINGS))
             .toList();
     if (!waitingForSome.isEmpty()) {
       return check.fail(

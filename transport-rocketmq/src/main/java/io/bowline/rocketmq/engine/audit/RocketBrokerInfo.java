@@ -94,9 +94,8 @@ public record RocketBrokerInfo(
     return names.stream()
         .filter(this::isUnknown)
         .findFirst()
-        .map(
-            setting ->
-                extremesOf(setting).flatMap(value -> with(setting, value).interpretations(names)))
+        .map(setting ->
+            extremesOf(setting).flatMap(value -> with(setting, value).interpretations(names)))
         .orElseGet(() -> Stream.of(this));
   }
 

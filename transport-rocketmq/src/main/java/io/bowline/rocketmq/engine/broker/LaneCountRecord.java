@@ -76,12 +76,11 @@ public final class LaneCountRecord {
       admin
           .getAllTopicConfig(broker, RocketBrokerLookup.REQUEST_TIMEOUT_MILLIS)
           .getTopicConfigTable()
-          .forEach(
-              (topic, config) -> {
-                if (decodeFromFlags(config.getTopicSysFlag()).isPresent()) {
-                  topics.add(topic);
-                }
-              });
+          .forEach((topic, config) -> {
+            if (decodeFromFlags(config.getTopicSysFlag()).isPresent()) {
+              topics.add(topic);
+            }
+          });
     }
     return topics;
   }

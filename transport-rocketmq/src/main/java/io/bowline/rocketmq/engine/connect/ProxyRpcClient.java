@@ -93,12 +93,11 @@ public final class ProxyRpcClient {
     if (credentials != null) {
       String key = credentials.user();
       String secret = credentials.password();
-      signer.setCredentialProvider(
-          () ->
-              credentials
-                  .token()
-                  .map(token -> new SessionCredentials(key, secret, token))
-                  .orElseGet(() -> new SessionCredentials(key, secret)));
+      signer.setCredentialProvider(() ->
+          credentials
+              .token()
+              .map(token -> new SessionCredentials(key, secret, token))
+              .orElseGet(() -> new SessionCredentials(key, secret)));
     }
     try {
       return Signature.sign(signer.build(), clientId);
@@ -145,13 +144,12 @@ public final class ProxyRpcClient {
         call.sendMessage(request.body);
         call.halfClose();
         var unused =
-            request.result.whenComplete(
-                (done, failure) -> {
-                  if (failure instanceof CancellationException) {
-                    connection.onRequestUnanswered(askedAt);
-                    call.cancel("its answer is no longer awaited", null);
-                  }
-                });
+            request.result.whenComplete((done, failure) -> {
+              if (failure instanceof CancellationException) {
+                connection.onRequestUnanswered(askedAt);
+                call.cancel("its answer is no longer awaited", null);
+              }
+            });
       } catch (RuntimeException e) {
         request.result.completeExceptionally(e);
       }

@@ -208,12 +208,11 @@ public final class ProxySessions {
       var unused =
           calls
               .call(proxy, ProxyRpcMethod.HEARTBEAT, request.build(), requestTimeout)
-              .whenComplete(
-                  (answer, failure) -> {
-                    if (failure != null && RocketErrorClassifier.isClientUnknownToProxy(failure)) {
-                      end();
-                    }
-                  });
+              .whenComplete((answer, failure) -> {
+                if (failure != null && RocketErrorClassifier.isClientUnknownToProxy(failure)) {
+                  end();
+                }
+              });
       workers.runAfter(HEARTBEAT_INTERVAL, this::sendHeartbeat);
     }
 

@@ -212,10 +212,9 @@ public final class RocketSettings {
     String name = "ssl.trust.store";
     String password = textOption(name + ".password").orElse("");
     return textOption(name)
-        .map(
-            file ->
-                new KeyStoreFile(
-                    name, file, choiceOption(name + ".type", "PKCS12", "JKS", "PEM"), password))
+        .map(file ->
+            new KeyStoreFile(
+                name, file, choiceOption(name + ".type", "PKCS12", "JKS", "PEM"), password))
         .orElse(null);
   }
 

@@ -156,12 +156,11 @@ public final class ProxyConsumer {
   public List<CompletableFuture<Void>> acknowledge(List<MessageView> views) {
     AckMessageRequest.Builder request =
         AckMessageRequest.newBuilder().setGroup(group).setTopic(topic);
-    views.forEach(
-        view ->
-            request
-                .addEntriesBuilder()
-                .setMessageId(view.getMessageId().toString())
-                .setReceiptHandle(GrpcMessageConverter.receiptHandle(view)));
+    views.forEach(view ->
+        request
+            .addEntriesBuilder()
+            .setMessageId(view.getMessageId().toString())
+            .setReceiptHandle(GrpcMessageConverter.receiptHandle(view)));
     var answered =
         registerAndCall(
             GrpcMessageConverter.deliveringProxy(views.get(0)),
@@ -174,11 +173,10 @@ public final class ProxyConsumer {
     CompletableFuture<Set<String>> confirmed =
         answered
             .thenApply(answers -> acknowledgedReceiptHandles(answers.get(0)))
-            .exceptionallyCompose(
-                failure ->
-                    RocketErrorClassifier.isAnswerFromProxy(failure)
-                        ? CompletableFuture.completedFuture(Set.of())
-                        : CompletableFuture.failedFuture(failure));
+            .exceptionallyCompose(failure ->
+                RocketErrorClassifier.isAnswerFromProxy(failure)
+                    ? CompletableFuture.completedFuture(Set.of())
+                    : CompletableFuture.failedFuture(failure));
     return views.stream()
         .map(view -> confirmed.thenCompose(handles -> acknowledgeUnlessConfirmed(handles, view)))
         .toList();
@@ -213,10 +211,9 @@ public final class ProxyConsumer {
             ProxyRpcMethod.CHANGE_INVISIBLE_DURATION,
             request,
             REQUEST_TIMEOUT)
-        .thenAccept(
-            answers ->
-                GrpcMessageConverter.replaceReceiptHandle(
-                    view, MessagePosition.correctRenewedHandle(answers.get(0).getReceiptHandle())));
+        .thenAccept(answers ->
+            GrpcMessageConverter.replaceReceiptHandle(
+                view, MessagePosition.correctRenewedHandle(answers.get(0).getReceiptHandle())));
   }
 
   /**
@@ -229,12 +226,11 @@ public final class ProxyConsumer {
         .ensureRegistered(proxy)
         .exceptionallyCompose(ProxySessions::ignoreRefusal)
         .thenCompose(registered -> rpcClient.call(proxy, rpc, request, timeout))
-        .whenComplete(
-            (answers, failure) -> {
-              if (failure != null && RocketErrorClassifier.isClientUnknownToProxy(failure)) {
-                sessions.endSession(proxy);
-              }
-            });
+        .whenComplete((answers, failure) -> {
+          if (failure != null && RocketErrorClassifier.isClientUnknownToProxy(failure)) {
+            sessions.endSession(proxy);
+          }
+        });
   }
 
   /** Whether no later receive can succeed after this failure. */

@@ -89,19 +89,16 @@ public final class RetryAndLossMonitor {
 
   private void checkBrokers() {
     runAndRecordFailure(this::checkDeadLetters);
-    runAndRecordFailure(
-        () -> {
-          for (BrokerData broker :
-              RocketBrokerLookup.brokersOfTopic(topics.admin(), topics.topic())) {
-            runAndRecordFailure(() -> deliverPopRetries(broker));
-          }
-        });
-    runAndRecordFailure(
-        () -> {
-          for (GroupQueueClient queue : topics.findClassicRetryQueues()) {
-            runAndRecordFailure(() -> checkAgainSoon |= retryReader.deliverClassicRetries(queue));
-          }
-        });
+    runAndRecordFailure(() -> {
+      for (BrokerData broker : RocketBrokerLookup.brokersOfTopic(topics.admin(), topics.topic())) {
+        runAndRecordFailure(() -> deliverPopRetries(broker));
+      }
+    });
+    runAndRecordFailure(() -> {
+      for (GroupQueueClient queue : topics.findClassicRetryQueues()) {
+        runAndRecordFailure(() -> checkAgainSoon |= retryReader.deliverClassicRetries(queue));
+      }
+    });
   }
 
   private void deliverPopRetries(BrokerData broker) throws Exception {

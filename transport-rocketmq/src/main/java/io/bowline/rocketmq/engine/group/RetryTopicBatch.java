@@ -57,10 +57,9 @@ public final class RetryTopicBatch {
   /** Whether a message whose lane has room waits to be handed out. */
   public synchronized boolean hasNext(IntUnaryOperator capacityOfLane) {
     return entries.stream()
-        .anyMatch(
-            entry ->
-                entry.state == DeliveryState.WAITING
-                    && capacityOfLane.applyAsInt(entry.delivery.lane()) > 0);
+        .anyMatch(entry ->
+            entry.state == DeliveryState.WAITING
+                && capacityOfLane.applyAsInt(entry.delivery.lane()) > 0);
   }
 
   /** Whether the batch has a message of this lane that is not accepted. */

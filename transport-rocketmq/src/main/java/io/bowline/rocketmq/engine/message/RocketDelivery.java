@@ -68,11 +68,10 @@ public record RocketDelivery(
         .filter(read -> read.digest() != Stamp.NO_DIGEST)
         .map(read -> Digest.extractTopicCrc(read.digest(), body))
         .filter(crc -> !Digest.matchesTopic(topic, crc))
-        .flatMap(
-            crc ->
-                RocketNames.spellings(topic).stream()
-                    .filter(name -> Digest.matchesTopic(name, crc))
-                    .findFirst());
+        .flatMap(crc ->
+            RocketNames.spellings(topic).stream()
+                .filter(name -> Digest.matchesTopic(name, crc))
+                .findFirst());
   }
 
   @Override

@@ -163,14 +163,13 @@ public final class RocketMessageConverter {
     Map<String, String> properties = new LinkedHashMap<>();
     message
         .headers()
-        .forEach(
-            (name, value) -> {
-              if (value.equals(plain.get(name))) {
-                properties.put(name, value);
-              } else {
-                properties.put(escapeName(name), escapeValue(value));
-              }
-            });
+        .forEach((name, value) -> {
+          if (value.equals(plain.get(name))) {
+            properties.put(name, value);
+          } else {
+            properties.put(escapeName(name), escapeValue(value));
+          }
+        });
     if (message.key() != null) {
       properties.put(KEY_PROPERTY, escapeValue(message.key()));
     }

@@ -105,10 +105,9 @@ final class AckAndRenewalSender {
         acksInFlight.add(
             results
                 .get(i)
-                .handle(
-                    (done, failure) ->
-                        unprocessedAnswers.add(
-                            new RequestResult(each.held, each.view, false, now, failure))));
+                .handle((done, failure) ->
+                    unprocessedAnswers.add(
+                        new RequestResult(each.held, each.view, false, now, failure))));
       }
     }
     unsentAcksByQueue.clear();
@@ -127,9 +126,8 @@ final class AckAndRenewalSender {
           member
               .consumer()
               .changeInvisibleTime(view, member.invisibleTime())
-              .handle(
-                  (done, failure) ->
-                      unprocessedAnswers.add(new RequestResult(held, view, true, now, failure)));
+              .handle((done, failure) ->
+                  unprocessedAnswers.add(new RequestResult(held, view, true, now, failure)));
     }
   }
 

@@ -200,22 +200,20 @@ public final class LongPollReceiver {
       // acknowledgements.
       lastFailureNanos = System.nanoTime();
     }
-    readable.forEach(
-        (name, queue) -> {
-          MasterReceiveState master =
-              masters.computeIfAbsent(name, any -> new MasterReceiveState());
-          while (!master.backingOff
-              && (!suspended || master.failure != null)
-              && master.openReceives < master.allowedReceives
-              && wantedMessages - messagesAwaitingPollThread > master.requestedMessages) {
-            startReceive(
-                master,
-                queue,
-                Math.min(
-                    receivePlan.batchSize,
-                    wantedMessages - messagesAwaitingPollThread - master.requestedMessages));
-          }
-        });
+    readable.forEach((name, queue) -> {
+      MasterReceiveState master = masters.computeIfAbsent(name, any -> new MasterReceiveState());
+      while (!master.backingOff
+          && (!suspended || master.failure != null)
+          && master.openReceives < master.allowedReceives
+          && wantedMessages - messagesAwaitingPollThread > master.requestedMessages) {
+        startReceive(
+            master,
+            queue,
+            Math.min(
+                receivePlan.batchSize,
+                wantedMessages - messagesAwaitingPollThread - master.requestedMessages));
+      }
+    });
   }
 
   private void startReceive(MasterReceiveState master, MessageQueue queue, int maxMessages) {
@@ -256,16 +254,15 @@ public final class LongPollReceiver {
     return member
         .prepareGroup()
         .get()
-        .thenAccept(
-            readable -> {
-              if (!readable.test(master)) {
-                throw new TransportException(
-                    Verdict.UNKNOWN,
-                    "the name server (namesrv) does not report this master of the topic, so the"
-                        + " group's start there cannot be verified");
-              }
-              mastersWithPreparedGroup.add(master);
-            });
+        .thenAccept(readable -> {
+          if (!readable.test(master)) {
+            throw new TransportException(
+                Verdict.UNKNOWN,
+                "the name server (namesrv) does not report this master of the topic, so the"
+                    + " group's start there cannot be verified");
+          }
+          mastersWithPreparedGroup.add(master);
+        });
   }
 
   private void onReceived(MasterReceiveState master, List<MessageView> views) {

@@ -142,12 +142,11 @@ final class MessageLeaseTracker<T> {
     }
     nextExpiryCheckNanos = now + leaseNanos / 10;
     List<T> lost = new ArrayList<>();
-    leases.forEach(
-        (held, lease) -> {
-          if (lease.renewalFailed || now - lease.startNanos >= leaseNanos) {
-            lost.add(held);
-          }
-        });
+    leases.forEach((held, lease) -> {
+      if (lease.renewalFailed || now - lease.startNanos >= leaseNanos) {
+        lost.add(held);
+      }
+    });
     lost.forEach(leases::remove);
     return lost;
   }

@@ -205,11 +205,10 @@ public final class TopicRouteTracker {
     recheckScheduled = false;
     var unused =
         lookUp()
-            .whenComplete(
-                (next, failure) -> {
-                  if (failure != null && RocketErrorClassifier.isNotFound(failure)) {
-                    outageReporter.endProblemReport(topic);
-                  }
-                });
+            .whenComplete((next, failure) -> {
+              if (failure != null && RocketErrorClassifier.isNotFound(failure)) {
+                outageReporter.endProblemReport(topic);
+              }
+            });
   }
 }

@@ -80,21 +80,20 @@ public final class ProxyProducer {
           route
               .placementForSending()
               .thenCompose(placement -> sendTo(requireProxy(placement), route))
-              .whenComplete(
-                  (answers, failure) -> {
-                    if (failure == null || RocketErrorClassifier.isAnswerFromProxy(failure)) {
-                      lastAnswerNanos = System.nanoTime();
-                    }
-                    connection.onSendEnded(failure);
-                    if (failure == null) {
-                      onConfirmed.accept(answers.get(0).getEntries(0).getMessageId());
-                      return;
-                    }
-                    if (!(RocketErrorClassifier.unwrap(failure) instanceof TransportException)) {
-                      route.markPossiblyStale();
-                    }
-                    onFailed.accept(failure);
-                  });
+              .whenComplete((answers, failure) -> {
+                if (failure == null || RocketErrorClassifier.isAnswerFromProxy(failure)) {
+                  lastAnswerNanos = System.nanoTime();
+                }
+                connection.onSendEnded(failure);
+                if (failure == null) {
+                  onConfirmed.accept(answers.get(0).getEntries(0).getMessageId());
+                  return;
+                }
+                if (!(RocketErrorClassifier.unwrap(failure) instanceof TransportException)) {
+                  route.markPossiblyStale();
+                }
+                onFailed.accept(failure);
+              });
     }
 
     private ProxyAddress requireProxy(LaneQueuePlacement placement) {
@@ -130,11 +129,8 @@ public final class ProxyProducer {
       }
       // The route is checked again after the producer has registered, since a master may have
       // left meanwhile.
-      return limit.thenCompose(
-          bytes ->
-              route
-                  .placementForSending()
-                  .thenCompose(later -> startCall(requireProxy(later), bytes)));
+      return limit.thenCompose(bytes ->
+          route.placementForSending().thenCompose(later -> startCall(requireProxy(later), bytes)));
     }
 
     /**

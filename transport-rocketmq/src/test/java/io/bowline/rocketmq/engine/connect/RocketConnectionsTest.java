@@ -246,12 +246,11 @@ final class RocketConnectionsTest {
       assertTrue(isConfirmed(transport));
       keys.set(Credentials.of("new", "secret").token("temporary"));
       fake.acceptsOnly("new");
-      fake.answers(
-          request ->
-              Optional.of(
-                  FakeProxy.header(Signature.SESSION_TOKEN_KEY).equals("temporary")
-                      ? Code.OK
-                      : Code.FORBIDDEN));
+      fake.answers(request ->
+          Optional.of(
+              FakeProxy.header(Signature.SESSION_TOKEN_KEY).equals("temporary")
+                  ? Code.OK
+                  : Code.FORBIDDEN));
       assertTrue(isConfirmed(transport));
       assertEquals(2, fake.sends().size());
       try (Subscription member = transport.subscribe(SPEC, Reading.ANY_LANE)) {

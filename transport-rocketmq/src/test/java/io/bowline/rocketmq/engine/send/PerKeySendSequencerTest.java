@@ -118,12 +118,11 @@ final class PerKeySendSequencerTest {
               key.overlaps += key.busy ? 1 : 0;
               key.busy = true;
               key.order.add(number);
-              others.execute(
-                  () -> {
-                    key.busy = false;
-                    next.run();
-                    ended.incrementAndGet();
-                  });
+              others.execute(() -> {
+                key.busy = false;
+                next.run();
+                ended.incrementAndGet();
+              });
             });
       }
       Patience.until("all sends ended", () -> ended.get() == many);

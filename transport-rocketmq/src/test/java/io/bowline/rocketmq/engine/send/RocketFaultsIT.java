@@ -127,9 +127,8 @@ final class RocketFaultsIT {
 
   /** The outcome: no verdict is a confirmation. */
   private static String outcome(CompletableFuture<Receipt> send) {
-    return send.handle(
-            (receipt, failure) ->
-                failure == null ? "CONFIRMED" : ((TransportException) failure).verdict().name())
+    return send.handle((receipt, failure) ->
+            failure == null ? "CONFIRMED" : ((TransportException) failure).verdict().name())
         .join();
   }
 

@@ -24,11 +24,10 @@ final class OrdersTest {
   @Test
   void onlyACommittedOrderIsSent() {
     orders.place("anna", 30);
-    transactions.executeWithoutResult(
-        transaction -> {
-          orders.place("bob", 50);
-          transaction.setRollbackOnly();
-        });
+    transactions.executeWithoutResult(transaction -> {
+      orders.place("bob", 50);
+      transaction.setRollbackOnly();
+    });
 
     assertEquals(
         List.of(new OrderPlaced(1, "anna", 30)), bowline.sent("orders", OrderPlaced.class));

@@ -44,12 +44,11 @@ record OutboxWrites(
     if (later.dueTimesById.size() == MAX_VERIFIED_DUE_TIMES) {
       dueTimes.clear(); // the later writes may have changed messages that they do not list
     }
-    later.dueTimesById.forEach(
-        (id, due) -> {
-          if (dueTimes.size() < MAX_VERIFIED_DUE_TIMES || dueTimes.containsKey(id)) {
-            dueTimes.put(id, due);
-          }
-        });
+    later.dueTimesById.forEach((id, due) -> {
+      if (dueTimes.size() < MAX_VERIFIED_DUE_TIMES || dueTimes.containsKey(id)) {
+        dueTimes.put(id, due);
+      }
+    });
     return new OutboxWrites(
         connection, firstAppended == null ? later.firstAppended : firstAppended, dueTimes);
   }

@@ -39,14 +39,12 @@ final class WritableTransactionCheck {
   /** For a manager that is no bean, only the stack shows this. */
   private static boolean isInCallbackAfterCommit() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    frame ->
-                        frame.getMethodName().equals("invokeAfterCommit")
-                            && frame
-                                .getClassName()
-                                .equals(TransactionSynchronizationUtils.class.getName())));
+        .walk(frames ->
+            frames.anyMatch(frame ->
+                frame.getMethodName().equals("invokeAfterCommit")
+                    && frame
+                        .getClassName()
+                        .equals(TransactionSynchronizationUtils.class.getName())));
   }
 
   /** A method that has joined a test's transaction is refused, as it will be in production. */

@@ -26,13 +26,12 @@ public final class JpaSessions {
   /** Detaches the entities of the current transaction, which must have been flushed. */
   public static void detachAllEntities() {
     currentEntityManagers()
-        .forEach(
-            entities -> {
-              if (HAS_HIBERNATE) {
-                HibernateSessions.enforceOptimisticLocks(entities);
-              }
-              entities.clear();
-            });
+        .forEach(entities -> {
+          if (HAS_HIBERNATE) {
+            HibernateSessions.enforceOptimisticLocks(entities);
+          }
+          entities.clear();
+        });
   }
 
   /**
@@ -41,12 +40,10 @@ public final class JpaSessions {
    */
   public static void bypassSecondLevelCache() {
     currentEntityManagers()
-        .forEach(
-            entities -> {
-              entities.setProperty("jakarta.persistence.cache.storeMode", CacheStoreMode.BYPASS);
-              entities.setProperty(
-                  "jakarta.persistence.cache.retrieveMode", CacheRetrieveMode.BYPASS);
-            });
+        .forEach(entities -> {
+          entities.setProperty("jakarta.persistence.cache.storeMode", CacheStoreMode.BYPASS);
+          entities.setProperty("jakarta.persistence.cache.retrieveMode", CacheRetrieveMode.BYPASS);
+        });
   }
 
   /**

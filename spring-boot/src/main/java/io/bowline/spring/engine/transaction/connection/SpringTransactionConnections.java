@@ -34,9 +34,8 @@ import org.springframework.util.ReflectionUtils;
 public final class SpringTransactionConnections {
   public static final boolean HAS_JPA =
       Stream.of("jakarta.persistence.EntityManager", "org.springframework.orm.jpa.JpaDialect")
-          .allMatch(
-              type ->
-                  ClassUtils.isPresent(type, SpringTransactionConnections.class.getClassLoader()));
+          .allMatch(type ->
+              ClassUtils.isPresent(type, SpringTransactionConnections.class.getClassLoader()));
 
   private static final String NEW_TABLE_ADVICE =
       " failed, since its tables were created or rebuilt after the transaction's first read. Repeat"

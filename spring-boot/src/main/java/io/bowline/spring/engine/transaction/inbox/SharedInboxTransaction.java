@@ -131,11 +131,10 @@ public final class SharedInboxTransaction {
           "A listener with messages-per-transaction has changed a transaction-aware cache, from"
               + " which later messages would read old values. Remove the property");
     }
-    all.replaceAll(
-        one ->
-            callbacksBeforeCurrentMessage.contains(one)
-                ? one
-                : new MessageScopedCallback(message, one));
+    all.replaceAll(one ->
+        callbacksBeforeCurrentMessage.contains(one)
+            ? one
+            : new MessageScopedCallback(message, one));
     callbacksBeforeCurrentMessage.addAll(all);
     TransactionSynchronizationManager.clearSynchronization();
     TransactionSynchronizationManager.initSynchronization();

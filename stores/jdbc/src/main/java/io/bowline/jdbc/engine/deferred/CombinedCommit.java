@@ -99,16 +99,15 @@ public final class CombinedCommit implements HeldWrite {
     CombinedCommit fresh =
         session == null ? null : create(session.watch(), transaction.dialect()).orElse(null);
     return fresh != null
-        && fresh.watch.tryHold(
-            held -> {
-              HeldWrite next = held == null ? fresh : held;
-              if (!(next instanceof CombinedCommit commit)) {
-                return null;
-              }
-              commit.session = session;
-              commit.stillOpen = stillOpen;
-              return commit;
-            });
+        && fresh.watch.tryHold(held -> {
+          HeldWrite next = held == null ? fresh : held;
+          if (!(next instanceof CombinedCommit commit)) {
+            return null;
+          }
+          commit.session = session;
+          commit.stillOpen = stillOpen;
+          return commit;
+        });
   }
 
   /** Leaves the session to its transaction, which restores it after the commit. */

@@ -66,19 +66,17 @@ public final class DeferredAppends implements LastStatements.Step {
   boolean tryHold(DeferringOutboxAppender outbox, Transaction transaction, List<Message> messages) {
     ConnectionWatch known = watch;
     return known != null
-        && known.tryHold(
-            current -> {
-              HeldAppends all =
-                  held == null ? new HeldAppends(outbox, this, known, transaction) : held;
-              if (!Objects.equals(current, held)
-                  || !rowsByOutbox.isEmpty()
-                  || !all.outbox.equals(outbox)
-                  || !all.tryAdd(messages)) {
-                return null;
-              }
-              held = all;
-              return all;
-            });
+        && known.tryHold(current -> {
+          HeldAppends all = held == null ? new HeldAppends(outbox, this, known, transaction) : held;
+          if (!Objects.equals(current, held)
+              || !rowsByOutbox.isEmpty()
+              || !all.outbox.equals(outbox)
+              || !all.tryAdd(messages)) {
+            return null;
+          }
+          held = all;
+          return all;
+        });
   }
 
   /** Turns the held appends into rows, so that later ones do not overtake them. */

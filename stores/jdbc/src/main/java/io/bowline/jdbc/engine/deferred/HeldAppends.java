@@ -95,11 +95,10 @@ final class HeldAppends implements HeldWrite {
       if (appends.isOpen()) {
         insertUnnumbered();
       } else {
-        runBeforeCommit(
-            transaction -> {
-              outbox.insertNumbered(transaction, messages);
-              return true;
-            });
+        runBeforeCommit(transaction -> {
+          outbox.insertNumbered(transaction, messages);
+          return true;
+        });
       }
     } catch (SQLException refused) {
       failure = refused;

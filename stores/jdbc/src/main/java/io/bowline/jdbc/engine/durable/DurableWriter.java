@@ -194,9 +194,8 @@ public final class DurableWriter implements AutoCloseable {
         from += call.messages.size();
       }
     } catch (SQLException | RuntimeException | Error failure) {
-      group.forEach(
-          call ->
-              call.writtenIds.completeExceptionally(storeFailure(call.messages, failure, true)));
+      group.forEach(call ->
+          call.writtenIds.completeExceptionally(storeFailure(call.messages, failure, true)));
     }
     outbox.wake();
   }

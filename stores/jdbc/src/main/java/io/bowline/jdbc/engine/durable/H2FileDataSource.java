@@ -529,18 +529,17 @@ public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable
       resumeForcing.run();
       OPEN_FILES.remove(path);
       try {
-        runUninterruptibly(
-            () -> {
-              try {
-                prepareFileForClose();
-                if (idleConnection != null) {
-                  idleConnection.close();
-                }
-              } finally {
-                keepOpenConnection.close();
-              }
-              return true;
-            });
+        runUninterruptibly(() -> {
+          try {
+            prepareFileForClose();
+            if (idleConnection != null) {
+              idleConnection.close();
+            }
+          } finally {
+            keepOpenConnection.close();
+          }
+          return true;
+        });
       } catch (SQLException failure) {
         throw new JdbcStoreException(
             "Closing the file " + path + ".mv.db failed: " + failure.getMessage(), failure, false);

@@ -65,13 +65,12 @@ final class WaitingRowScanner {
    */
   void scan(Consumer<WaitingRow> consumer) {
     findOutboxTable()
-        .ifPresent(
-            table -> {
-              Page<Object, Object> root = readRoot(table);
-              rows = root.getTotalCount();
-              long read = visitEntries(root, (id, entry) -> decode(entry).ifPresent(consumer));
-              unreadableRows += rows - read;
-            });
+        .ifPresent(table -> {
+          Page<Object, Object> root = readRoot(table);
+          rows = root.getTotalCount();
+          long read = visitEntries(root, (id, entry) -> decode(entry).ifPresent(consumer));
+          unreadableRows += rows - read;
+        });
   }
 
   long rows() {

@@ -330,11 +330,9 @@ public final class JdbcMessageSearch {
             for (String id : ids) {
               processedTimeLookup
                   .findProcessedAt(transaction, new DedupeKey(topic, group, id))
-                  .ifPresent(
-                      at ->
-                          found.add(
-                              new Found(
-                                  MessagePlace.APPLIED, group, id, Optional.empty(), at, "")));
+                  .ifPresent(at ->
+                      found.add(
+                          new Found(MessagePlace.APPLIED, group, id, Optional.empty(), at, "")));
             }
           }
           return found;

@@ -68,14 +68,11 @@ final class HandlerInvocation {
     this.hasMessageRecordRow = recordEvidence.isPresent();
     this.transactionCheck =
         recordEvidence
-            .map(
-                evidence ->
-                    TransactionIntegrityCheck.withRowEvidence(
-                        connection, dialect, transactionAliveFlag.or(evidence)))
-            .orElseGet(
-                () ->
-                    TransactionIntegrityCheck.withMarkEvidence(
-                        connection, dialect, "bowline_inbox"));
+            .map(evidence ->
+                TransactionIntegrityCheck.withRowEvidence(
+                    connection, dialect, transactionAliveFlag.or(evidence)))
+            .orElseGet(() ->
+                TransactionIntegrityCheck.withMarkEvidence(connection, dialect, "bowline_inbox"));
     this.guardedConnection =
         GuardedConnection.forHandler(connection, dialect, transactionCheck, hasTransactionManager);
   }
@@ -121,13 +118,11 @@ final class HandlerInvocation {
   Optional<AttemptFailure> findCommitRefusal(Throwable thrownByCommit) {
     return ConnectionWatch.of(connection)
         .flatMap(ConnectionWatch::findCommitRefusal)
-        .map(
-            cause ->
-                cause instanceof TransactionIntegrityCheck.Ended
-                    ? new AttemptFailure(
-                        TransactionPhase.HANDLER, DatabaseFailureKind.CONFLICT, cause, databaseInfo)
-                    : AttemptFailure.classify(
-                        TransactionPhase.HANDLER, thrownByCommit, databaseInfo));
+        .map(cause ->
+            cause instanceof TransactionIntegrityCheck.Ended
+                ? new AttemptFailure(
+                    TransactionPhase.HANDLER, DatabaseFailureKind.CONFLICT, cause, databaseInfo)
+                : AttemptFailure.classify(TransactionPhase.HANDLER, thrownByCommit, databaseInfo));
   }
 
   private Duration elapsed() {

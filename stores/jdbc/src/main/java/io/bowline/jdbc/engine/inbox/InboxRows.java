@@ -60,10 +60,9 @@ public final class InboxRows implements MessageRecorder {
       new SqlByDialect(dialect -> insertRowSql(dialect.nowMillisSql()));
 
   private static final SqlByDialect INSERT_ROW_AND_NAME_SERVER =
-      new SqlByDialect(
-          dialect ->
-              insertRowSql(
-                  dialect.nowMillisSql() + " + " + dialect.serverAsGeneratedKeySql().orElse("0")));
+      new SqlByDialect(dialect ->
+          insertRowSql(
+              dialect.nowMillisSql() + " + " + dialect.serverAsGeneratedKeySql().orElse("0")));
 
   private static final String SERIALIZATION_FAILURE_SQL_STATE = "40001";
   private static final String READ_COLUMNS =
@@ -125,10 +124,8 @@ public final class InboxRows implements MessageRecorder {
     return new FurtherRows(transaction)
         .recordAndReturnNewMessages(
             entries.stream()
-                .map(
-                    one ->
-                        new FurtherIdRecorder.Candidate(
-                            one.message, one.ids, unknown.contains(one)))
+                .map(one ->
+                    new FurtherIdRecorder.Candidate(one.message, one.ids, unknown.contains(one)))
                 .toList());
   }
 
@@ -245,11 +242,10 @@ public final class InboxRows implements MessageRecorder {
   /** The row that records an entry, among those that {@link #readRowsOf} has read. */
   private static Optional<InboxRow> findRowOf(InboxEntry entry, Map<String, InboxRow> rows) {
     return Optional.ofNullable(rows.get(toHex(entry.baseIdRowKey)))
-        .filter(
-            row ->
-                row.writtenByOlderVersion
-                    ? entry.mayMatchLegacyRow(row.processedAtMillis)
-                    : entry.matchesStoredId(row.messageId))
+        .filter(row ->
+            row.writtenByOlderVersion
+                ? entry.mayMatchLegacyRow(row.processedAtMillis)
+                : entry.matchesStoredId(row.messageId))
         .or(() -> Optional.ofNullable(rows.get(toHex(entry.fullIdRowKey()))));
   }
 
@@ -351,11 +347,10 @@ public final class InboxRows implements MessageRecorder {
       Transaction transaction, List<Received> messages) {
     return Optional.of(toEntry(messages.get(0)))
         .filter(InboxEntry::hasOnePlainId)
-        .map(
-            entry ->
-                new SqlCondition(
-                    "exists (select 1 from bowline_inbox where message_key = ? and written_by = ?)",
-                    List.of(entry.baseIdRowKey, transaction.id())));
+        .map(entry ->
+            new SqlCondition(
+                "exists (select 1 from bowline_inbox where message_key = ? and written_by = ?)",
+                List.of(entry.baseIdRowKey, transaction.id())));
   }
 
   private boolean isFirstMessageRecorded(Transaction transaction, List<Received> messages)
@@ -512,10 +507,9 @@ public final class InboxRows implements MessageRecorder {
     }
     List<RowLocator> expired =
         rows.stream()
-            .map(
-                row ->
-                    new RowLocator(
-                        (byte[]) row.primaryKeyValues().get(0), row.extraColumnValues().get(0)))
+            .map(row ->
+                new RowLocator(
+                    (byte[]) row.primaryKeyValues().get(0), row.extraColumnValues().get(0)))
             .toList();
     return InboxTimeIndex.delete(transaction, expired, cutoffMillis);
   }

@@ -198,12 +198,11 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
 
   private @Nullable AttemptFailure runAttempt(ProcessingTask task) {
     AttemptFailure failure =
-        TransactionScope.run(
-                () ->
-                    Optional.ofNullable(
-                        manager == null
-                            ? new OwnTransactionAttempt(inbox, task).run()
-                            : new ManagedTransactionAttempt(inbox, manager, task).run()))
+        TransactionScope.run(() ->
+                Optional.ofNullable(
+                    manager == null
+                        ? new OwnTransactionAttempt(inbox, task).run()
+                        : new ManagedTransactionAttempt(inbox, manager, task).run()))
             .orElse(null);
     if (failure == null) {
       task.messageRecorder().onCommitted(task.messages());

@@ -178,9 +178,8 @@ public final class JdbcEffects implements Effects {
       // Messages with derived ids share the row of their base id, so the inbox's own rule decides.
       if (isDerived(id) || (row != null && isDerived(row.idColumn()))) {
         InboxRows.findProcessedAt(transaction, new DedupeKey(topic, inboxName, id))
-            .ifPresent(
-                at ->
-                    applied.put(id, new Effect(RowKey.truncateName(id), at.toEpochMilli(), "", 0)));
+            .ifPresent(at ->
+                applied.put(id, new Effect(RowKey.truncateName(id), at.toEpochMilli(), "", 0)));
       } else if (row != null) {
         applied.put(id, row);
       }

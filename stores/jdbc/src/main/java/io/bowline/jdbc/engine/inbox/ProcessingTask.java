@@ -48,11 +48,8 @@ record ProcessingTask(
   static String describeMessages(List<Received> messages) {
     return RowKey.summarizeNames(
         messages.stream()
-            .map(
-                message ->
-                    "message "
-                        + message.id()
-                        + message.key().map(key -> " of key " + key).orElse(""))
+            .map(message ->
+                "message " + message.id() + message.key().map(key -> " of key " + key).orElse(""))
             .toList());
   }
 }

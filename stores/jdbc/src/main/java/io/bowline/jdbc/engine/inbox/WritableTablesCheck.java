@@ -78,14 +78,12 @@ public final class WritableTablesCheck {
             "Checking table " + table.name(), t -> table.tryWriting(t) + table.tryDeleting(t));
       } catch (JdbcStoreException failure) {
         return SqlFailureClassifier.findSqlException(failure)
-            .filter(
-                cause ->
-                    SqlFailureClassifier.isMissingTable(cause)
-                        || SqlFailureClassifier.isAccessDenied(cause))
-            .filter(
-                any ->
-                    !part.waitsWithInbox
-                        || transactions.run("Looking for the inbox", InboxRows.TABLE::isReadable))
+            .filter(cause ->
+                SqlFailureClassifier.isMissingTable(cause)
+                    || SqlFailureClassifier.isAccessDenied(cause))
+            .filter(any ->
+                !part.waitsWithInbox
+                    || transactions.run("Looking for the inbox", InboxRows.TABLE::isReadable))
             .flatMap(cause -> toRefusal(table, cause));
       }
     }

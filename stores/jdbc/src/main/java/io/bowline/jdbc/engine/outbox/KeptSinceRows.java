@@ -43,12 +43,11 @@ public final class KeptSinceRows {
     Map<Long, Note> earlier = readNotes();
     notes.write(
         taken.stream()
-            .map(
-                lease -> {
-                  Note last = noteOf(earlier, lease.lane());
-                  boolean unbroken = last.value() == lease.epoch() - 1;
-                  return new Note(lease.lane(), lease.epoch(), unbroken ? last.time() : now);
-                })
+            .map(lease -> {
+              Note last = noteOf(earlier, lease.lane());
+              boolean unbroken = last.value() == lease.epoch() - 1;
+              return new Note(lease.lane(), lease.epoch(), unbroken ? last.time() : now);
+            })
             .toList());
   }
 

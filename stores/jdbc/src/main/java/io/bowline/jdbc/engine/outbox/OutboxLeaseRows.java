@@ -158,9 +158,8 @@ public final class OutboxLeaseRows {
       return (int)
           expiryMillisByRelay.entrySet().stream()
               .filter(one -> !one.getKey().equals(relay))
-              .filter(
-                  one ->
-                      one.getValue() > nowMillis && one.getValue() <= latestPlausibleExpiryMillis)
+              .filter(one ->
+                  one.getValue() > nowMillis && one.getValue() <= latestPlausibleExpiryMillis)
               .count();
     }
   }
@@ -278,18 +277,16 @@ public final class OutboxLeaseRows {
   public List<RelayRegistration> listRelays() throws SQLException {
     LeaseSnapshot found = readLanesAndRelays(transaction::forEachRow);
     List<RelayRegistration> relays = new ArrayList<>();
-    found.expiryMillisByRelay.forEach(
-        (relay, until) ->
-            relays.add(
-                new RelayRegistration(
-                    relay,
-                    Duration.ofMillis(until - found.nowMillis),
-                    found.lanes.stream()
-                        .filter(
-                            one -> one.owner.equals(relay) && one.freeAtMillis > found.nowMillis)
-                        .map(LaneLeaseRow::lane)
-                        .sorted()
-                        .toList())));
+    found.expiryMillisByRelay.forEach((relay, until) ->
+        relays.add(
+            new RelayRegistration(
+                relay,
+                Duration.ofMillis(until - found.nowMillis),
+                found.lanes.stream()
+                    .filter(one -> one.owner.equals(relay) && one.freeAtMillis > found.nowMillis)
+                    .map(LaneLeaseRow::lane)
+                    .sorted()
+                    .toList())));
     return relays;
   }
 

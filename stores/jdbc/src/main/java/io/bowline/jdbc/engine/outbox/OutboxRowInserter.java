@@ -28,9 +28,8 @@ public final class OutboxRowInserter {
       "insert into bowline_outbox (outbox, lane, line_key, topic, key_name, message_id, message,"
           + " key_number, appended_at)";
   private static final SqlByDialect INSERT =
-      new SqlByDialect(
-          dialect ->
-              INSERT_PREFIX + " values (?, ?, ?, ?, ?, ?, ?, ?, " + dialect.nowMillisSql() + ")");
+      new SqlByDialect(dialect ->
+          INSERT_PREFIX + " values (?, ?, ?, ?, ?, ?, ?, ?, " + dialect.nowMillisSql() + ")");
 
   /**
    * Increments a key's counter and inserts a row, on PostgreSQL. The row is selected from the
@@ -46,14 +45,13 @@ public final class OutboxRowInserter {
 
   /** Takes the number from a counter that the transaction has just incremented. */
   private static final SqlByDialect INSERT_WITH_LAST_NUMBER =
-      new SqlByDialect(
-          dialect ->
-              INSERT_PREFIX
-                  + " values (?, ?, ?, ?, ?, ?, ?, ? * (select last_number from "
-                  + dialect.withPrimaryKeyHint(KeySequenceRows.TABLE.name())
-                  + " where sequence_key = ?), "
-                  + dialect.nowMillisSql()
-                  + ")");
+      new SqlByDialect(dialect ->
+          INSERT_PREFIX
+              + " values (?, ?, ?, ?, ?, ?, ?, ? * (select last_number from "
+              + dialect.withPrimaryKeyHint(KeySequenceRows.TABLE.name())
+              + " where sequence_key = ?), "
+              + dialect.nowMillisSql()
+              + ")");
 
   /** Finds a message, newest row first, so that only a missing one causes a scan of the lane. */
   private static final String FIND_MESSAGE =
@@ -198,11 +196,8 @@ public final class OutboxRowInserter {
   public static String describeMessages(List<Message> messages) {
     return RowKey.summarizeNames(
         messages.stream()
-            .map(
-                one ->
-                    one.key().map(key -> "key " + key).orElse("a message")
-                        + " of topic "
-                        + one.topic())
+            .map(one ->
+                one.key().map(key -> "key " + key).orElse("a message") + " of topic " + one.topic())
             .toList());
   }
 

@@ -68,12 +68,11 @@ public final class ParkedKeyBatch {
     }
     Map<String, List<Row>> rowsByToken = new HashMap<>();
     readLanes(tokens)
-        .forEach(
-            (token, lane) -> {
-              if (lanes.contains(lane)) {
-                rowsByToken.put(token, new ArrayList<>());
-              }
-            });
+        .forEach((token, lane) -> {
+          if (lanes.contains(lane)) {
+            rowsByToken.put(token, new ArrayList<>());
+          }
+        });
     if (rowsByToken.isEmpty()) {
       return Optional.of(Set.of());
     }

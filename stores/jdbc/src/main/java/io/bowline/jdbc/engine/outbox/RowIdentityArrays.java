@@ -33,15 +33,14 @@ final class RowIdentityArrays {
   /** Adds the rows whose message ids fit column {@code message_id}, and returns the others. */
   Map<Long, String> addAndReturnOverlongIds(Map<Long, String> messageIdsByRowId) {
     Map<Long, String> others = new HashMap<>();
-    messageIdsByRowId.forEach(
-        (row, message) -> {
-          if (fitsMessageIdColumn(message)) {
-            rowIds.add(row);
-            addedMessageIds.add(message);
-          } else {
-            others.put(row, message);
-          }
-        });
+    messageIdsByRowId.forEach((row, message) -> {
+      if (fitsMessageIdColumn(message)) {
+        rowIds.add(row);
+        addedMessageIds.add(message);
+      } else {
+        others.put(row, message);
+      }
+    });
     return others;
   }
 

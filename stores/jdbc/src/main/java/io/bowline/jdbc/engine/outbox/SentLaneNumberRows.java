@@ -51,14 +51,12 @@ public final class SentLaneNumberRows {
   public int recordNumbers(Map<SentChain, Map<Long, String>> messageIdsByLaneNumber)
       throws SQLException {
     List<LaneNumberRow> rows = new ArrayList<>();
-    messageIdsByLaneNumber.forEach(
-        (chain, ids) -> {
-          byte[] key = chainKey(chain);
-          new TreeMap<>(ids)
-              .forEach(
-                  (number, id) ->
-                      rows.add(new LaneNumberRow(key, number, RowKey.truncateName(id))));
-        });
+    messageIdsByLaneNumber.forEach((chain, ids) -> {
+      byte[] key = chainKey(chain);
+      new TreeMap<>(ids)
+          .forEach(
+              (number, id) -> rows.add(new LaneNumberRow(key, number, RowKey.truncateName(id))));
+    });
     for (List<LaneNumberRow> some : SqlInClause.partition(rows, MAX_ROWS_PER_STATEMENT)) {
       if (transaction.dialect().supportsArrays()) {
         insertByArrays(some);

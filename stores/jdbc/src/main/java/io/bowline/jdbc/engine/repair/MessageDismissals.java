@@ -30,11 +30,10 @@ public final class MessageDismissals {
     this.inboxName =
         transactions
             .run("Listing the groups", t -> InboxGroupRows.findInboxName(t, topic, group))
-            .orElseThrow(
-                () ->
-                    new RepairRefused(
-                        "No group %s of topic %s has an inbox in this database: check the names and the store"
-                            .formatted(group, topic)));
+            .orElseThrow(() ->
+                new RepairRefused(
+                    "No group %s of topic %s has an inbox in this database: check the names and the store"
+                        .formatted(group, topic)));
   }
 
   /** The ids of the kept messages that the group's own reconciliation has found lost. */

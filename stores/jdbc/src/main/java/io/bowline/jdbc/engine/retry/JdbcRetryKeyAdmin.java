@@ -303,10 +303,8 @@ public final class JdbcRetryKeyAdmin implements StoredKeys, StoredIdReader {
           transaction.forceIndexes();
           Map<String, String> keysByQueueId = new HashMap<>();
           RetryLaneRows.readAll(transaction, group)
-              .forEach(
-                  lane ->
-                      keys.forEach(
-                          key -> keysByQueueId.put(group.queueId(lane.number(), key), key)));
+              .forEach(lane ->
+                  keys.forEach(key -> keysByQueueId.put(group.queueId(lane.number(), key), key)));
           Collection<LockedRetryQueue> queues =
               RetryQueueRows.lockQueues(transaction, keysByQueueId.keySet()).values();
           long now = transaction.queryNowMillis();

@@ -104,9 +104,8 @@ public final class JdbcRetryQueues implements RetryQueues {
       int lane, OptionalLong expectedClaimNumber, List<Append> appends) {
     List<String> ids =
         appends.stream()
-            .map(
-                one ->
-                    one.key() == null ? group.newKeylessQueueId() : group.queueId(lane, one.key()))
+            .map(one ->
+                one.key() == null ? group.newKeylessQueueId() : group.queueId(lane, one.key()))
             .toList();
     return transactions.run(
         "Appending to lane " + lane + " of " + group,

@@ -212,23 +212,21 @@ public final class RetryMessageRows {
             queue.rowKey,
             queue.firstRowNumber,
             lastRow);
-    first.ifPresent(
-        place -> {
-          queue.firstRowNumber = place.rowNumber;
-          queue.firstStoredAtMillis = place.storedAtMillis;
-        });
+    first.ifPresent(place -> {
+      queue.firstRowNumber = place.rowNumber;
+      queue.firstStoredAtMillis = place.storedAtMillis;
+    });
     return first.isPresent();
   }
 
   static void saveAttemptCounts(Transaction transaction, Map<LockedRetryQueue, Progress> progress)
       throws SQLException {
     List<List<?>> rows = new ArrayList<>();
-    progress.forEach(
-        (queue, of) -> {
-          for (Tried one : of.tried()) {
-            rows.add(List.of(one.attempts(), one.deferrals(), queue.rowKey, one.row()));
-          }
-        });
+    progress.forEach((queue, of) -> {
+      for (Tried one : of.tried()) {
+        rows.add(List.of(one.attempts(), one.deferrals(), queue.rowKey, one.row()));
+      }
+    });
     transaction.executeBatch(UPDATE_ATTEMPTS_AND_DEFERRALS, rows, values -> values);
   }
 

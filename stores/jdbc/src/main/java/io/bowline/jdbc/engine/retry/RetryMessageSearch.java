@@ -33,10 +33,9 @@ public final class RetryMessageSearch {
 
   private static final String SMALL_MESSAGE =
       Stream.of("envelope", "body", "edited_body")
-          .map(
-              column ->
-                  "case when m.message_size <= %d then m.%s end"
-                      .formatted(SearchedRow.MAX_INLINE_BYTES, column))
+          .map(column ->
+              "case when m.message_size <= %d then m.%s end"
+                  .formatted(SearchedRow.MAX_INLINE_BYTES, column))
           .collect(Collectors.joining(", "));
 
   /** The condition is given twice, since each database uses its index for only one form. */

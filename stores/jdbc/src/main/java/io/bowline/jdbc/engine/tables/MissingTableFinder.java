@@ -65,9 +65,8 @@ public final class MissingTableFinder {
    * missing; see {@link TablesInOtherSchemas#describeWhereTableIs}.
    */
   public String describeWhereTableIs(String table) {
-    return queryCatalog(
-        (connection, dialect) ->
-            TablesInOtherSchemas.describeWhereTableIs(connection, dialect, table));
+    return queryCatalog((connection, dialect) ->
+        TablesInOtherSchemas.describeWhereTableIs(connection, dialect, table));
   }
 
   /**
@@ -77,11 +76,10 @@ public final class MissingTableFinder {
   public void warnOfHiddenTables() {
     JdbcTransactionRunner.DatabaseInfo database = transactions.cachedDatabaseInfo();
     if (database != null && database.dialect().settingsCheck().hiddenTablesQuery().isPresent()) {
-      queryCatalog(
-          (connection, dialect) -> {
-            TablesInOtherSchemas.warnOfHiddenTables(connection, dialect);
-            return "";
-          });
+      queryCatalog((connection, dialect) -> {
+        TablesInOtherSchemas.warnOfHiddenTables(connection, dialect);
+        return "";
+      });
     }
   }
 

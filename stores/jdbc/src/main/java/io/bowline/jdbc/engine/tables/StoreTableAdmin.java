@@ -203,9 +203,8 @@ public final class StoreTableAdmin {
 
   /** Whether a relay of this outbox is running. */
   public boolean hasRunningRelay(String outbox) {
-    return runInTransaction(
-            transaction ->
-                transaction.queryLong(COUNT_LIVE_RELAYS, outbox, transaction.queryNowMillis()))
+    return runInTransaction(transaction ->
+        transaction.queryLong(COUNT_LIVE_RELAYS, outbox, transaction.queryNowMillis()))
         > 0;
   }
 
@@ -218,11 +217,10 @@ public final class StoreTableAdmin {
   public void deleteUpTo(RowSummary rows, Instant upTo) {
     if (rows.table.equals(InboxRows.TABLE_NAME)) {
       // First, since the record says that the inbox has every row.
-      runInTransaction(
-          t -> {
-            InboxGroupRows.deleteGroup(t, rows.topic, rows.owner);
-            return true;
-          });
+      runInTransaction(t -> {
+        InboxGroupRows.deleteGroup(t, rows.topic, rows.owner);
+        return true;
+      });
     }
     var unused =
         summarizeAndOptionallyDelete(rows.table, rows.topic, rows.owner, Optional.of(upTo));
@@ -241,23 +239,18 @@ public final class StoreTableAdmin {
     while (true) {
       RowLocator after = position;
       List<GroupRow> page =
-          runInTransaction(
-              t ->
-                  byTime
-                      ? readPageByInboxTimeIndex(t, table, topic, group, after)
-                      : readPage(t, table, topic, group, after.rowKey()));
+          runInTransaction(t ->
+              byTime
+                  ? readPageByInboxTimeIndex(t, table, topic, group, after)
+                  : readPage(t, table, topic, group, after.rowKey()));
       // Some collations treat different letters as equal.
       List<GroupRow> own =
           page.stream()
               .filter(row -> row.summary.owner.equals(group) && row.summary.topic.equals(topic))
               .toList();
-      deleteUpTo.ifPresent(
-          time ->
-              runInTransaction(
-                  t ->
-                      byTime
-                          ? deleteByInboxTimeIndex(t, own, time)
-                          : deleteRows(t, table, own, time)));
+      deleteUpTo.ifPresent(time ->
+          runInTransaction(t ->
+              byTime ? deleteByInboxTimeIndex(t, own, time) : deleteRows(t, table, own, time)));
       all =
           Stream.concat(all.stream(), own.stream().map(GroupRow::summary))
               .reduce(RowSummary::mergeWith);

@@ -58,10 +58,8 @@ public record NumberRanges(List<Range> ranges) {
   /** Whether the set contains a number strictly between the two bounds. */
   boolean containsAnyBetween(long lowerExclusive, long upperExclusive) {
     return ranges.stream()
-        .anyMatch(
-            range ->
-                Math.max(range.from(), lowerExclusive + 1)
-                    <= Math.min(range.to(), upperExclusive - 1));
+        .anyMatch(range ->
+            Math.max(range.from(), lowerExclusive + 1) <= Math.min(range.to(), upperExclusive - 1));
   }
 
   /** Returns this set with a range added, both ends included. The range may be empty. */

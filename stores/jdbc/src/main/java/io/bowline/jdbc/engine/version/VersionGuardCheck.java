@@ -106,10 +106,9 @@ public final class VersionGuardCheck implements MessageRecorder {
   @Override
   public Optional<NoRollbackEvidence> recordExistenceCheck(
       Transaction transaction, List<Received> messages) {
-    return Optional.of(
-        () ->
-            processedMessageRecords.readState(transaction, messages.get(0))
-                == VersionGuardMessageRows.MessageState.APPLIED);
+    return Optional.of(() ->
+        processedMessageRecords.readState(transaction, messages.get(0))
+            == VersionGuardMessageRows.MessageState.APPLIED);
   }
 
   @Override
@@ -187,11 +186,10 @@ public final class VersionGuardCheck implements MessageRecorder {
 
   private KeyStateRow lockOrCreateRow(Transaction transaction) throws SQLException {
     return rows.lockOrCreate(transaction, rowKey, key)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "The row of %s in table %s was removed meanwhile"
-                        .formatted(describeMessage(), VersionGuardKeyRows.TABLE_NAME)));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "The row of %s in table %s was removed meanwhile"
+                    .formatted(describeMessage(), VersionGuardKeyRows.TABLE_NAME)));
   }
 
   public Verdict verdict() {

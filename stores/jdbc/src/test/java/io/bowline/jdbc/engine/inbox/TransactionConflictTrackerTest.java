@@ -126,15 +126,13 @@ final class TransactionConflictTrackerTest {
             Dialects.POSTGRESQL, List.of(ofPostgresql),
             Dialects.MYSQL, List.of(ofMariaDb),
             Dialects.H2, List.of())
-        .forEach(
-            (dialect, expected) ->
-                assertEquals(
-                    expected,
-                    all.stream()
-                        .filter(
-                            one ->
-                                TransactionConflictTracker.isSerializationFailure(
-                                    dialect, new IllegalStateException(one)))
-                        .toList()));
+        .forEach((dialect, expected) ->
+            assertEquals(
+                expected,
+                all.stream()
+                    .filter(one ->
+                        TransactionConflictTracker.isSerializationFailure(
+                            dialect, new IllegalStateException(one)))
+                    .toList()));
   }
 }

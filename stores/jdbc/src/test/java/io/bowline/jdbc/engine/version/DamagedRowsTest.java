@@ -38,14 +38,13 @@ class DamagedRowsTest {
                     () -> OutboxCodec.decode(bytes),
                     IllegalArgumentException.class,
                     IllegalStateException.class)
-                .ifPresent(
-                    read -> {
-                      Message again = OutboxCodec.decode(OutboxCodec.encode(read));
-                      assertEquals(
-                          List.of(read.topic(), read.id(), read.key(), read.headers()),
-                          List.of(again.topic(), again.id(), again.key(), again.headers()));
-                      assertArrayEquals(read.body(), again.body());
-                    }));
+                .ifPresent(read -> {
+                  Message again = OutboxCodec.decode(OutboxCodec.encode(read));
+                  assertEquals(
+                      List.of(read.topic(), read.id(), read.key(), read.headers()),
+                      List.of(again.topic(), again.id(), again.key(), again.headers()));
+                  assertArrayEquals(read.body(), again.body());
+                }));
   }
 
   @Test

@@ -53,10 +53,8 @@ final class EarlyDeliveryTrackerTest {
       if (step.verdict().callsHandler()) {
         List<NumberedDelivery> passed =
             waiting.stream()
-                .filter(
-                    other ->
-                        state.lastNumber() < other.keyNumber()
-                            && other.keyNumber() < call.keyNumber())
+                .filter(other ->
+                    state.lastNumber() < other.keyNumber() && other.keyNumber() < call.keyNumber())
                 .toList();
         assertEquals(List.of(), passed, () -> call + " at " + state);
       }

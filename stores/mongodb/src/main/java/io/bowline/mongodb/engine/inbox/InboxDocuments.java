@@ -77,10 +77,8 @@ public final class InboxDocuments {
     return new FurtherDocuments(session)
         .recordAndReturnNewMessages(
             entries.stream()
-                .map(
-                    one ->
-                        new FurtherIdRecorder.Candidate(
-                            one.message, one.ids, unknown.contains(one)))
+                .map(one ->
+                    new FurtherIdRecorder.Candidate(one.message, one.ids, unknown.contains(one)))
                 .toList());
   }
 
@@ -149,17 +147,15 @@ public final class InboxDocuments {
   boolean isAnyRecorded(List<Received> messages) {
     List<byte[]> keys =
         messages.stream()
-            .flatMap(
-                message -> {
-                  InboxDedupeIds ids = InboxDedupeIds.of(message);
-                  return ids.letter()
-                      .map(letter -> Stream.of(letter.ofGroup()))
-                      .orElseGet(
-                          () ->
-                              Stream.of(Optional.of(ids.ownId()), ids.formerId(), ids.eventId())
-                                  .flatMap(Optional::stream))
-                      .map(id -> RowKeyDigest.of(message.topic(), group, id));
-                })
+            .flatMap(message -> {
+              InboxDedupeIds ids = InboxDedupeIds.of(message);
+              return ids.letter()
+                  .map(letter -> Stream.of(letter.ofGroup()))
+                  .orElseGet(() ->
+                      Stream.of(Optional.of(ids.ownId()), ids.formerId(), ids.eventId())
+                          .flatMap(Optional::stream))
+                  .map(id -> RowKeyDigest.of(message.topic(), group, id));
+            })
             .toList();
     return mongo.collection(MongoStoreCollection.INBOX).find(in("_id", keys)).first() != null;
   }

@@ -86,13 +86,11 @@ public final class MongoOutboxLaneReader {
         .readSnapshot(
             "Reading outbox " + outboxName,
             session -> findRowsAndSumIds(session, seeks, maxBytes, sums))
-        .forEach(
-            (lease, found) -> {
-              found.lastIdByParkedKey.forEach(
-                  (keyDigest, last) ->
-                      parking.moveAsideOrCompleteUnparking(lease.lane(), keyDigest, last));
-              read.put(lease, decodeOrPark(lease, found.rows));
-            });
+        .forEach((lease, found) -> {
+          found.lastIdByParkedKey.forEach((keyDigest, last) ->
+              parking.moveAsideOrCompleteUnparking(lease.lane(), keyDigest, last));
+          read.put(lease, decodeOrPark(lease, found.rows));
+        });
     return new LanePages(read, sums);
   }
 
@@ -246,14 +244,13 @@ public final class MongoOutboxLaneReader {
             pages.stream()
                 .map(page -> pipelineOf(page, PROJECTION_WITHOUT_LARGE_MESSAGES))
                 .toList())
-        .forEach(
-            (lane, stored) ->
-                first.put(
-                    lane,
-                    stored.stream()
-                        .map(OutboxRowDocument::of)
-                        .sorted(Comparator.comparingLong(OutboxRowDocument::id))
-                        .toList()));
+        .forEach((lane, stored) ->
+            first.put(
+                lane,
+                stored.stream()
+                    .map(OutboxRowDocument::of)
+                    .sorted(Comparator.comparingLong(OutboxRowDocument::id))
+                    .toList()));
     return first;
   }
 

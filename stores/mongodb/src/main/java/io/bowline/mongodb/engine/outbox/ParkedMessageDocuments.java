@@ -61,9 +61,8 @@ public final class ParkedMessageDocuments {
   private Optional<Bson> rowFilterIfKeyIsParked(ClientSession session, Binary keyDigest) {
     return parking
         .findLane(session, keyDigest)
-        .map(
-            lane ->
-                or(parking.rowsInParkingLaneFilter(keyDigest), keyInLaneFilter(lane, keyDigest)));
+        .map(lane ->
+            or(parking.rowsInParkingLaneFilter(keyDigest), keyInLaneFilter(lane, keyDigest)));
   }
 
   private Bson keyInLaneFilter(int lane, Binary keyDigest) {
@@ -90,13 +89,12 @@ public final class ParkedMessageDocuments {
             parking.rowsInParkingLaneFilter(keyDigest),
             MongoStoreCollection.LANE_INDEX,
             keyInLaneFilter(lane, keyDigest))
-        .forEach(
-            (index, ofKey) ->
-                findInIdOrder(session, and(ofKey, condition))
-                    .hintString(index)
-                    .projection(Projections.include("id"))
-                    .limit(maxRows)
-                    .into(found));
+        .forEach((index, ofKey) ->
+            findInIdOrder(session, and(ofKey, condition))
+                .hintString(index)
+                .projection(Projections.include("id"))
+                .limit(maxRows)
+                .into(found));
     return found.stream()
         .sorted(Comparator.comparing(row -> row.get("id", BsonTimestamp.class)))
         .limit(maxRows)
@@ -134,10 +132,9 @@ public final class ParkedMessageDocuments {
         session ->
             rowFilterIfKeyIsParked(session, keyDigest)
                 .map(filter -> rows.find(session, and(filter, gt("number", 0L))).first())
-                .map(
-                    row ->
-                        keyNumberCounters != null
-                            && keyNumberCounters.hasCounter(session, readUntruncatedKey(row)))
+                .map(row ->
+                    keyNumberCounters != null
+                        && keyNumberCounters.hasCounter(session, readUntruncatedKey(row)))
                 .orElse(true));
   }
 

@@ -26,8 +26,7 @@ public record NumberedTestMessages(int keyCount) {
     texts.stream()
         .map(Integer::valueOf)
         .collect(Collectors.groupingBy(number -> number % keyCount))
-        .forEach(
-            (key, numbers) ->
-                assertEquals(numbers.stream().sorted().toList(), numbers, "key k" + key));
+        .forEach((key, numbers) ->
+            assertEquals(numbers.stream().sorted().toList(), numbers, "key k" + key));
   }
 }

@@ -62,11 +62,10 @@ public final class InboxProcess {
     return bowline
         .consumer(settings.topic(), GROUP)
         .retry(Retry.forever().backoff(Duration.ofMillis(5), Duration.ofMillis(200)))
-        .start(
-            message -> {
-              inbox.handle(message);
-              reportProgress(message);
-            });
+        .start(message -> {
+          inbox.handle(message);
+          reportProgress(message);
+        });
   }
 
   /**

@@ -144,12 +144,10 @@ public final class BrokerContainerFactory {
             .withCopyToContainer(
                 Transferable.of(ROCKETMQ_PROXY_CONFIG.formatted(namesrv, host, grpc)),
                 "/tmp/bowline-proxy.json")
-            .withCreateContainerCmdModifier(
-                command ->
-                    command
-                        .withEntrypoint(
-                            "sh", "-c", ROCKETMQ_START_SCRIPT.formatted(namesrv, broker))
-                        .withCmd(List.of()));
+            .withCreateContainerCmdModifier(command ->
+                command
+                    .withEntrypoint("sh", "-c", ROCKETMQ_START_SCRIPT.formatted(namesrv, broker))
+                    .withCmd(List.of()));
     FixedPortContainers.publishPorts(
         container,
         host,

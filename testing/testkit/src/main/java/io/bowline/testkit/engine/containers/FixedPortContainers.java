@@ -29,15 +29,14 @@ public final class FixedPortContainers {
    */
   static void publishPorts(
       GenericContainer<?> container, String host, Map<Integer, Integer> containerPortsByHostPort) {
-    container.withCreateContainerCmdModifier(
-        command -> {
-          List<PortBinding> bindings =
-              containerPortsByHostPort.entrySet().stream()
-                  .map(each -> toPortBinding(host, each))
-                  .toList();
-          getOrCreateHostConfig(command).withPortBindings(bindings);
-          command.withExposedPorts(bindings.stream().map(PortBinding::getExposedPort).toList());
-        });
+    container.withCreateContainerCmdModifier(command -> {
+      List<PortBinding> bindings =
+          containerPortsByHostPort.entrySet().stream()
+              .map(each -> toPortBinding(host, each))
+              .toList();
+      getOrCreateHostConfig(command).withPortBindings(bindings);
+      command.withExposedPorts(bindings.stream().map(PortBinding::getExposedPort).toList());
+    });
   }
 
   private static HostConfig getOrCreateHostConfig(CreateContainerCmd command) {

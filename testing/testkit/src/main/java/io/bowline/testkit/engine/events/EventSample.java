@@ -81,10 +81,9 @@ public final class EventSample {
         // A path is absent only below one that differs, and is reported.
         .filter(
             sent -> !sent.getValue().equals(arrived.getOrDefault(sent.getKey(), sent.getValue())))
-        .map(
-            sent ->
-                "%s%s is sent as %s, but arrives as %s. Check that the mapper can get and set it, or mark it with @JsonIgnore"
-                    .formatted(this, sent.getKey(), sent.getValue(), arrived.get(sent.getKey())))
+        .map(sent ->
+            "%s%s is sent as %s, but arrives as %s. Check that the mapper can get and set it, or mark it with @JsonIgnore"
+                .formatted(this, sent.getKey(), sent.getValue(), arrived.get(sent.getKey())))
         .toList();
   }
 

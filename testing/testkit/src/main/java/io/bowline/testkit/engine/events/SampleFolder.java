@@ -57,12 +57,11 @@ public final class SampleFolder {
   /** Describes each kept body that the classes of these samples do not read whole. */
   public List<String> checkBodies(List<EventSample> samples) {
     List<String> findings = new ArrayList<>();
-    bodies.forEach(
-        (file, body) -> {
-          List<EventSample> readers =
-              samples.stream().filter(one -> one.reads(folderOf(file))).toList();
-          checkBody(body, readers).ifPresent(finding -> findings.add(file + ": " + finding));
-        });
+    bodies.forEach((file, body) -> {
+      List<EventSample> readers =
+          samples.stream().filter(one -> one.reads(folderOf(file))).toList();
+      checkBody(body, readers).ifPresent(finding -> findings.add(file + ": " + finding));
+    });
     return findings;
   }
 
@@ -127,12 +126,11 @@ public final class SampleFolder {
     List<Match> matches = new ArrayList<>();
     for (EventSample sample : samples) {
       byte[] body = sample.body();
-      bodies.forEach(
-          (file, kept) -> {
-            if (folderOf(file).equals(sample.folder()) && haveSameFields(kept, body)) {
-              matches.add(new Match(sample, file, countDifferences(kept, body)));
-            }
-          });
+      bodies.forEach((file, kept) -> {
+        if (folderOf(file).equals(sample.folder()) && haveSameFields(kept, body)) {
+          matches.add(new Match(sample, file, countDifferences(kept, body)));
+        }
+      });
     }
     matches.sort(Comparator.comparingInt(Match::differences));
     return matches;

@@ -102,17 +102,16 @@ public final class MessageLossScenario {
     ChainState.Extent one = new ChainState.Extent(1, 1, true);
     List<ChainState> chains =
         LongStream.range(firstEpoch, firstEpoch + epochCount)
-            .mapToObj(
-                epoch ->
-                    new ChainState(
-                        source,
-                        epoch,
-                        one,
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        ChainState.Counts.NONE))
+            .mapToObj(epoch ->
+                new ChainState(
+                    source,
+                    epoch,
+                    one,
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    ChainState.Counts.NONE))
             .toList();
     for (int lane = 0; lane < keysByLane.size(); lane++) {
       GapStore.Claim claim =

@@ -112,12 +112,10 @@ public final class RandomFaultInjector {
 
   private boolean haveOthersTakenOver(ServiceProcessHandle pausedService, Set<String> messageIds) {
     return messageIds.stream()
-        .allMatch(
-            id ->
-                scenario.services().stream()
-                    .filter(each -> !each.equals(pausedService))
-                    .anyMatch(
-                        each -> scenario.effectTracker().startedIds(each.name()).contains(id)));
+        .allMatch(id ->
+            scenario.services().stream()
+                .filter(each -> !each.equals(pausedService))
+                .anyMatch(each -> scenario.effectTracker().startedIds(each.name()).contains(id)));
   }
 
   /** The number of events of each kind, for the test's output. */

@@ -212,9 +212,8 @@ public final class SendScenario {
         "the report of close beside what the futures said");
     report
         .closing()
-        .forEach(
-            each ->
-                assertEquals(
-                    each.outcome(), ledger.outcome(each.messageId()), "of " + each.messageId()));
+        .forEach(each ->
+            assertEquals(
+                each.outcome(), ledger.outcome(each.messageId()), "of " + each.messageId()));
   }
 }

@@ -59,9 +59,8 @@ public final class ListeningSockets {
     // server's own user.
     List<InetSocketAddress> listening =
         readListeningSockets().stream()
-            .filter(
-                each ->
-                    open.contains(each.descriptorLinkTarget()) || each.address().getPort() == port)
+            .filter(each ->
+                open.contains(each.descriptorLinkTarget()) || each.address().getPort() == port)
             .map(ListeningSocket::address)
             .toList();
     assertTrue(

@@ -46,10 +46,8 @@ public final class MongoAdminCommands {
   /** Whether the server is a primary or a secondary of a replica set. */
   public static boolean isPrimaryOrSecondary(String hostAndPort) {
     return tryAdminCommand(hostAndPort, new Document("hello", 1))
-        .filter(
-            hello ->
-                hello.getBoolean("isWritablePrimary", false)
-                    || hello.getBoolean("secondary", false))
+        .filter(hello ->
+            hello.getBoolean("isWritablePrimary", false) || hello.getBoolean("secondary", false))
         .isPresent();
   }
 

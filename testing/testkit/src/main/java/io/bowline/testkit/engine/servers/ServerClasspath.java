@@ -41,18 +41,16 @@ public record ServerClasspath(String module, String jars) {
                 .findFirst();
     return built
         .map(file -> new ServerClasspath(module, readClasspathFile(file)))
-        .or(
-            () ->
-                ServerJarUnpacker.findAndUnpackJars(module)
-                    .map(all -> new ServerClasspath(module, toClasspath(all))))
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    ("No %s server to start: add the dependency io.bowline:bowline-server-%s with"
-                            + " scope test, or run a Docker engine, or name a server that runs by"
-                            + " the system property bowline.%s.address. In Bowline's own folder:"
-                            + " mvn package -DskipTests -pl testing/servers/%s")
-                        .formatted(module, module, module, module)));
+        .or(() ->
+            ServerJarUnpacker.findAndUnpackJars(module)
+                .map(all -> new ServerClasspath(module, toClasspath(all))))
+        .orElseThrow(() ->
+            new IllegalStateException(
+                ("No %s server to start: add the dependency io.bowline:bowline-server-%s with"
+                        + " scope test, or run a Docker engine, or name a server that runs by"
+                        + " the system property bowline.%s.address. In Bowline's own folder:"
+                        + " mvn package -DskipTests -pl testing/servers/%s")
+                    .formatted(module, module, module, module)));
   }
 
   private static List<Path> candidateCheckoutRoots() {

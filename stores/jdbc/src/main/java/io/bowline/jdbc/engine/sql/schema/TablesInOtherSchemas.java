@@ -94,24 +94,23 @@ public final class TablesInOtherSchemas {
     } catch (SQLException failure) {
       log.debug("The search path cannot be checked for hidden tables", failure);
     }
-    tablesBySchemas.forEach(
-        (schemas, tables) -> {
-          String place = JdbcUrlRedactor.of(connection);
-          String used = LogSafeText.formatName(schemas.get(0));
-          THROTTLED_LOG.warnFor(
-              place + schemas,
-              "On the search path of {}, schema {} hides these tables of schema {}: {}. Messages"
-                  + " that wait in the hidden tables are not sent, and duplicates that only they"
-                  + " know take effect again. If the tables in {} were created by mistake, wait"
-                  + " until they hold no unsent, scheduled or retried message. Then stop the"
-                  + " service, copy the rows of their inbox to the hidden one, and drop them. Do"
-                  + " not use bowline.create-tables=always or JdbcSchema.create() with this path."
-                  + " If both sets are meant, turn this logger off",
-              place,
-              used,
-              LogSafeText.formatName(schemas.get(1)),
-              String.join(", ", tables),
-              used);
-        });
+    tablesBySchemas.forEach((schemas, tables) -> {
+      String place = JdbcUrlRedactor.of(connection);
+      String used = LogSafeText.formatName(schemas.get(0));
+      THROTTLED_LOG.warnFor(
+          place + schemas,
+          "On the search path of {}, schema {} hides these tables of schema {}: {}. Messages"
+              + " that wait in the hidden tables are not sent, and duplicates that only they"
+              + " know take effect again. If the tables in {} were created by mistake, wait"
+              + " until they hold no unsent, scheduled or retried message. Then stop the"
+              + " service, copy the rows of their inbox to the hidden one, and drop them. Do"
+              + " not use bowline.create-tables=always or JdbcSchema.create() with this path."
+              + " If both sets are meant, turn this logger off",
+          place,
+          used,
+          LogSafeText.formatName(schemas.get(1)),
+          String.join(", ", tables),
+          used);
+    });
   }
 }

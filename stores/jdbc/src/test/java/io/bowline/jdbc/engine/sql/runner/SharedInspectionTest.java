@@ -83,25 +83,23 @@ final class SharedInspectionTest {
   @Test
   void aStoreThatIsFirstUsedAfterTheStartInspectsByItself() throws SQLException {
     List<JdbcTransactionRunner> unused = new ArrayList<>();
-    StartAnswers.shareDuring(
-        () -> {
-          openAndUse(TABLE);
-          unused.add(new JdbcTransactionRunner(routing, TABLE));
-        });
+    StartAnswers.shareDuring(() -> {
+      openAndUse(TABLE);
+      unused.add(new JdbcTransactionRunner(routing, TABLE));
+    });
     execute("drop table needed");
     assertRefused("Table needed", () -> use(unused.get(0)));
   }
 
   @Test
   void eachDatabaseOfARoutingDataSourceAndEachTableIsInspected() {
-    StartAnswers.shareDuring(
-        () -> {
-          openAndUse(TABLE);
-          assertRefused("Table other", () -> openAndUse(new RequiredTable("other", "id")));
-          target = empty;
-          assertRefused("Table needed", () -> openAndUse(TABLE));
-          assertRefused("Table needed", () -> openAndUse(TABLE));
-        });
+    StartAnswers.shareDuring(() -> {
+      openAndUse(TABLE);
+      assertRefused("Table other", () -> openAndUse(new RequiredTable("other", "id")));
+      target = empty;
+      assertRefused("Table needed", () -> openAndUse(TABLE));
+      assertRefused("Table needed", () -> openAndUse(TABLE));
+    });
   }
 
   private static void assertRefused(String start, Runnable use) {
