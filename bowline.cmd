@@ -8,7 +8,7 @@ set "options="
 pushd "%root%"
 for /f "tokens=1,2" %%e in ('java "-Dcmd=true" scripts\Build.java --for bowline "%~1"') do if "%%e"=="options:" set "options=%%f"
 popd
-if not defined options echo Nothing was started. This script needs a JDK 17 to 25, and Maven. 1>&2
+if not defined options echo Nothing was started. This script needs JDK 25 and Maven 3.10. 1>&2
 if not defined options exit /b 2
 java "@%root%%options%" %*
 exit /b %errorlevel%

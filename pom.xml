@@ -50,7 +50,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- true selects the long tier: also tests with the tag "long", and full counts. -->
     <bowline.long>false</bowline.long>
@@ -89,6 +89,8 @@
     <bowline.suggesters>-Xep:AnnotateFormatMethod:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF</bowline.suggesters>
     <!-- Error Prone does not know Javadoc's @hidden; doclint still finds unknown tags. -->
     <bowline.tags>-Xep:InvalidBlockTag:OFF</bowline.tags>
+    <!-- SQL is kept in named constants, and a method may return a shared empty list instead of a new one. -->
+    <bowline.style>-Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF</bowline.style>
     <!-- More options of Error Prone, for one module. -->
     <bowline.errorprone />
     <!-- Where a module's tests are. Some modules run those of another one. -->
@@ -111,8 +113,8 @@
 
     <kafka.version>4.4.0</kafka.version>
     <!-- For the command line and the examples. They are not managed here, since a user's build chooses its own. -->
-    <snappy.version>1.1.10.12</snappy.version>
-    <lz4.version>1.12.1</lz4.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <lz4.version>1.17.1</lz4.version>
     <amqp-client.version>5.39.0</amqp-client.version>
     <rocketmq-client.version>5.2.2</rocketmq-client.version>
     <rocketmq-server.version>5.5.1</rocketmq-server.version>
@@ -121,8 +123,7 @@
     <mongodb.version>5.17.0</mongodb.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <curator.version>5.9.0</curator.version>
-    <!-- The line that Curator is built with. -->
-    <zookeeper.version>3.9.7</zookeeper.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
     <postgresql.version>42.7.15</postgresql.version>
     <mariadb-client.version>4.0.0</mariadb-client.version>
     <mysql-client.version>26.10.0</mysql-client.version>
@@ -133,9 +134,8 @@
     <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
     <narayana.version>7.3.4.Final</narayana.version>
     <jboss-logging.version>3.6.3.Final</jboss-logging.version>
-    <agroal.version>2.8</agroal.version>
-    <!-- The last line that runs on JDK 17. -->
-    <jooq.version>3.19.40</jooq.version>
+    <agroal.version>3.3</agroal.version>
+    <jooq.version>3.21.10</jooq.version>
     <xml-bind.version>4.0.6</xml-bind.version>
     <mybatis.version>3.6.0</mybatis.version>
     <liquibase.version>4.33.0</liquibase.version>
@@ -158,11 +158,10 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <archunit.version>1.5.1</archunit.version>
     <javaparser.version>3.29.0</javaparser.version>
-    <pitest.version>1.30.2</pitest.version>
+    <pitest.version>1.31.0</pitest.version>
     <pitest-junit.version>1.2.3</pitest-junit.version>
-    <!-- The last Error Prone and google-java-format that run on JDK 17. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <nullaway.version>0.14.4</nullaway.version>
   </properties>
 
@@ -366,8 +365,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <!-- Later versions of Surefire and Failsafe need Maven 3.9. -->
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
@@ -388,7 +386,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
@@ -495,6 +493,29 @@
     </pluginManagement>
     <plugins>
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>${maven.compiler.release}</version>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
@@ -528,8 +549,7 @@
         <!-- Users get POMs without a parent and without the dependencies of tests. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <!-- Later versions need Maven 3.9. -->
-        <version>1.8.0</version>
+        <version>1.10.2</version>
         <executions>
           <execution>
             <id>flatten</id>
@@ -568,7 +588,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.tags} ${bowline.errorprone}</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* ${bowline.nullaway} -Xep:ArrayRecordComponent:OFF ${bowline.suggesters} ${bowline.tags} ${bowline.style} ${bowline.errorprone}</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -801,16 +821,6 @@
       </build>
     </profile>
     <profile>
-      <!-- google-java-format 1.28 does not run on JDK 25, and later ones do not on 17. Both accept the same sources. -->
-      <id>jdk-21-and-later</id>
-      <activation>
-        <jdk>[21,)</jdk>
-      </activation>
-      <properties>
-        <google-java-format.version>1.30.0</google-java-format.version>
-      </properties>
-    </profile>
-    <profile>
       <!-- Runs the tests with another version of a client than they were compiled with. -->
       <id>client</id>
       <activation>
@@ -880,7 +890,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <id>sources</id>

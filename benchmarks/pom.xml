@@ -15,8 +15,8 @@
 
   <properties>
     <jmh.version>1.37</jmh.version>
-    <spring-kafka.version>4.1.1</spring-kafka.version>
-    <spring-rabbit.version>4.1.1</spring-rabbit.version>
+    <spring-kafka.version>4.2.1</spring-kafka.version>
+    <spring-rabbit.version>4.2.1</spring-rabbit.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

@@ -38,7 +38,7 @@
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.7.2-jre</version>
+        <version>33.8.0-jre</version>
       </dependency>
       <dependency>
         <groupId>commons-codec</groupId>
@@ -49,7 +49,7 @@
       <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
-        <version>1.5.7-29</version>
+        <version>1.6.0-3</version>
       </dependency>
       <dependency>
         <groupId>com.alibaba.fastjson2</groupId>
@@ -59,7 +59,7 @@
       <dependency>
         <groupId>io.projectreactor</groupId>
         <artifactId>reactor-core</artifactId>
-        <version>3.8.10</version>
+        <version>3.9.1</version>
       </dependency>
       <dependency>
         <groupId>commons-validator</groupId>

@@ -190,7 +190,7 @@ final class Build {
     List<String> log = maven.inputReader().lines().toList();
     if (maven.waitFor() != 0) {
       log.stream().skip(Math.max(0, log.size() - LOG_TAIL_LINES)).forEach(System.err::println);
-      fail("The build failed; its last lines are above. It needs a JDK 17 to 25, and Maven");
+      fail("The build failed; its last lines are above. It needs JDK 25 and Maven 3.10");
     }
   }
 

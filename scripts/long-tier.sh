@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154 # $log is set by stages.sh
 # Sourced by ./verify: the long tier, with its matrix of other servers, clients and systems.
 
-LONG_PARTS=(newest-rabbitmq mysql servers frameworks drills jdk25 demos clients launchers windows install release)
+LONG_PARTS=(newest-rabbitmq mysql servers frameworks drills demos clients launchers windows install release)
 STORE_CONTRACTS=JdbcInboxIT,JdbcOutboxIT,JdbcDedupeStoreIT,DruidWallIT
 
 long_tier() {
@@ -39,7 +39,6 @@ long_part() {
     servers) other_servers ;;
     frameworks) frameworks ;;
     drills) drills_on_other_brokers ;;
-    jdk25) with_jdk25 ;;
     demos) all_demos ;;
     clients) other_clients ;;
     windows) windows ;;
@@ -60,40 +59,13 @@ long_part() {
   esac
 }
 
-# The home of a JDK 25 of this machine.
-jdk25() {
-  local home
-  for home in ${JAVA25_HOME-} /usr/lib/jvm/*25*; do
-    [ -x "$home/bin/javac" ] && echo "$home" && return
-  done
-  return 1
-}
-
-with_jdk25() {
-  step "Format, static analysis and unit tests with JDK 25"
-  if JAVA_HOME=$(jdk25); then
-    export JAVA_HOME
-    # Or Maven would keep what another JDK has compiled. "mvn clean" would delete this run's log.
-    find . -type d -regex '.*/target/\(test-\)?classes' -prune -exec rm -r {} +
-    maven_with_lint package -T 2 -Dbowline.long=false
-    demos 500
-  else
-    skip_unless_ci "no JDK 25 here; set JAVA25_HOME to one"
-  fi
-}
-
-demos() {
-  local broker
-  for broker in kafka rabbitmq rocketmq; do
-    step "Demo on $broker"
-    ./demo "$broker" --orders "$1" 2>&1 | record
-    require_duplicates
-  done
-}
-
 all_demos() {
   local pair broker
-  demos 10000
+  for broker in kafka rabbitmq rocketmq; do
+    step "Demo on $broker"
+    ./demo "$broker" --orders 10000 2>&1 | record
+    require_duplicates
+  done
   for pair in rabbitmq:kafka kafka:rocketmq rocketmq:rabbitmq; do
     step "Move from ${pair%:*} to ${pair#*:}"
     ./demo move "${pair%:*}" "${pair#*:}" 2>&1 | record

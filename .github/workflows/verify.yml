@@ -14,10 +14,6 @@ permissions:
 
 jobs:
   unit:
-    strategy:
-      fail-fast: false
-      matrix:
-        java: [17, 25]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     steps:
@@ -25,14 +21,17 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       # Linting and the checks against the last release are part of the full check below.
       - run: mvn -B -ntp -T 2 package
       - if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: test-reports-unit-jdk${{ matrix.java }}
+          name: test-reports-unit
           path: "**/target/*-reports/*.txt"
 
   verify:
@@ -43,7 +42,7 @@ jobs:
         part: >-
           ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["full"]'
           || '["unit", "kafka", "rabbitmq", "rocketmq", "stores", "tools", "newest-rabbitmq", "mysql", "servers",
-          "frameworks", "drills", "jdk25", "demos", "clients", "launchers", "windows", "install", "release"]') }}
+          "frameworks", "drills", "demos", "clients", "launchers", "windows", "install", "release"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: ${{ matrix.part == 'full' && 90 || 300 }}
     container:
@@ -74,11 +73,13 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - if: matrix.part == 'jdk25'
-        uses: actions/setup-java@v5
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - if: matrix.part == 'install' || matrix.part == 'release'
         uses: gradle/actions/setup-gradle@v5
         with:
@@ -86,7 +87,7 @@ jobs:
       - if: matrix.part == 'full'
         run: .ci/run
       - if: matrix.part != 'full'
-        run: JAVA25_HOME="${JAVA_HOME_25_X64-}" ./verify --long ${{ matrix.part }}
+        run: ./verify --long ${{ matrix.part }}
       - if: failure()
         uses: actions/upload-artifact@v6
         with:

@@ -15,7 +15,7 @@
 
   <properties>
     <hibernate.version>7.4.18.Final</hibernate.version>
-    <jdbi.version>3.55.0</jdbi.version>
+    <jdbi.version>3.56.0</jdbi.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

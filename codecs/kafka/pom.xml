@@ -56,7 +56,7 @@
       <!-- The exceptions of Apicurio 3, whose client cannot share a class path with version 2. -->
       <groupId>com.microsoft.kiota</groupId>
       <artifactId>microsoft-kiota-abstractions</artifactId>
-      <version>1.9.0</version>
+      <version>1.9.3</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

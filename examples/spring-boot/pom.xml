@@ -15,6 +15,7 @@
   <description>The reference service: Spring Boot 4 with the recommended production configuration</description>
 
   <properties>
+    <java.version>25</java.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <bowline.version>2.0.0</bowline.version>
     <!-- One test method has two replicas go through a deployment, an idle minute and two outages. -->
@@ -46,12 +47,12 @@
       <dependency>
         <groupId>org.xerial.snappy</groupId>
         <artifactId>snappy-java</artifactId>
-        <version>1.1.10.12</version>
+        <version>1.1.10.13</version>
       </dependency>
       <dependency>
         <groupId>at.yawk.lz4</groupId>
         <artifactId>lz4-java</artifactId>
-        <version>1.12.1</version>
+        <version>1.17.1</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

@@ -16,7 +16,7 @@
   <properties>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring.version>7.1.1</spring.version>
-    <flyway.version>12.11.0</flyway.version>
+    <flyway.version>13.15.0</flyway.version>
     <micrometer.version>1.18.1</micrometer.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

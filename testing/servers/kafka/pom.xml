@@ -49,7 +49,7 @@
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j2-impl</artifactId>
-      <version>2.25.4</version>
+      <version>2.26.1</version>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -12,7 +12,7 @@ final class MicrometerJarCheck {
   /** Throws {@link IllegalStateException} if Micrometer is too old. */
   static void requireObservations() {
     try {
-      var unused = ObservationConvention.class;
+      var _ = ObservationConvention.class;
     } catch (NoClassDefFoundError old) {
       throw new IllegalStateException(
           "Bowline cannot start: the class path has "

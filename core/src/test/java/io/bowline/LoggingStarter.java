@@ -12,6 +12,6 @@ import org.slf4j.LoggerFactory;
 public final class LoggingStarter implements LauncherSessionListener {
   @Override
   public void launcherSessionOpened(LauncherSession session) {
-    var unused = LoggerFactory.getILoggerFactory();
+    var _ = LoggerFactory.getILoggerFactory();
   }
 }

@@ -111,7 +111,7 @@ final class FlashSaleIT {
       try (PreparedStatement insert =
           connection.prepareStatement(
               "insert into " + name + " (number, customer) values (?, ?)")) {
-        var unused = peakEnded.await(CALL_MILLIS, TimeUnit.MILLISECONDS); // a slow dependency
+        var _ = peakEnded.await(CALL_MILLIS, TimeUnit.MILLISECONDS); // a slow dependency
         insert.setInt(1, number);
         insert.setString(2, message.key().orElseThrow());
         insert.execute();

@@ -18,7 +18,6 @@ import io.bowline.consumer.engine.invocation.SharedTransactionCall;
 import io.bowline.consumer.engine.reconcile.GroupRegistration;
 import io.bowline.consumer.engine.reconcile.SelfCheckScheduler;
 import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
-import io.bowline.consumer.engine.scheduling.VirtualThreads;
 import io.bowline.consumer.engine.settings.ConsumerSettingChecks;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.consumer.engine.settings.ConsumerSettings.AdmissionSettings;
@@ -118,7 +117,7 @@ public final class ConsumerBuilder {
   private @Nullable GroupStartPosition groupStart;
   private boolean isStartChosen;
   private int concurrency = DEFAULT_CONCURRENCY;
-  private @Nullable Boolean virtualThreads;
+  private boolean virtualThreads = true;
   private int maxMessagesInMemory = DEFAULT_MAX_MESSAGES;
   private OptionalLong maxBytesInMemory = OptionalLong.empty();
   private int maxMessagesPastOldestUnacknowledged = SubscriptionSpec.DEFAULT_MAX_SPAN;
@@ -332,16 +331,10 @@ public final class ConsumerBuilder {
 
   /**
    * Whether handlers run on virtual threads, up to {@link #concurrency} at a time. The default is
-   * true from JDK 24 on, otherwise false. From JDK 24 on, a blocked virtual thread never occupies a
-   * platform thread. Set {@code false} for handlers that compute for long without blocking, since
-   * virtual threads share few platform threads.
-   *
-   * @throws IllegalStateException if true and this JVM has no virtual threads: they need JDK 21
+   * true. Set {@code false} for handlers that compute for long without blocking, since virtual
+   * threads share few platform threads.
    */
   public ConsumerBuilder virtualThreads(boolean enabled) {
-    if (enabled) {
-      VirtualThreads.requireAvailable();
-    }
     this.virtualThreads = enabled;
     return this;
   }
@@ -945,7 +938,7 @@ public final class ConsumerBuilder {
     }
     if (!broker.isInMemory() || settings.arrival().gaps().store() != null) {
       registration.start();
-      var unused = ended.thenRun(SelfCheckScheduler.start(broker, settings, consumer.meters()));
+      var _ = ended.thenRun(SelfCheckScheduler.start(broker, settings, consumer.meters()));
     }
     boolean locksQueues = QueueLocking.isKnownOf(broker.transport());
     ConsumerStartLogger.logConsumerStarted(settings, locksQueues);

@@ -130,7 +130,7 @@ public final class Threads {
 
   /** Sleeps for this time. Use it only to poll something that offers no signal to wait for. */
   public static void pause(Machine machine, Duration time) throws InterruptedException {
-    var unused = machine.await(new CountDownLatch(1), time);
+    var _ = machine.await(new CountDownLatch(1), time);
   }
 
   /**

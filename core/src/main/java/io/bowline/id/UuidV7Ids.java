@@ -35,7 +35,6 @@ public final class UuidV7Ids implements MessageIds {
 
   /** Creates ids with the system's clock, and a random generator that the system seeds. */
   public static UuidV7Ids system() {
-    // JDK 17 finds other generators only by the context class loader, in the module jdk.random.
     // The seed has more bits than the random part of an id.
     return new UuidV7Ids(Clock.systemUTC(), new SplittableRandom(new SecureRandom().nextLong()));
   }

@@ -90,7 +90,7 @@ public final class LeasedLocks implements KeyLock {
   }
 
   private void startRenewing() {
-    var unused =
+    var _ =
         Threads.repeat(
             renewalTimer, LeaseMargin.retryAfter(leaseDuration), this::renewOrExpireLeases);
   }

@@ -2,6 +2,7 @@
 package io.bowline.retrystore;
 
 import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingLong;
 
 import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import io.bowline.retrystore.engine.StoredDuplicates;
@@ -283,7 +284,7 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
   public synchronized List<StoredKey> parked(int limit) {
     return queues.values().stream()
         .filter(queue -> queue.dueAt.isEmpty())
-        .sorted(comparing(queue -> queue.firstMessage().row()))
+        .sorted(comparingLong(queue -> queue.firstMessage().row()))
         .limit(requirePositive(limit))
         .map(this::toStoredKey)
         .toList();
@@ -318,7 +319,7 @@ final class InMemoryRetryQueues implements RetryQueues, StoredKeys {
   private Stream<StoredQueue> queuesOfKey(String key) {
     return queues.values().stream()
         .filter(queue -> key.equals(queue.key))
-        .sorted(comparing(queue -> queue.firstMessage().row()));
+        .sorted(comparingLong(queue -> queue.firstMessage().row()));
   }
 
   @Override

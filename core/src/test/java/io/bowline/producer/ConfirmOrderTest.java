@@ -82,7 +82,7 @@ final class ConfirmOrderTest {
     }
     // The confirm of a lane's oldest send needs no lock, so each lane gets an older one.
     for (int lane = 0; lane < 2; lane++) {
-      var unused = send(keyOf(lane, "older-"), "never confirmed");
+      var _ = send(keyOf(lane, "older-"), "never confirmed");
       broker.nextSend();
     }
     var other = send(elsewhere, "other");

@@ -26,7 +26,7 @@ final class FailedSendLogTest {
   private void sendAndAnswer(ReliableProducer producer, Consumer<Sent> answer)
       throws InterruptedException {
     try (producer) {
-      var unused = producer.send(message);
+      var _ = producer.send(message);
       answer.accept(broker.nextSend());
     }
   }
@@ -42,7 +42,7 @@ final class FailedSendLogTest {
   void usersTextIsEscapedAndCutInTheFailureToo() {
     String forged = "\nERROR forged" + "x".repeat(5_000);
     try (ReliableProducer producer = builder.open()) {
-      var unused = producer.send(Message.to(topic + forged).key(forged).id("a" + forged));
+      var _ = producer.send(Message.to(topic + forged).key(forged).id("a" + forged));
     }
     String logged = log.with(topic).get(0);
     assertTrue(logged.contains("with key \\x0aERROR forged"), logged);
@@ -62,7 +62,7 @@ final class FailedSendLogTest {
     ReliableProducer closed = builder.open();
     closed.close();
     for (int i = 0; i < 100_000; i++) {
-      var unused = closed.send(message);
+      var _ = closed.send(message);
     }
     assertEquals(1, log.with(topic + " was not confirmed (100000 so far)").size());
     assertTrue(log.with(topic).size() < 20);
@@ -73,7 +73,7 @@ final class FailedSendLogTest {
     ReliableProducer closed = builder.open();
     closed.close();
     for (int i = 0; i < 1500; i++) {
-      var unused = closed.send(Message.to(topic + "-" + i % 300));
+      var _ = closed.send(Message.to(topic + "-" + i % 300));
     }
     assertTrue(log.with(topic).size() < 600);
   }

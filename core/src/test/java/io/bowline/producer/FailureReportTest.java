@@ -36,7 +36,7 @@ class FailureReportTest {
     var first = producer.send(message);
     broker.nextSend().confirm();
     first.join();
-    var unused = producer.send(message);
+    var _ = producer.send(message);
     Sent failing = broker.nextSend();
     LastingWork handOver = new LastingWork();
     broker.sending(sent -> {

@@ -29,7 +29,7 @@ final class LazyProducerOrderTest {
         new Connected(new LazyTransport(config.address(), () -> broker), config, opened -> {});
     ReliableProducer producer =
         new ProducerBuilder(lazy, "shop").order(order).maxBlock(Duration.ofMinutes(2)).open();
-    var unused = producer.sendAll(Collections.nCopies(4, Message.to("orders").key("anna")));
+    var _ = producer.sendAll(Collections.nCopies(4, Message.to("orders").key("anna")));
     broker.nextSend().confirm(); // a key's first message is always sent alone
     Await.until("the sends are handed over", () -> broker.sendsWaiting() >= inFlight);
     producer.close(Duration.ZERO);

@@ -74,7 +74,7 @@ class ProducerAnswersTest {
   }
 
   private Sent start(String text) {
-    var unused = send(text);
+    var _ = send(text);
     return next(text);
   }
 
@@ -122,7 +122,7 @@ class ProducerAnswersTest {
   void aLateConfirmCancelsTheRetryAndItsKeyStillSendsOneAtATime() {
     store("a0");
     Sent late = start("a1");
-    var unused = List.of(send("a2"), send("a3"));
+    var _ = List.of(send("a2"), send("a3"));
     fixture.machine.pass(OVERDUE);
     store("b1");
 
@@ -217,7 +217,7 @@ class ProducerAnswersTest {
   void aConfirmWithinAHandOverStartsTheNextMessageOfItsKey() {
     store("a0");
     Sent inFlight = start("a1");
-    var unused = List.of(send("a2"), send("a3"));
+    var _ = List.of(send("a2"), send("a3"));
     fixture.broker.sending(sent -> {
       handedOver.add(sent);
       sent.confirm();
@@ -232,10 +232,10 @@ class ProducerAnswersTest {
     store("a0");
     Sent inFlight = start("a1");
     for (int i = 0; i < 300; i++) {
-      var unused = send("-");
+      var _ = send("-");
     }
     assertTrue(handedOver.size() < 300, "the lane is at its limit");
-    var unused = send("a2");
+    var _ = send("a2");
     inFlight.confirm();
     for (int i = 0; i < handedOver.size(); i++) {
       handedOver.get(i).confirm();
@@ -249,7 +249,7 @@ class ProducerAnswersTest {
     fixture.builder.orderPerLane();
     store("a0");
     Sent inFlight = start("a1");
-    var unused = List.of(send("b1"), send("-"));
+    var _ = List.of(send("b1"), send("-"));
     inFlight.confirm();
     next("b1").confirm();
     next("-").fail(Verdict.UNKNOWN);
@@ -309,7 +309,7 @@ class ProducerAnswersTest {
     Sent second = start("a2");
     first.fail(Verdict.NOT_STORED);
     fixture.machine.pass(ofSeconds(25));
-    var unused = send("a3");
+    var _ = send("a3");
     fixture.machine.pass(ofSeconds(4));
     expect();
 
@@ -340,7 +340,7 @@ class ProducerAnswersTest {
       fixture.machine.pass(OVERDUE);
       fixture.producer().retryNow();
       duringHandOver = late::confirm; // the lane is locked, so the retry is ahead of the confirm
-      var unused = send("b" + i);
+      var _ = send("b" + i);
       List<Sent> sent = expect("b" + i, "a" + i);
       sent.get(0).confirm();
       sent.get(1).fail(Verdict.UNKNOWN);
@@ -377,7 +377,7 @@ class ProducerAnswersTest {
     RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
     List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
     Message message = Message.to("one").key("a");
-    var unused = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));
+    var _ = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));
     var waiting = relay.send(new NumberedMessage(message.id("2").text("a2"), 0, false, run.get(1)));
     next("a1").fail(Verdict.REFUSED);
 
@@ -401,8 +401,7 @@ class ProducerAnswersTest {
   @Test
   void aRelayLearnsTheLastFailureOfALaneUntilTheNextConfirm() {
     RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
-    var unused =
-        relay.send(new NumberedMessage(Message.to("one").id("1").text("-"), 0, false, null));
+    var _ = relay.send(new NumberedMessage(Message.to("one").id("1").text("-"), 0, false, null));
     next("-").fail(Verdict.UNKNOWN);
     fixture.machine.pass(BACK_OFF);
     assertEquals(

@@ -78,7 +78,7 @@ class ProducerCloseTest {
       stored.confirm();
       return second.answer();
     });
-    var unused = ordered.send(Message.to("single").text("b"));
+    var _ = ordered.send(Message.to("single").text("b"));
     closing.join();
     assertTrue(stored.answer().isDone());
     assertEquals(Outcome.UNKNOWN, failureOf(first).outcome());

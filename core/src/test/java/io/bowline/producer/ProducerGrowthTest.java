@@ -206,7 +206,7 @@ class ProducerGrowthTest {
   @Test
   void aMoveWaitsForEarlierMessagesAndHoldsLaterOnesInTheirOrder() {
     fixture.roundTrip = ofSeconds(3);
-    var unused = List.of(send("a"), send("b"));
+    var _ = List.of(send("a"), send("b"));
     fixture.machine.pass(ofSeconds(4));
     fixture.roundTrip = ofMillis(10);
     grow(2, 4, MOVING);
@@ -235,7 +235,7 @@ class ProducerGrowthTest {
   @Test
   void aKeyStaysInItsLaneUntilItsEarlierMessagesHaveTheirOutcome() {
     fixture.roundTrip = ofSeconds(16);
-    var unused = send("a");
+    var _ = send("a");
     fixture.roundTrip = ofMillis(10);
     grow(2, 4, MOVING);
     duringMove(() -> fixture.send(1, i -> message("b")));

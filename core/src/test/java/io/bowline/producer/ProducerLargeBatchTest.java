@@ -129,11 +129,11 @@ class ProducerLargeBatchTest {
         CompletableFuture.runAsync(
             () ->
                 single.forEach(one -> {
-                  var unused = producer.send(one);
+                  var _ = producer.send(one);
                 }),
             callers);
     for (int from = 0; from < batched.size(); from += 250) {
-      var unused = producer.sendAll(batched.subList(from, from + 250));
+      var _ = producer.sendAll(batched.subList(from, from + 250));
     }
     singles.join();
     assertEquals(4_000, producer.close(Await.limit()).confirmed());
@@ -189,7 +189,7 @@ class ProducerLargeBatchTest {
     AtomicBoolean stillInterrupted = new AtomicBoolean();
     Thread caller =
         new Thread(() -> {
-          var unused = producer.sendAll(messages(3, i -> ORDER)).thenAccept(result::complete);
+          var _ = producer.sendAll(messages(3, i -> ORDER)).thenAccept(result::complete);
           stillInterrupted.set(Thread.currentThread().isInterrupted());
         });
     caller.start();
@@ -222,7 +222,7 @@ class ProducerLargeBatchTest {
             .sendAll(messages(2, i -> ORDER))
             .thenApply(result -> Thread.currentThread().getName());
     CompletableFuture<String> name = new CompletableFuture<>(); // a join could run the stage itself
-    var unused = thread.thenAccept(name::complete);
+    var _ = thread.thenAccept(name::complete);
     broker.nextSend().confirm();
     broker.nextSend().confirm();
     assertEquals("bowline-callbacks-shop", name.join());

@@ -118,7 +118,7 @@ class ProducerOutcomesTest {
 
   @Test
   void aTransportGetsAllHeadersAsTextAndAsBytes() throws InterruptedException {
-    var unused = producer.send(Message.to("orders").header("h", "ü").header("i", "w"));
+    var _ = producer.send(Message.to("orders").header("h", "ü").header("i", "w"));
     Outgoing sent = broker.nextSend().message();
     Map<String, String> decoded = new LinkedHashMap<>();
     sent.eachHeader((name, value) -> decoded.put(name, new String(value, UTF_8)));
@@ -188,13 +188,11 @@ class ProducerOutcomesTest {
   void aTransportThatThrowsIsTriedAgainAndHoldsUpNothing() throws InterruptedException {
     AtomicInteger tries = new AtomicInteger();
     broker.sending(sent -> {
-      switch (tries.getAndIncrement()) {
+      return switch (tries.getAndIncrement()) {
         case 0 -> throw new IllegalStateException("bug");
         case 1 -> throw new NoClassDefFoundError("missing");
-        default -> {
-          return CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message()));
-        }
-      }
+        default -> CompletableFuture.completedFuture(ScriptedTransport.receipt(sent.message()));
+      };
     });
     assertNotNull(send("k", "a").join());
     assertNotNull(send("k", "b").join());

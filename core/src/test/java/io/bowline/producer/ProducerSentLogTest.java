@@ -58,7 +58,7 @@ class ProducerSentLogTest {
   @Test
   void onlyPromisedNumbersAreLogged() throws InterruptedException {
     try (ReliableProducer producer = builder(log, Duration.ofMillis(10)).open()) {
-      var unused = producer.send(MESSAGE);
+      var _ = producer.send(MESSAGE);
       var open = producer.send(MESSAGE.key("other"));
       broker.nextSend().confirm();
       var second = broker.nextSend();
@@ -74,7 +74,7 @@ class ProducerSentLogTest {
   @Test
   void closingWritesTheLastEntry() throws InterruptedException {
     ReliableProducer producer = builder(log, Duration.ofHours(1)).open();
-    var unused = producer.send(MESSAGE);
+    var _ = producer.send(MESSAGE);
     broker.nextSend().confirm();
     producer.close();
     assertEquals(List.of(1L), written());

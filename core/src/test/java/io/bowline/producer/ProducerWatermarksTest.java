@@ -71,7 +71,7 @@ class ProducerWatermarksTest {
   @Test
   void aNumberWithoutOutcomeIsNotPromised() throws InterruptedException {
     try (ReliableProducer producer = builder.open()) {
-      var unused = producer.send(MESSAGE);
+      var _ = producer.send(MESSAGE);
       Sent first = broker.nextSend();
       assertEquals(0, nextMark().lane().promised());
       first.confirm();
@@ -83,7 +83,7 @@ class ProducerWatermarksTest {
   @Test
   void anUnconfirmedWatermarkIsSentAgain() throws InterruptedException {
     try (ReliableProducer producer = builder.open()) {
-      var unused = producer.send(MESSAGE);
+      var _ = producer.send(MESSAGE);
       broker.nextSend().confirm();
       Sent mark = broker.nextSend();
       assertEquals(1, mark(mark).lane().promised());
@@ -96,7 +96,7 @@ class ProducerWatermarksTest {
   @Test
   void theLastWatermarkEndsTheChain() throws InterruptedException {
     ReliableProducer producer = builder.watermarks(Duration.ofHours(1)).open();
-    var unused = producer.send(MESSAGE);
+    var _ = producer.send(MESSAGE);
     broker.nextSend().confirm();
     var closed = CompletableFuture.supplyAsync(() -> producer.close(Await.limit()));
     Sent last = broker.nextSend();

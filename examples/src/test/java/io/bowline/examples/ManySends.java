@@ -39,7 +39,7 @@ final class ManySends {
       byte[] body = new byte[BODY_BYTES];
       new Random(1).nextBytes(body);
       for (int i = 0; i < sends; i++) {
-        var unused = producer.send(Message.to(args[1]).key("key-" + i % KEYS).body(body.clone()));
+        var _ = producer.send(Message.to(args[1]).key("key-" + i % KEYS).body(body.clone()));
       }
       int unresolved = producer.flush(LONGEST).size();
       long live = liveMiB();

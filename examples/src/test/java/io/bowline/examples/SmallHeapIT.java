@@ -91,7 +91,7 @@ class SmallHeapIT {
         ReliableProducer producer = bowline.producer("large").maxBlock(Patience.limit()).open()) {
       bowline.admin().ensure(TopicSpec.of(topic).lanes(8));
       for (int i = 0; i < 50; i++) {
-        var unused = producer.send(Message.to(topic).key("key-" + i).body(new byte[1_000_000]));
+        var _ = producer.send(Message.to(topic).key("key-" + i).body(new byte[1_000_000]));
       }
     }
 
@@ -125,7 +125,7 @@ class SmallHeapIT {
     try (ReliableProducer producer =
         bowline.producer("many").maxBlock(longest).deadline(longest).open()) {
       for (int i = 0; i < count; i++) {
-        var unused = producer.send(Message.to(topic).key("key-" + i % keys).text("" + i));
+        var _ = producer.send(Message.to(topic).key("key-" + i % keys).text("" + i));
       }
       assertEquals(count, producer.close(longest).confirmed());
     }

@@ -49,6 +49,12 @@ import org.springframework.util.ClassUtils;
  * {@code spring.rabbitmq.*}, or by a service connection.
  */
 @AutoConfiguration
+@EnableConfigurationProperties({
+  BowlineProperties.class,
+  ConnectionProperties.class,
+  ProducerProperties.class,
+  TopicProperties.class
+})
 public final class BowlineAutoConfiguration {
 
   /** The bean exists if {@code bowline.outbox.name} was set when Spring chose the beans. */
@@ -265,17 +271,4 @@ public final class BowlineAutoConfiguration {
         },
         new ShutdownTimeBudget(beans.getEnvironment()));
   }
-
-  /**
-   * The property classes are enabled in a separate class, since the javadoc tool of JDK 17 fails on
-   * a record that it does not document.
-   */
-  @Configuration(proxyBeanMethods = false)
-  @EnableConfigurationProperties({
-    BowlineProperties.class,
-    ConnectionProperties.class,
-    ProducerProperties.class,
-    TopicProperties.class
-  })
-  static class Settings {}
 }

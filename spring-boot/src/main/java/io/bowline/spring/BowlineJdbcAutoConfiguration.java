@@ -87,6 +87,11 @@ import org.springframework.util.ClassUtils;
 @ConditionalOnSingleCandidate(DataSource.class)
 @ConditionalOnMissingBean(name = BowlineMongoAutoConfiguration.DATABASE_BEAN_NAME)
 @Import(DatabasesConfiguration.class)
+@EnableConfigurationProperties({
+  DatabaseProperties.class,
+  InboxProperties.class,
+  KeySequenceProperties.class
+})
 public final class BowlineJdbcAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineJdbcAutoConfiguration.class);
 
@@ -403,16 +408,4 @@ public final class BowlineJdbcAutoConfiguration {
               + " BowlineDatabases");
     }
   }
-
-  /**
-   * The properties are enabled in a class of their own, since the javadoc tool of JDK 17 fails on a
-   * record that it does not document.
-   */
-  @Configuration(proxyBeanMethods = false)
-  @EnableConfigurationProperties({
-    DatabaseProperties.class,
-    InboxProperties.class,
-    KeySequenceProperties.class
-  })
-  static class Settings {}
 }

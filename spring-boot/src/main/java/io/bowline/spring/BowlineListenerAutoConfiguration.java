@@ -81,6 +81,7 @@ import tools.jackson.databind.json.JsonMapper;
       "org.springframework.boot.autoconfigure.jackson.JacksonAutoConfiguration",
       "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration"
     })
+@EnableConfigurationProperties({ListenerProperties.class, KeyProperties.class})
 public final class BowlineListenerAutoConfiguration {
   private static final String SENDER_BEAN_NAME = "bowlineSender";
 
@@ -187,7 +188,7 @@ public final class BowlineListenerAutoConfiguration {
         return bean;
       }
 
-      /**
+      /*
        * Only the tables of singleton outboxes are watched. A watch lasts as long as the
        * application, so it would leak beans of a shorter scope.
        */
@@ -370,12 +371,4 @@ public final class BowlineListenerAutoConfiguration {
           classes.getClassLoader());
     }
   }
-
-  /**
-   * The properties are enabled in a class of their own, since the javadoc tool of JDK 17 fails on a
-   * record that it does not document.
-   */
-  @Configuration(proxyBeanMethods = false)
-  @EnableConfigurationProperties({ListenerProperties.class, KeyProperties.class})
-  static class Settings {}
 }

@@ -148,7 +148,7 @@ final class BowlineTesterTest {
           listeners.stop("beans");
           tester.awaitIdle(Patience.limit());
           shop.broker.pause();
-          var unused = context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "2");
+          var _ = context.getBean(BowlineSender.class).send(Shop.TOPIC, "anna", "2");
           says(AssertionError.class, once, "Topic beans.deduct: 1 sends in flight");
           TransactionalOutbox outbox = context.getBean(TransactionalOutbox.class);
           inTransaction(context, status -> outbox.append(Message.to(Shop.TOPIC).text("3")));

@@ -75,7 +75,7 @@ class OrderChain {
     BowlineTester tester = context.getBean(BowlineTester.class);
     BowlineSender sender = context.getBean(BowlineSender.class);
     for (int order = 0; order < ORDERS; order++) {
-      var unused = sender.send(orders, "anna", new Placed(order));
+      var _ = sender.send(orders, "anna", new Placed(order));
     }
     Patience.until("all but the last are shipped", () -> shipped.size() == ORDERS - 1);
     // It is never idle, and comes to say why.
@@ -86,7 +86,7 @@ class OrderChain {
                 .toString()
                 .matches("(?s).*of topic " + bills + ": .*the warehouse is closed.*"));
     broken = false;
-    var unused = sender.send(orders, "anna", new Placed(ORDERS));
+    var _ = sender.send(orders, "anna", new Placed(ORDERS));
     tester.awaitIdle(Patience.limit());
     assertTrue(shipped.containsAll(List.of(ORDERS - 1, ORDERS)), shipped::toString);
     assertEquals(

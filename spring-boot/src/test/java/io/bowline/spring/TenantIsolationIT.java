@@ -184,7 +184,7 @@ final class TenantIsolationIT {
     assertEquals(
         IntStream.range(0, count)
             .boxed()
-            .sorted(Comparator.comparing(number -> number % CUSTOMERS))
+            .sorted(Comparator.comparingInt(number -> number % CUSTOMERS))
             .toList(),
         byCustomer.get());
   }

@@ -24,7 +24,7 @@ final class KafkaIsolationIT extends IsolationConformance {
         return super.config().properties(properties);
       }
 
-      /** The client sends it, and the broker refuses it. */
+      /* The client sends it, and the broker refuses it. */
       @Override
       public int tooLarge() {
         return 1_100_000;

@@ -61,7 +61,7 @@ final class KafkaLanesIT {
         for (int i = 0; i < messages; i++) {
           ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, lane, null, body);
           record.headers().add("h", new byte[1]);
-          var unused = producer.send(record);
+          var _ = producer.send(record);
         }
       }
     }

@@ -37,7 +37,7 @@ final class DeclarationCounter implements AutoCloseable {
   private final AtomicInteger mostTopicsAtOnce = new AtomicInteger();
 
   DeclarationCounter(int brokerPort) throws IOException {
-    var unused = threads.submit(() -> acceptUntilClosed(brokerPort));
+    var _ = threads.submit(() -> acceptUntilClosed(brokerPort));
   }
 
   String address() {

@@ -115,7 +115,7 @@ final class RabbitChannelLimitsIT {
             for (Subscription member : List.of(one, other)) {
               for (Delivery delivery : member.poll(100, Duration.ofMillis(50))) {
                 owners.put(delivery.lane(), member);
-                var unused = member.accept(delivery);
+                var _ = member.accept(delivery);
               }
             }
             return !before.equals(owners);

@@ -39,7 +39,7 @@ public final class SentLedger {
 
   /** Sends what is looked at later. */
   public void add(Outgoing message) {
-    var unused = send(message);
+    var _ = send(message);
   }
 
   public boolean allEnded() {

@@ -36,7 +36,7 @@ final class RocketOutageIT extends OutageConformance {
                 () -> permit(topic, PermName.PERM_READ | PermName.PERM_WRITE)));
       }
 
-      /** The proxy learns of the change when it next refreshes its routes. */
+      /* The proxy learns of the change when it next refreshes its routes. */
       private void strike(String topic) {
         try (Transport transport = connect(config())) {
           transport.lanes(topic);

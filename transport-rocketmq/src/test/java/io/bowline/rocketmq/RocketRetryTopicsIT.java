@@ -190,6 +190,10 @@ final class RocketRetryTopicsIT {
 
   @Test
   void aMessageThatTheBrokerMovesToItsDeadLettersIsReported() throws Exception {
+    assertMoveToDeadLettersIsReported();
+  }
+
+  private void assertMoveToDeadLettersIsReported() throws Exception {
     create(topic, true, 0);
     send("spent");
     try (Subscription first = subscribe(topic)) {
@@ -211,7 +215,7 @@ final class RocketRetryTopicsIT {
   @Test
   @Tag("long")
   void aDeadLetterOfTheBrokerCanBeReadAsTheReportAdvises() throws Exception {
-    aMessageThatTheBrokerMovesToItsDeadLettersIsReported();
+    assertMoveToDeadLettersIsReported();
     classic.group(other, false, 16);
     try (PlainRocket plain = new PlainRocket(BrokerAddress.parse(ADDRESS))) {
       MessageView letter = plain.receiveFrom("%DLQ%" + group, other);

@@ -86,7 +86,7 @@ final class RocketStartIT {
       for (TopicSpec spec : specs) {
         assertTrue(service.admin().plan(spec).isAsAsked(), spec::toString);
         producer.send(Message.to(spec.topic()).key("k").text(spec.topic())).join();
-        var unused = service.consumer(spec, name).start(message -> handled.add(message.text()));
+        var _ = service.consumer(spec, name).start(message -> handled.add(message.text()));
       }
       Patience.until("what was sent before is handled", () -> handled.size() == specs.size());
     }

@@ -30,7 +30,7 @@ public final class BenchmarkMessages {
     LongAdder failed = new LongAdder();
     try (ReliableProducer producer = sender.order(Order.PIPELINED).open()) {
       for (long i = 0; i < count; i++) {
-        var unused =
+        var _ =
             producer
                 .send(messages.apply(i))
                 .whenComplete((receipt, failure) -> failed.add(failure == null ? 0 : 1));

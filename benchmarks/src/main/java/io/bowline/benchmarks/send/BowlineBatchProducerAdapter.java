@@ -41,7 +41,7 @@ final class BowlineBatchProducerAdapter implements ProducerUnderTest {
 
   @Override
   public void sendCollected() {
-    var unused = producer.sendAll(unsentBatch).thenAccept(this::recordOutcomes);
+    var _ = producer.sendAll(unsentBatch).thenAccept(this::recordOutcomes);
     unsentBatch = new ArrayList<>(BATCH_SIZE);
   }
 

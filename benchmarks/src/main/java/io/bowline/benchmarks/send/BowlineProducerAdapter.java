@@ -70,7 +70,7 @@ final class BowlineProducerAdapter implements ProducerUnderTest {
 
   @Override
   public void send(String topic, String key, byte[] body) {
-    var unused = producer.send(Message.to(topic).key(key).body(body)).whenComplete(outcomeRecorder);
+    var _ = producer.send(Message.to(topic).key(key).body(body)).whenComplete(outcomeRecorder);
   }
 
   @Override

@@ -46,7 +46,7 @@ final class HandWrittenKafkaProducer implements ProducerUnderTest {
 
   @Override
   public void send(String topic, String key, byte[] body) throws InterruptedException {
-    var unused = sendNumbered(topic, key, body).whenComplete(outcomeRecorder);
+    var _ = sendNumbered(topic, key, body).whenComplete(outcomeRecorder);
   }
 
   @Override
@@ -74,7 +74,7 @@ final class HandWrittenKafkaProducer implements ProducerUnderTest {
     KeyCounter counter = counters.computeIfAbsent(key, unknown -> new KeyCounter());
     synchronized (counter) { // so that the numbers of a key reach the client in their order
       record.headers().add("number", Long.toString(++counter.lastNumber).getBytes(UTF_8));
-      var unused = producer.send(record, completeResult);
+      var _ = producer.send(record, completeResult);
     }
     return result;
   }

@@ -44,7 +44,7 @@ final class PlainKafkaProducerAdapter implements ProducerUnderTest {
   public void send(String topic, String key, byte[] body) throws InterruptedException {
     int size = body.length;
     window.acquire(size);
-    var unused =
+    var _ =
         producer.send(
             new ProducerRecord<>(topic, key, body),
             (metadata, failure) -> {

@@ -56,7 +56,7 @@ final class PlainRocketProducerAdapter implements ProducerUnderTest {
   public void send(String topic, String key, byte[] body) throws InterruptedException {
     window.acquire(body.length);
     CompletableFuture<?> sent = sendInGroupOrder(topic, key, body);
-    var unused =
+    var _ =
         sent.whenComplete((receipt, failure) -> {
           window.release(body.length);
           outcomeCounter.recordOutcome(failure);

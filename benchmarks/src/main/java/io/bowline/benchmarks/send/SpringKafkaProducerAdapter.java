@@ -36,7 +36,7 @@ final class SpringKafkaProducerAdapter implements ProducerUnderTest {
   public void send(String topic, String key, byte[] body) throws InterruptedException {
     int size = body.length;
     window.acquire(size);
-    var unused =
+    var _ =
         template
             .send(topic, key, body)
             .whenComplete((sent, failure) -> {

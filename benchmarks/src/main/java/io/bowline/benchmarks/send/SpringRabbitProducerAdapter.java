@@ -40,7 +40,7 @@ final class SpringRabbitProducerAdapter implements ProducerUnderTest {
   @Override
   public void send(String topic, String key, byte[] body) throws InterruptedException {
     window.acquire(body.length);
-    var unused =
+    var _ =
         publish(topic, key, body)
             .getFuture()
             .whenComplete((confirm, failure) -> {

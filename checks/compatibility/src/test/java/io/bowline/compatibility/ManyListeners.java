@@ -65,7 +65,7 @@ final class ManyListeners {
     Bowline bowline = Bowline.at(address).connectTimeout(Duration.ofMinutes(1)).connect();
     for (int i = 0; i < topics.size(); i++) {
       String group = group(name, i);
-      var unused =
+      var _ =
           bowline
               .consumer(topics.get(i), group)
               .retry(PATIENT)

@@ -177,7 +177,7 @@ final class ManyListenersIT {
             .ensure(TopicSpec.of(topic).lanes(backlog == Backlog.IDLE ? 1 : 4).groups(groups));
         for (int i = 0; i < backlog.messages; i++) {
           String key = (backlog.fails(i) ? ManyListeners.FAILING : "order-") + i;
-          var unused =
+          var _ =
               producer.send(Message.to(topic).key(key).body(new byte[backlog.size.applyAsInt(i)]));
         }
       }

@@ -33,7 +33,7 @@ final class RacingConsumer {
               .open()
               .handler((message, connection) -> addEffect(connection, message.id(), args[3]));
       Semaphore handled = new Semaphore(0);
-      var unused =
+      var _ =
           bowline
               .consumer(topic, "billing")
               .start(message -> {

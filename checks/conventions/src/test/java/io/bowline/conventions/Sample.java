@@ -49,7 +49,7 @@ final class Sample {
     this.name = name;
     String code = PACKAGE.matcher(IMPORT.matcher(block.code()).replaceAll("")).replaceAll("");
     JavaParser parser =
-        new JavaParser(new ParserConfiguration().setLanguageLevel(LanguageLevel.JAVA_17));
+        new JavaParser(new ParserConfiguration().setLanguageLevel(LanguageLevel.JAVA_25));
     Optional<List<BodyDeclaration<?>>> declarations =
         parsed(parser.parse("class A {" + code + "\n}")).map(unit -> unit.getType(0).getMembers());
     Optional<List<Node>> statements =

@@ -98,10 +98,9 @@ final class SampleRules {
     Stream<String> api =
         files.stream()
             .filter(file -> file.isJava() && file.isMain())
-            .filter(
-                file ->
-                    file.module()
-                        .matches("core|spring-boot|transport-.*|(stores|codecs|testing)/[^/]*"))
+            .filter(file ->
+                file.module()
+                    .matches("core|spring-boot|transport-.*|(stores|codecs|testing)/[^/]*"))
             .map(file -> file.folder().replaceFirst(".*/java/", "").replace('/', '.') + ".*")
             .filter(name -> !name.matches(".*\\.(engine|simulation)\\..*"))
             .distinct();
@@ -113,7 +112,7 @@ final class SampleRules {
   private static List<Diagnostic<? extends JavaFileObject>> compile(List<Source> sources) {
     DiagnosticCollector<JavaFileObject> problems = new DiagnosticCollector<>();
     List<String> options =
-        List.of("-proc:none", "--release=17", "--should-stop=ifError=FLOW", "-Xmaxerrs", "1000");
+        List.of("-proc:none", "--release=25", "--should-stop=ifError=FLOW", "-Xmaxerrs", "1000");
     try {
       ((JavacTask)
               ToolProvider.getSystemJavaCompiler()

@@ -63,19 +63,19 @@ final class SourceFile {
     return sources < 0 ? "" : path.substring(0, sources);
   }
 
-  /** The syntax tree; an IllegalArgumentException if this is not Java 17. */
+  /** The syntax tree; an IllegalArgumentException if this is not Java 25. */
   CompilationUnit tree() {
     if (tree == null) {
       // The checks of a language level take a third of the time, and the compiler has made them.
       // But only with a level does the parser know this keyword.
-      LanguageLevel level = text.contains("yield") ? LanguageLevel.JAVA_17 : LanguageLevel.RAW;
+      LanguageLevel level = text.contains("yield") ? LanguageLevel.JAVA_25 : LanguageLevel.RAW;
       ParseResult<CompilationUnit> result =
           new JavaParser(new ParserConfiguration().setLanguageLevel(level)).parse(text);
       tree =
           result
               .getResult()
               .filter(unit -> result.isSuccessful())
-              .orElseThrow(() -> new IllegalArgumentException(path + " is not Java 17: " + result));
+              .orElseThrow(() -> new IllegalArgumentException(path + " is not Java 25: " + result));
     }
     return tree;
   }

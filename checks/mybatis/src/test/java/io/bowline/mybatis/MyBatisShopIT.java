@@ -66,13 +66,12 @@ final class MyBatisShopIT {
         OrderPlaced order = new OrderPlaced(id, "anna");
         service
             .getBean(TransactionTemplate.class)
-            .executeWithoutResult(
-                transaction -> {
-                  shop.place(order);
-                  if (order.id() % 4 == 0) {
-                    transaction.setRollbackOnly();
-                  }
-                });
+            .executeWithoutResult(transaction -> {
+              shop.place(order);
+              if (order.id() % 4 == 0) {
+                transaction.setRollbackOnly();
+              }
+            });
         if (id % 4 == 1) {
           sender.send(sender.message(order).id("order-" + id)).join();
         }

@@ -83,7 +83,7 @@ public final class StoreConnector implements Store {
 
   /** Refuses an invalid address, without connecting. */
   void validateAddress() {
-    var unused =
+    var _ =
         switch (kind()) {
           case SQL -> database();
           case MONGODB -> mongoAddress();

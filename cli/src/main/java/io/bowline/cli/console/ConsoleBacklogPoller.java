@@ -47,7 +47,7 @@ final class ConsoleBacklogPoller implements AutoCloseable {
   }
 
   void start(Duration interval) {
-    var unused = Threads.repeat(scheduler, Duration.ZERO, interval, this::countAllBacklogs);
+    var _ = Threads.repeat(scheduler, Duration.ZERO, interval, this::countAllBacklogs);
   }
 
   private void countAllBacklogs() {
@@ -111,7 +111,7 @@ final class ConsoleBacklogPoller implements AutoCloseable {
 
   private static boolean isBrokerReachable(BrokerAdmin admin) {
     try {
-      var unused = admin.topics();
+      var _ = admin.topics();
       return true;
     } catch (RuntimeException failure) {
       return false;

@@ -115,7 +115,7 @@ record JudgedGapRepair(GroupGapJudge judge, Supplier<Gap> currentGap) {
         null,
         false,
         () -> {
-          var unused = judge.closeIfSettled(settled.get(), new Operator(operatorName, false));
+          var _ = judge.closeIfSettled(settled.get(), new Operator(operatorName, false));
           return ChangePlan.Result.of("The gap is closed.");
         });
   }

@@ -195,7 +195,7 @@ final class OperatorChangeWorkflow implements AutoCloseable {
   public void close() {
     threads.shutdownNow();
     try {
-      var unused = threads.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      var _ = threads.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException again) {
       Thread.currentThread().interrupt();
     }

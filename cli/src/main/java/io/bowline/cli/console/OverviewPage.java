@@ -23,7 +23,7 @@ final class OverviewPage {
   PageView view(PageContext page) {
     page.enableAutoRefresh();
     int doubts = page.incompleteAnswerCount();
-    var unused = monitor.awaitTopology(page);
+    var _ = monitor.awaitTopology(page);
     boolean listed = page.incompleteAnswerCount() == doubts;
     List<Map<String, Object>> groups =
         monitor.backlogHistories().entrySet().stream()

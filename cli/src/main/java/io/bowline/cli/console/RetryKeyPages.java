@@ -274,7 +274,7 @@ final class RetryKeyPages {
     return new ChangePlan.Request(
         new ConsoleLink("/keys"),
         who -> {
-          var unused = run.apply(new Operator(who, true));
+          var _ = run.apply(new Operator(who, true));
           StoredKey found = keys.find(key).orElseThrow(() -> new IllegalStateException(absent));
           return plan.apply(
               found,

@@ -83,7 +83,7 @@ final class DeadLetterSearch {
       Supplier<Sighting.Content> content) {
     static final Comparator<Letter> OLDEST_FIRST =
         Comparator.comparing((Letter one) -> Objects.requireNonNullElse(one.since, Instant.MIN))
-            .thenComparing(Letter::index);
+            .thenComparingLong(Letter::index);
     static final Comparator<Letter> WORST_FIRST =
         Comparator.comparing(Letter::fit).thenComparing(OLDEST_FIRST);
   }

@@ -132,7 +132,7 @@ final class TableMatches {
     return Optional.of(
         new Rows(
             best.stream()
-                .sorted(Comparator.comparing(Row::storedAt).thenComparing(Row::index))
+                .sorted(Comparator.comparing(Row::storedAt).thenComparingLong(Row::index))
                 .map(row -> row.read.get())
                 .toList(),
             best.hasOverflowed()));
@@ -248,7 +248,7 @@ final class TableMatches {
     if (fit == MessageMatcher.Fit.NONE || !matcher.criteria.time().mayContain(match.storedAt())) {
       return;
     }
-    Comparator<Row> byAge = Comparator.comparing(Row::storedAt).thenComparing(Row::index);
+    Comparator<Row> byAge = Comparator.comparing(Row::storedAt).thenComparingLong(Row::index);
     Comparator<Row> worstFirst =
         Comparator.comparing(Row::fit)
             .thenComparing(table.prefersNewest() ? byAge : byAge.reversed());

@@ -88,7 +88,7 @@ final class TopicSearch {
   private Comparator<MatchedMessage> oldestFirst() {
     Comparator<MatchedMessage> byLane =
         Comparator.<MatchedMessage>comparingInt(copy -> copy.origin.lane())
-            .thenComparing(MatchedMessage::matchIndex);
+            .thenComparingLong(MatchedMessage::matchIndex);
     SearchRequest.Criteria wanted = findings.request.criteria();
     return wanted.requiredKey() != null || (wanted.text() == null && wanted.id() != null)
         ? byLane

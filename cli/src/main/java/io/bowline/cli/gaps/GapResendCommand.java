@@ -134,8 +134,7 @@ public final class GapResendCommand extends GapCommand {
     Outboxes outboxes = sender.outboxes();
     OutboxRepair repair =
         WrongUsage.wrapIllegalArgument(() -> OutboxRepair.find(outboxes, outboxName));
-    var unused =
-        WrongUsage.wrapIllegalArgument(() -> outboxes.open(repair.name(), keySequenceSource));
+    var _ = WrongUsage.wrapIllegalArgument(() -> outboxes.open(repair.name(), keySequenceSource));
     repair.store();
     if (broker.isForAllGroups()) {
       return applyToSelectedGaps((gaps, gap) ->

@@ -52,7 +52,7 @@ abstract class DeadLetterChangeCommand<R> extends Subcommand {
       R report = applyWithProgress(bowline, settings, missing::remove);
       if (stop.isRequested()) {
         // Clears the interrupt, which would disturb the close.
-        var unused = Thread.interrupted();
+        var _ = Thread.interrupted();
       }
       boolean done = printAndCheckReport(report);
       String absent =

@@ -132,7 +132,7 @@ final class DeadLetterCommandOptions {
           query.apply(WrongUsage.wrapIllegalArgument(() -> selection.apply(letters)));
       if (stop.isRequested()) {
         // Clears the interrupt, which would disturb the close.
-        var unused = Thread.interrupted();
+        var _ = Thread.interrupted();
       }
       return read;
     }
@@ -146,7 +146,7 @@ final class DeadLetterCommandOptions {
   private void requireReplayGroup(Bowline bowline) {
     String reader = ReplayBuilder.reader(group);
     try {
-      var unused = bowline.admin().backlog(deadLetterTopic, reader);
+      var _ = bowline.admin().backlog(deadLetterTopic, reader);
     } catch (TransportException refused) {
       if (!joinUnknownGroup && refused.verdict() == Verdict.REFUSED) {
         throw new TransportException(

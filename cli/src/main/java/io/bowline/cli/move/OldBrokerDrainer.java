@@ -149,7 +149,7 @@ final class OldBrokerDrainer {
     reportObstacle(
         new Obstacle(
             Durations.format(quietPeriod) + " without a new message on the old broker", 0));
-    var unused = findNewArrivals();
+    var _ = findNewArrivals();
     long begun = System.nanoTime();
     do {
       Threads.pause(

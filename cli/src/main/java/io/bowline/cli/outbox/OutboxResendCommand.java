@@ -86,7 +86,7 @@ public final class OutboxResendCommand extends OutboxCommand {
     }
     broker.requireOneWay();
     DataSource database = store.connector().pooledDatabase("kept sent messages");
-    var unused = openRepair().store(); // fails for a misspelt outbox
+    var _ = openRepair().store(); // fails for a misspelt outbox
     OutboxLedger kept = JdbcOutbox.in(database, storedName()).sent();
     int status = group == null ? resendToAll(kept, end) : backfill(database, group, end);
     if (kept.ids(topic, Instant.EPOCH, since.instant(), 1).isEmpty()) {

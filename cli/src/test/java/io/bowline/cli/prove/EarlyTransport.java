@@ -41,7 +41,7 @@ public final class EarlyTransport implements TransportProvider {
         (self, method, arguments) -> {
           if (atSend && method.getName().equals("handOver")) {
             Outgoing message = (Outgoing) arguments[0];
-            var unused = kafka.send(message);
+            var _ = kafka.send(message);
             ((SendCallback) arguments[1])
                 .confirmed(new Receipt(message.messageId(), message.topic(), message.lane(), "0"));
             return null;

@@ -136,7 +136,7 @@ final class TablesCommandsTest {
 
   @Test
   void ofARunningGroupOnlyANamedStoreThatIsStatedToBeUnusedIsRemoved() {
-    var unused = bowline.consumer("beans", "old").start(message -> {});
+    var _ = bowline.consumer("beans", "old").start(message -> {});
     Patience.until(
         "it has joined", () -> bowline.admin().hasMembers("beans", "old").value().orElseThrow());
     assertRefused(removeGroup("old"), "has a running consumer");

@@ -48,7 +48,6 @@ import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.consumer.engine.scheduling.KeyQueueOperations;
 import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
-import io.bowline.consumer.engine.scheduling.VirtualThreads;
 import io.bowline.consumer.engine.settings.ConsumerSettingChecks;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.consumer.engine.settings.ConsumerSettings.AdmissionSettings;
@@ -189,10 +188,9 @@ public final class ConsumerAssembler {
         compatibility::purgeLagSeconds);
     meters.registerOnHoldGauge(brokerChangeHold::isOnHold);
     meters.registerCircuitOpenGauge(healthMonitor::isHeldBackByCircuit);
-    meters.registerOutageGauge(
-        () ->
-            healthMonitor.countMessagesBlockedByLock()
-                + (outages == null || gate.isPaused() ? 0 : outages.countWaitingMessages()));
+    meters.registerOutageGauge(() ->
+        healthMonitor.countMessagesBlockedByLock()
+            + (outages == null || gate.isPaused() ? 0 : outages.countWaitingMessages()));
     meters.registerFencedLanesGauge(healthMonitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parkedKeys == null ? 0 : parkedKeys.size());
     LoadShedder shedder = createLoadShedder(threads);
@@ -446,10 +444,9 @@ public final class ConsumerAssembler {
 
   private List<String> describeLostConnections() {
     return broker.state().away().stream()
-        .map(
-            lost ->
-                "the connection '%s' to the broker has been lost since %s: %s"
-                    .formatted(lost.connection(), lost.since(), lost.why()))
+        .map(lost ->
+            "the connection '%s' to the broker has been lost since %s: %s"
+                .formatted(lost.connection(), lost.since(), lost.why()))
         .toList();
   }
 
@@ -648,11 +645,8 @@ public final class ConsumerAssembler {
   }
 
   private HandlerThreadPool createHandlerThreads(HandlerAdapter handler) {
-    Boolean configured = settings.scheduling().virtualThreads();
-    boolean isVirtual =
-        configured == null ? VirtualThreads.areAvailableWithoutPinning() : configured;
     ThreadFactory threadFactory =
-        isVirtual ? VirtualThreads.threadFactory().orElseThrow() : Thread::new;
+        settings.scheduling().virtualThreads() ? Thread.ofVirtual().factory() : Thread::new;
     return new HandlerThreadPool(
         broker.machine(),
         settings.group(),

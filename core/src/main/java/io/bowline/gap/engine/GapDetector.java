@@ -300,7 +300,7 @@ public final class GapDetector {
 
   /** Brings the chain of a gap into memory, if it is only in the store. */
   public void loadChainOf(Gap gap, long nowMillis) {
-    var unused = findOrLoadChain(gap.lane(), gap.source(), gap.epoch(), nowMillis);
+    var _ = findOrLoadChain(gap.lane(), gap.source(), gap.epoch(), nowMillis);
   }
 
   /** Removes numbers that were repaired or dismissed from a gap; whether any was open. */

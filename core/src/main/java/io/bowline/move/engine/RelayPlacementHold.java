@@ -118,7 +118,7 @@ final class RelayPlacementHold implements RelayBrokerChangeHold {
       identityRequestDone = asked; // set only now, since starting the thread may fail
     }
     try {
-      var unused = machine.await(identityRequestDone, maxWait);
+      var _ = machine.await(identityRequestDone, maxWait);
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
     }

@@ -289,7 +289,7 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void schedule(Runnable task, long delayNanos) {
-    var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    var _ = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   /** Runs a call that may block now and at each interval, unless its last run goes on. */
@@ -303,7 +303,7 @@ public final class RelayEngine implements AutoCloseable {
             running.set(false);
           }
         };
-    var unused =
+    var _ =
         Threads.repeat(
             timer,
             Duration.ZERO,
@@ -488,7 +488,7 @@ public final class RelayEngine implements AutoCloseable {
 
   @Override
   public void close() {
-    var unused = close(OutboxRelay.CLOSED_WITHIN);
+    var _ = close(OutboxRelay.CLOSED_WITHIN);
   }
 
   public boolean close(Duration timeout) {

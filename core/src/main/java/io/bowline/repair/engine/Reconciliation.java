@@ -308,7 +308,7 @@ public final class Reconciliation {
   /** Waits, and reads the broker and the stores again. */
   private void lookAgain(List<Letter> lettersInDoubt, long waitMillis) {
     try {
-      var unused =
+      var _ =
           broker
               .machine()
               .await(

@@ -38,7 +38,7 @@ public final class ResendSelection {
     /** A letter's copy may be corrected, so it is sent instead of the kept message. */
     final Map<Long, String> lettersByRow = new HashMap<>();
 
-    final Map<String, OfKey> keys = new LinkedHashMap<>();
+    private final Map<String, OfKey> keys = new LinkedHashMap<>();
     String source = "";
   }
 

@@ -13,6 +13,7 @@ import io.bowline.transport.engine.ExpiredPositionRecovery;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -145,7 +146,7 @@ final class ReplayPositionBackup {
   private void writePositionMarks(ReplayTimeBudget time)
       throws ExecutionException, TimeoutException {
     Instant now = broker.machine().clock().instant();
-    Map<CompletableFuture<Receipt>, Long> sends = new HashMap<>();
+    IdentityHashMap<CompletableFuture<Receipt>, Long> sends = new IdentityHashMap<>();
     acknowledgedUpToByLane.forEach((lane, position) -> {
       if (positionToSaveByLane.getOrDefault(lane, 0L) > marks.settledBeforePosition(lane)) {
         sends.put(broker.transport().send(marks.createPositionMark(lane, position, now)), position);
@@ -159,7 +160,7 @@ final class ReplayPositionBackup {
         passed.put(stored.lane(), send.getValue() + 1);
       }
     }
-    var unused = tryAdvanceGroup(passed);
+    var _ = tryAdvanceGroup(passed);
   }
 
   private String warnOfUnrecordedPosition(String cause) {

@@ -68,7 +68,7 @@ final class ReplayTimeBudget {
     try {
       while (true) {
         try {
-          var unused =
+          var _ =
               machine.get(send, Duration.ofNanos(deadlineNanos - nowNanos()).plus(DRAIN_TIMEOUT));
           return;
         } catch (InterruptedException e) {

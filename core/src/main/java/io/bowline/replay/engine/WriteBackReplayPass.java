@@ -314,7 +314,7 @@ final class WriteBackReplayPass implements LaneListener {
     reader.recordProgress();
     if (!startState.marks.isUnsettledLetter(first.received())) {
       unreadLetters.removeFirst();
-      var unused = tryAcknowledge(first.delivery());
+      var _ = tryAcknowledge(first.delivery());
       return;
     }
     Fate fate;
@@ -397,7 +397,7 @@ final class WriteBackReplayPass implements LaneListener {
     }
     letter.sendInFlight = true;
     boolean toOrigin = letter.goesToOriginalTopic();
-    var unused =
+    var _ =
         (toOrigin
                 ? sender.sendToOriginalTopic(letter.received)
                 : sender.sendBackToDeadLetters(letter.received))

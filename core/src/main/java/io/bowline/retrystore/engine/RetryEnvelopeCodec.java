@@ -69,7 +69,7 @@ public final class RetryEnvelopeCodec {
     if (database.isEmpty()) {
       return envelope;
     }
-    Writer out = new Writer(unused -> new byte[0]);
+    Writer out = new Writer(_ -> new byte[0]);
     out.writeBytes(envelope);
     out.writeValue(database);
     return out.toByteArray();
@@ -80,7 +80,7 @@ public final class RetryEnvelopeCodec {
    * before.
    */
   public static byte[] withDatabaseAndMarkAsFirst(byte[] envelope, String database) {
-    Writer out = new Writer(unused -> new byte[0]);
+    Writer out = new Writer(_ -> new byte[0]);
     out.writeBytes(envelope);
     out.writeValue(database);
     out.write(FIRST_DELIVERY);
@@ -185,14 +185,12 @@ public final class RetryEnvelopeCodec {
     }
 
     void writeValue(@Nullable Object value) {
-      if (value == null) {
-        write(KIND_ABSENT);
-      } else if (value instanceof String text) {
-        writeWithKindAndLength(KIND_TEXT, text.getBytes(StandardCharsets.UTF_8));
-      } else if (value instanceof byte[] bytes) {
-        writeWithKindAndLength(KIND_BYTES, bytes);
-      } else {
-        writeWithKindAndLength(KIND_CLIENT_VALUE, clientValueEncoder.apply(value));
+      switch (value) {
+        case String text ->
+            writeWithKindAndLength(KIND_TEXT, text.getBytes(StandardCharsets.UTF_8));
+        case byte[] bytes -> writeWithKindAndLength(KIND_BYTES, bytes);
+        case null -> write(KIND_ABSENT);
+        default -> writeWithKindAndLength(KIND_CLIENT_VALUE, clientValueEncoder.apply(value));
       }
     }
 

@@ -142,6 +142,7 @@ public final class TopicGrowthMarkerWriter {
     return receipts;
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private Receipt awaitConfirmWithRetries(
       Outgoing record, CompletableFuture<Receipt> firstAttempt, Instant deadline) {
     try {

@@ -74,7 +74,7 @@ final class HandlerKindsTest {
   }
 
   /** The columns of the table. */
-  private enum Question {
+  enum Question {
     COMMITS_LATE,
     EFFECTS_ONCE,
     HELD_IF_RENAMED,

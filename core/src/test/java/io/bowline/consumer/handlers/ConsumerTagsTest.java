@@ -38,7 +38,7 @@ final class ConsumerTagsTest {
       throws InterruptedException {
     ScriptedTransport broker = new ScriptedTransport().topic("orders", 1);
     try (ReliableProducer producer = new ProducerBuilder(broker.connected(), source).open()) {
-      var unused = producer.send(message);
+      var _ = producer.send(message);
       Sent sent = broker.nextSend();
       sent.confirm();
       return sent.message().headers();

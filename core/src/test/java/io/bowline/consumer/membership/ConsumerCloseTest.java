@@ -165,7 +165,7 @@ class ConsumerCloseTest {
     var report = CompletableFuture.supplyAsync(() -> fixture.consumer().close(Await.limit()));
     Await.until("it drains", member::isFetchingSuspended);
     ConsumerFixture.turns(member, 3);
-    var unused =
+    var _ =
         member.inPoll(() -> {
           throw new TransportException(Verdict.UNKNOWN, "fenced");
         });
@@ -216,6 +216,7 @@ class ConsumerCloseTest {
   void aClosedConsumerLeavesNoThread() throws InterruptedException {
     ConsumerBuilder builder =
         new ConsumerBuilder(fixture.broker.connected(), "orders", "leaves-none");
+    builder.virtualThreads(false); // the list of all threads has no virtual ones
     ReliableConsumer consumer = builder.deadLetters("dead").start(message -> {});
     ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "a");

@@ -181,7 +181,7 @@ public class ConsumerAttemptsTest {
             10, batch -> calls.add(batch.stream().map(Received::text).toList()));
     try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
-      var unused =
+      var _ =
           member.inPoll(() -> List.of("a1", "a2", "a3").forEach(text -> member.deliver("a", text)));
       Sent dead = fixture.broker.nextSend();
       assertEquals("a1", dead.text());
@@ -209,8 +209,7 @@ public class ConsumerAttemptsTest {
             });
     try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
-      var unused =
-          member.inPoll(() -> List.of("a1", "a2").forEach(text -> member.deliver("a", text)));
+      var _ = member.inPoll(() -> List.of("a1", "a2").forEach(text -> member.deliver("a", text)));
       awaitAccepted(member, "a1", "a2");
       List<String> both = List.of("a1", "a2");
       assertEquals(List.of(both, both, both, List.of("a1"), List.of("a2")), calls);

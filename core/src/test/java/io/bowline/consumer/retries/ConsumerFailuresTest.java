@@ -69,7 +69,6 @@ class ConsumerFailuresTest {
         NoClassDefFoundError.class,
         ExceptionInInitializerError.class,
         AssertionError.class,
-        ThreadDeath.class,
         InterruptedException.class,
         Throwable.class
       })
@@ -103,28 +102,6 @@ class ConsumerFailuresTest {
       return type.getConstructor().newInstance();
     } catch (ReflectiveOperationException impossible) {
       throw new LinkageError("cannot be: made by the test", impossible);
-    }
-  }
-
-  /** {@code Thread.stop} still works on JDK 17; from 20 on it throws instead. */
-  @Test
-  @SuppressWarnings("try") // a consumer runs while the block does
-  void aHandlerThatKillsItsThreadCostsNothing() throws InterruptedException {
-    fixture.builder.concurrency(1);
-    List<String> begun = new CopyOnWriteArrayList<>();
-    Handler handler =
-        message -> {
-          begun.add(message.text());
-          if (begun.size() <= 2) {
-            Thread.class.getMethod("stop").invoke(Thread.currentThread());
-          }
-        };
-    try (ReliableConsumer consumer = fixture.builder.start(handler)) {
-      ScriptedSubscription member = fixture.broker.nextSubscription();
-      member.deliver("k", "a");
-      member.deliver("k", "b");
-      awaitAccepted(member, "a", "b");
-      assertEquals(List.of("a", "a", "a", "b"), begun);
     }
   }
 
@@ -166,15 +143,14 @@ class ConsumerFailuresTest {
             .builder
             .retry(io.bowline.retry.Retry.attempts(1))
             .deadLetters("dead")
-            .start(
-                message -> {
-                  begun.countDown();
-                  try {
-                    new CountDownLatch(1).await();
-                  } catch (InterruptedException stop) {
-                    ended.countDown();
-                  }
-                });
+            .start(message -> {
+              begun.countDown();
+              try {
+                new CountDownLatch(1).await();
+              } catch (InterruptedException stop) {
+                ended.countDown();
+              }
+            });
     ScriptedSubscription member = fixture.broker.nextSubscription();
     member.deliver("k", "a");
     begun.await();

@@ -226,8 +226,7 @@ final class RelayEngineTest {
       long id = lastId.incrementAndGet();
       rows.add(new OutboxRow(id, 0, MESSAGE.id("m" + id))); // the key never catches up
       Receipt receipt = ScriptedTransport.receipt(sent.message());
-      var unused =
-          confirms.schedule(() -> sent.answer().complete(receipt), 10, TimeUnit.MILLISECONDS);
+      var _ = confirms.schedule(() -> sent.answer().complete(receipt), 10, TimeUnit.MILLISECONDS);
       return sent.answer();
     });
     for (long id = lastId.incrementAndGet(); id < 50; id = lastId.incrementAndGet()) {

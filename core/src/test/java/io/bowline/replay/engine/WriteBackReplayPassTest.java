@@ -210,7 +210,7 @@ final class WriteBackReplayPassTest {
         };
     member.ours(letter -> {
       member.ours(any -> true);
-      var unused = member.inPoll(awaitLastSend);
+      var _ = member.inPoll(awaitLastSend);
       return true;
     });
 
@@ -242,7 +242,7 @@ final class WriteBackReplayPassTest {
     member.holdBackUntilSettled();
     polls.set(member::polls);
 
-    var unused =
+    var _ =
         member.inPoll(() -> {
           pollsAtBatch.set(member.polls());
           member.deliver(0, "k", "a", OF_ORDERS);
@@ -297,7 +297,7 @@ final class WriteBackReplayPassTest {
     ScriptedSubscription member = broker.nextSubscription();
     member.deliver(0, "k", "a", OF_ORDERS);
     Sent copy = broker.nextSend();
-    var unused =
+    var _ =
         member.inPoll(() -> {
           copy.confirm();
           throw new TransportException(Verdict.UNKNOWN, "crashed by the test");

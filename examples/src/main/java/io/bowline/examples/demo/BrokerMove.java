@@ -131,7 +131,7 @@ public final class BrokerMove {
       try (Bowline old = Patience.connect(oldAddress)) {
         old.admin().ensure(spec);
         ReliableConsumer shipping = startServices(old);
-        var unused =
+        var _ =
             shop.scheduleAtFixedRate(
                 this::placeOrderBatch, 0, TRANSACTION_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         Patience.until(

@@ -29,7 +29,7 @@ final class ExampleBroker {
     }
     Process process = owner.start();
     // Waiting for it keeps the process reachable; the garbage collector would close its input.
-    var unused = process.onExit();
+    var _ = process.onExit();
     BufferedReader output = process.inputReader();
     for (String line = output.readLine(); line != null; line = output.readLine()) {
       if (line.startsWith(kind + "://")) {

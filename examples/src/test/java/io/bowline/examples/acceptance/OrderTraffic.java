@@ -107,7 +107,7 @@ final class OrderTraffic implements AutoCloseable {
     Patience.until("all is billed", () -> readInvoices().size() >= placed.get(), this::health);
     Patience.until("all is well", () -> health().status() == Health.Status.UP, this::health);
 
-    Comparator<Integer> byCustomer = Comparator.comparing(number -> number % CUSTOMERS);
+    Comparator<Integer> byCustomer = Comparator.comparingInt(number -> number % CUSTOMERS);
     assertEquals(
         IntStream.range(0, placed.get()).boxed().sorted(byCustomer).toList(),
         readInvoices().stream().sorted(byCustomer).toList());

@@ -28,7 +28,7 @@ final class ShutdownTest {
     @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
     void write(String order) {
       begun.countDown();
-      var unused = Patience.holdsWithin(SLOW, () -> false);
+      var _ = Patience.holdsWithin(SLOW, () -> false);
     }
   }
 

@@ -140,7 +140,7 @@ final class SpringProcessesIT {
   private void sendEachTradeAgain(Bowline bowline) {
     try (ReliableProducer producer = bowline.producer("again").open()) {
       for (String id : jdbc.queryForList("select id from trade", String.class)) {
-        var unused = producer.send(Message.to(topic).key(id).id(id).text("100"));
+        var _ = producer.send(Message.to(topic).key(id).id(id).text("100"));
       }
       assertEquals(List.of(), producer.flush(Patience.limit()));
     }

@@ -288,7 +288,7 @@ final class ListenerRegistryTest {
   static class Threads extends Billing.Noting {
     @BowlineListener(topic = Billing.TOPIC, group = Billing.GROUP, deadLetters = Billing.DEAD)
     void on(String body) {
-      seen().add(Thread.currentThread().toString().startsWith("VirtualThread"));
+      seen().add(Thread.currentThread().isVirtual());
     }
   }
 
@@ -296,8 +296,13 @@ final class ListenerRegistryTest {
   @CsvSource({"true", "false"})
   void handlersUseVirtualThreadsIfBootDoes(boolean enabled) {
     Billing billing = new Billing(Threads.class).with("spring.threads.virtual.enabled=" + enabled);
-    boolean expected = enabled && Runtime.version().feature() >= 21;
-    billing.run(context -> assertEquals(List.of(expected), billing.handle(Billing.order("one"))));
+    billing.run(context -> assertEquals(List.of(enabled), billing.handle(Billing.order("one"))));
+  }
+
+  @Test
+  void handlersUsePlatformThreadsByDefaultSoThatAThreadDumpShowsThem() {
+    Billing billing = new Billing(Threads.class);
+    billing.run(context -> assertEquals(List.of(false), billing.handle(Billing.order("one"))));
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -385,7 +385,7 @@ final class GeneratedTransactionsIT {
       return own(outcome.stored)
           + " "
           + own(outcome.sent).stream()
-              .sorted(Comparator.comparing(id -> keysById.containsKey(id) ? -1 : id))
+              .sorted(Comparator.comparingLong(id -> keysById.containsKey(id) ? -1 : id))
               .collect(
                   Collectors.groupingBy(
                       id -> String.valueOf(keysById.get(id)), TreeMap::new, Collectors.toList()));

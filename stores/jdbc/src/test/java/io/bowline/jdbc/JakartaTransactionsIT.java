@@ -385,7 +385,7 @@ final class JakartaTransactionsIT {
         bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
         JakartaTransactions wrong = JakartaTransactions.of(MANAGER, other);
         Exception refused =
-            assertThrows(Exception.class, () -> wrong.run(Duration.ofMinutes(1), unused -> {}));
+            assertThrows(Exception.class, () -> wrong.run(Duration.ofMinutes(1), _ -> {}));
         assertTrue(refused.toString().contains("does not take part"), refused::toString);
 
         try (JdbcInbox unusable = JdbcInbox.in(other, "billing").transactions(wrong).open()) {

@@ -66,6 +66,7 @@ public final class SqlScript {
     return all.stream().map(sql -> sql + ";\n").collect(Collectors.joining());
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private List<String> rows(String table) throws SQLException {
     List<String> rows = new ArrayList<>();
     try (ResultSet row = statement.executeQuery("select * from " + table + " order by 1, 2")) {

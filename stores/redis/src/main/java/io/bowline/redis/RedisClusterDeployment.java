@@ -67,7 +67,7 @@ final class RedisClusterDeployment implements RedisDeployment {
       connection = client.connect(RedisAccess.CODEC);
     } catch (RedisConnectionException unreachable) {
       // All nodes that the client knows may have moved.
-      var unused = client.refreshPartitionsAsync();
+      var _ = client.refreshPartitionsAsync();
       throw unreachable;
     }
     hasEverConnected = true;
@@ -140,7 +140,7 @@ final class RedisClusterDeployment implements RedisDeployment {
       return;
     }
     silentSinceNanosByNode.values().removeIf(since -> !isInFailFastPeriod(since));
-    var unused =
+    var _ =
         CompletableFuture.completedFuture(client)
             .thenCompose(RedisClusterClient::refreshPartitionsAsync)
             .thenCompose(refreshed -> client.connectAsync(RedisAccess.CODEC))
@@ -174,7 +174,7 @@ final class RedisClusterDeployment implements RedisDeployment {
     for (RedisClusterNode member : connection.getPartitions()) {
       if (member.is(RedisClusterNode.NodeFlag.UPSTREAM) && !member.hasNoSlots()) {
         NodeAddress node = NodeAddress.of(member);
-        var unused =
+        var _ =
             connection
                 .getConnectionAsync(node.host, node.port)
                 .thenCompose(open -> open.async().info())

@@ -107,7 +107,7 @@ final class RedisConnectionHolder<C extends StatefulConnection<String, byte[]>> 
       connectionFuture = null;
     }
     if (last != null) {
-      var unused = last.thenAccept(SharedRedisConnection::abort);
+      var _ = last.thenAccept(SharedRedisConnection::abort);
     }
   }
 }

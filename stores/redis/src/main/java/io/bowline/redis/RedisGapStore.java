@@ -193,7 +193,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   @Override
   public void trim(Claim claim) {
     GroupLane lane = claim.lane();
-    var unused =
+    var _ =
         deleteOldChainsAndReturnRest(
             claim,
             decodeChains(

@@ -84,7 +84,7 @@ final class SentinelFailoverWatcher {
         answer = connection.thenCompose(open -> open.async().ping());
       }
       checkInProgress = true;
-      var unused =
+      var _ =
           answer
               .orTimeout(RedisAccess.ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
               .whenComplete((ignored, failure) -> onCheckCompleted(failure));
@@ -108,7 +108,7 @@ final class SentinelFailoverWatcher {
               sentinel.getPort(),
               failure.toString());
         }
-        var unused = disconnect();
+        var _ = disconnect();
       }
       lastCheckFailed = failure != null;
       checkInProgress = false;

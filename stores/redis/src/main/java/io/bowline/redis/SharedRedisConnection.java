@@ -99,7 +99,7 @@ final class SharedRedisConnection<C extends StatefulConnection<String, byte[]>>
   @Override
   public void close() {
     if (referenceCount.decrementAndGet() == 0) {
-      var unused = connection.closeAsync();
+      var _ = connection.closeAsync();
     }
   }
 }

@@ -55,7 +55,7 @@ final class LockNodeClient {
   /** The answer to a request about a node; empty if the node does not exist. */
   private static Optional<CuratorEvent> sendAndAwaitAnswer(
       String operation, ZooKeeperAnswerWaiter.BackgroundRequest request, Duration timeout) {
-    ZooKeeperAnswerWaiter answer = new ZooKeeperAnswerWaiter(operation, unused -> {});
+    ZooKeeperAnswerWaiter answer = new ZooKeeperAnswerWaiter(operation, _ -> {});
     CuratorEvent event = answer.sendAndAwait(request, timeout);
     return switch (ZooKeeperAnswerWaiter.resultCodeOf(event)) {
       case OK -> Optional.of(event);
@@ -192,7 +192,7 @@ final class LockNodeClient {
 
   /** Deletes a node unless it was renewed again, and returns whether it is gone. */
   boolean deleteUnlessRenewed(String operation, String path, Renewal lastRenewal) {
-    ZooKeeperAnswerWaiter answer = new ZooKeeperAnswerWaiter(operation, unused -> {});
+    ZooKeeperAnswerWaiter answer = new ZooKeeperAnswerWaiter(operation, _ -> {});
     CuratorEvent event =
         answer.sendAndAwait(
             to -> client.delete().withVersion(lastRenewal.version).inBackground(to).forPath(path),

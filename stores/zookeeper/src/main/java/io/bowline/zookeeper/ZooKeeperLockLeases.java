@@ -166,12 +166,14 @@ public final class ZooKeeperLockLeases implements LockLeases {
   }
 
   /** Whether this is still the client's session, and owns the node. */
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private boolean isOwnedByCurrentSession(ZooKeeper session, Stat ownNode) {
     return currentSession("Reading the session") == session
         && session.getSessionId() == ownNode.getEphemeralOwner();
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   public boolean renew(LockLease lease, Duration leaseDuration) {
     GrantedLease held = leasesByOwner.get(lease.owner());
     if (held == null || !held.maySessionBeAlive()) {
@@ -212,7 +214,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
   @Override
   public Runnable tellWhatIsOver(Consumer<LockLease> onLeaseLost) {
     ConnectionStateListener listener =
-        (unused, state) -> {
+        (_, state) -> {
           if (state == ConnectionState.LOST || state == ConnectionState.RECONNECTED) {
             leasesByOwner.values().stream()
                 .filter(held -> !held.maySessionBeAlive())

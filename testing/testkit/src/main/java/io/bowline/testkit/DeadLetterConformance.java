@@ -337,7 +337,7 @@ public abstract class DeadLetterConformance extends Conformance {
     env().sendByNewProducer("shop", letters);
     awaitDeadLetterBacklog(setup, EARLY_END_TOTAL_LETTERS);
     ReplayReport early = runReplay(configureEarlyEnd.apply(newReplay(setup)));
-    var unused = Thread.interrupted();
+    var _ = Thread.interrupted();
     assertEquals(expectedEnd, early.end(), early::toString);
 
     Map<String, Integer> oldest = new HashMap<>();

@@ -36,7 +36,7 @@ final class BrokenAttemptStores {
   }
 
   /** The kit on one store, which outlives the process that opened it. */
-  private abstract static class SharedStore extends AttemptStoreConformance {
+  abstract static class SharedStore extends AttemptStoreConformance {
     private final AttemptStore shared;
 
     SharedStore(AttemptStore shared) {

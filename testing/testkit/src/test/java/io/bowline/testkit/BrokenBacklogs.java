@@ -36,7 +36,7 @@ final class BrokenBacklogs {
   private BrokenBacklogs() {}
 
   /** A transport whose answers are wrong. */
-  private abstract static class Miscounting extends BrokenKit {
+  abstract static class Miscounting extends BrokenKit {
     abstract Backlog wrong(Transport healthy, String topic, String group);
 
     @Override

@@ -58,7 +58,7 @@ final class BrokenConnections {
           healthy,
           (transport, message) -> {
             CompletableFuture<Receipt> late = new CompletableFuture<>();
-            CompletableFuture<Void> unused =
+            var _ =
                 transport
                     .send(message)
                     .handleAsync(

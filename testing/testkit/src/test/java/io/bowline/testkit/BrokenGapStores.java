@@ -45,7 +45,7 @@ final class BrokenGapStores {
   }
 
   /** The kit on one store, which outlives the member that opened it. */
-  private abstract static class SharedStore extends GapStoreConformance {
+  abstract static class SharedStore extends GapStoreConformance {
     private final GapStore shared;
 
     SharedStore(GapStore shared) {

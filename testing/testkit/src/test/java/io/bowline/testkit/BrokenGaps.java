@@ -15,7 +15,7 @@ final class BrokenGaps {
   private BrokenGaps() {}
 
   /** The kit of gaps on an in-memory transport with one defect. */
-  private abstract static class BrokenGapKit extends GapConformance {
+  abstract static class BrokenGapKit extends GapConformance {
     abstract Subscription broken(SubscriptionSpec spec, LaneListener lanes, Transport healthy);
 
     @Override

@@ -15,7 +15,7 @@ final class BrokenGrowths {
   private BrokenGrowths() {}
 
   /** The kit on an in-memory transport whose growth has one defect. */
-  private abstract static class BrokenGrowth extends GrowthConformance {
+  abstract static class BrokenGrowth extends GrowthConformance {
     abstract ForwardingGrowth broken(Transport healthy);
 
     @Override

@@ -13,7 +13,7 @@ final class BrokenIdBlocks {
   private BrokenIdBlocks() {}
 
   /** The kit on one store, which outlives the process that opened it. */
-  private abstract static class SharedStore extends IdBlocksConformance {
+  abstract static class SharedStore extends IdBlocksConformance {
     private final IdBlocks shared;
 
     SharedStore(IdBlocks shared) {

@@ -25,7 +25,7 @@ final class BrokenInboxes {
   private BrokenInboxes() {}
 
   /** The kit on a simple inbox, of which a defect overrides a part. */
-  private abstract static class Simple extends InboxConformance {
+  abstract static class Simple extends InboxConformance {
     private final DataSource database = h2();
 
     private static DataSource h2() {

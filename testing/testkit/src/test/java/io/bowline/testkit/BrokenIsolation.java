@@ -32,7 +32,7 @@ final class BrokenIsolation {
   private BrokenIsolation() {}
 
   /** The kit on an in-memory transport with one defect; override the part that is broken. */
-  private abstract static class Kit extends IsolationConformance {
+  abstract static class Kit extends IsolationConformance {
     /** Longer than health needs to name a key. */
     private static final Duration PATIENCE = Duration.ofSeconds(15);
 
@@ -336,7 +336,7 @@ final class BrokenIsolation {
         healthy,
         (transport, message) -> {
           CompletableFuture<Receipt> answer = new CompletableFuture<>();
-          var unused =
+          var _ =
               transport
                   .send(message)
                   .thenAccept(answer::complete)
@@ -415,7 +415,7 @@ final class BrokenIsolation {
       return impatient(
           healthy,
           (transport, message, answer) -> {
-            var unused = transport.send(message);
+            var _ = transport.send(message);
           });
     }
   }

@@ -23,8 +23,7 @@ final class BrokenKeySequences {
   private BrokenKeySequences() {}
 
   /** A healthy one, which outlives the process that opened it; a defect overrides a part. */
-  private abstract static class SharedStore extends KeySequencesConformance
-      implements KeySequences {
+  abstract static class SharedStore extends KeySequencesConformance implements KeySequences {
     final InMemoryKeySequences behind = new InMemoryKeySequences();
 
     @Override

@@ -15,7 +15,7 @@ final class BrokenLocks {
   private BrokenLocks() {}
 
   /** Runs the kit on correct locks, which a subclass wraps to add its defect. */
-  private abstract static class KitOnWrappedLock extends BrokenLockStores.KitOnSharedStore {
+  abstract static class KitOnWrappedLock extends BrokenLockStores.KitOnSharedStore {
     KitOnWrappedLock() {
       super(BrokenLockStores.CorrectStore::new);
     }

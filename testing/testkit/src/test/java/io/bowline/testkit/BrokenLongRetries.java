@@ -25,7 +25,7 @@ final class BrokenLongRetries {
   private BrokenLongRetries() {}
 
   /** The kit on an in-memory transport with one defect. */
-  private abstract static class Kit extends LongRetryConformance {
+  abstract static class Kit extends LongRetryConformance {
     abstract Subscription subscribe(Transport healthy, SubscriptionSpec spec, LaneListener lanes);
 
     @Override

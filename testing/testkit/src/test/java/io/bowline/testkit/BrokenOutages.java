@@ -23,7 +23,7 @@ final class BrokenOutages {
   private BrokenOutages() {}
 
   /** The kit on an in-memory transport that sends with one defect. */
-  private abstract static class Kit extends OutageConformance {
+  abstract static class Kit extends OutageConformance {
     private static final Duration PATIENCE = Duration.ofSeconds(15);
 
     abstract CompletableFuture<Receipt> send(Transport healthy, Outgoing message);

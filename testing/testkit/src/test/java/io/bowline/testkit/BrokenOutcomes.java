@@ -84,7 +84,7 @@ final class BrokenOutcomes {
       return sending(
           healthy,
           (transport, message) -> {
-            var unused = transport.send(message);
+            var _ = transport.send(message);
             return CompletableFuture.completedFuture(receipt(message));
           });
     }
@@ -179,7 +179,7 @@ final class BrokenOutcomes {
                   earlier.add(message);
                 }
                 while (failure == null && !earlier.isEmpty()) {
-                  var unused = healthy.send(earlier.remove());
+                  var _ = healthy.send(earlier.remove());
                 }
               });
       return translated(answer.exceptionally(lost -> receipt(message)), same -> same, null);
@@ -304,7 +304,7 @@ final class BrokenOutcomes {
           CompletableFuture<Receipt> answer = healthy.send(message);
           CompletableFuture<Receipt> late = new CompletableFuture<>();
           var unusedToo = answer.thenAccept(late::complete);
-          CompletableFuture<Receipt> unused =
+          var _ =
               answer.whenCompleteAsync(
                   (receipt, failure) -> {
                     if (failure != null) {

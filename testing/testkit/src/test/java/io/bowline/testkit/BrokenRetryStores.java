@@ -33,7 +33,7 @@ final class BrokenRetryStores {
   private BrokenRetryStores() {}
 
   /** The kit on a store in memory whose arguments and results a subclass changes. */
-  private abstract static class Defective extends RetryStoreConformance {
+  abstract static class Defective extends RetryStoreConformance {
     private final RetryStore healthy = new InMemoryRetryStore();
     private final Map<String, UnaryOperator<Object>> arguments = new ConcurrentHashMap<>();
     private final Map<String, UnaryOperator<Object>> results = new ConcurrentHashMap<>();

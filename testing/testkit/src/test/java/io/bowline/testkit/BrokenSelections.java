@@ -25,7 +25,7 @@ final class BrokenSelections {
   private BrokenSelections() {}
 
   /** A transport whose broker filters. */
-  private abstract static class Filtering extends BrokenKit {
+  abstract static class Filtering extends BrokenKit {
     abstract boolean drops(TagFilter filter, @Nullable String tag);
 
     abstract boolean admits(TagFilter filter);
@@ -81,7 +81,7 @@ final class BrokenSelections {
   }
 
   /** A transport that starts groups wrongly. */
-  private abstract static class Starting extends BrokenKit {
+  abstract static class Starting extends BrokenKit {
     abstract boolean startOn(Transport healthy, SubscriptionSpec spec);
 
     @Override

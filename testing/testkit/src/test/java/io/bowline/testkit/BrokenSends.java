@@ -109,7 +109,7 @@ final class BrokenSends {
       return sending(
           healthy,
           (transport, message) -> {
-            CompletableFuture<Receipt> unused =
+            var _ =
                 CompletableFuture.supplyAsync(() -> message, later(200))
                     .thenCompose(transport::send);
             return CompletableFuture.completedFuture(receipt(message));
@@ -283,7 +283,7 @@ final class BrokenSends {
           healthy,
           (transport, message) -> {
             CompletableFuture<Receipt> answer = new CompletableFuture<>();
-            CompletableFuture<Receipt> unused =
+            var _ =
                 transport
                     .send(message)
                     .whenComplete((receipt, failure) -> {
@@ -302,7 +302,7 @@ final class BrokenSends {
       UnaryOperator<Throwable> failure,
       @Nullable Receipt instead) {
     CompletableFuture<Receipt> reported = new CompletableFuture<>();
-    CompletableFuture<Receipt> unused =
+    var _ =
         answer.whenComplete((receipt, problem) -> {
           if (instead != null) {
             reported.complete(instead);

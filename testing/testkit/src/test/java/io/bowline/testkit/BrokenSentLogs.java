@@ -20,7 +20,7 @@ final class BrokenSentLogs {
   private BrokenSentLogs() {}
 
   /** A healthy one, which outlives the process that opened it; a defect overrides a part. */
-  private abstract static class SharedLog extends SentLogConformance implements SentLog {
+  abstract static class SharedLog extends SentLogConformance implements SentLog {
     final InMemorySentLog behind = new InMemorySentLog();
 
     @Override

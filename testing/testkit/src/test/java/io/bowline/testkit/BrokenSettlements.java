@@ -62,6 +62,7 @@ final class BrokenSettlements {
   @CaughtBy("acceptingALaterOneDoesNotAcceptAnEarlierOne")
   static final class AcceptsAllBefore extends BrokenKit {
     @Override
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     Subscription broken(Subscription healthy) {
       return new Holding(healthy) {
         @Override

@@ -43,7 +43,7 @@ final class BrokenWorkerLeases {
   }
 
   /** The kit on stores that outlive the processes which opened them. */
-  private abstract static class SharedStore extends WorkerLeasesConformance {
+  abstract static class SharedStore extends WorkerLeasesConformance {
     private final Map<String, WorkerLeases> stores = new ConcurrentHashMap<>();
     private final Supplier<WorkerLeases> make;
 

@@ -16,7 +16,7 @@ final class FragileGapStores {
   private FragileGapStores() {}
 
   /** A store that is its own database. */
-  private static class Fragile implements GapStore, BrokerServer {
+  static class Fragile implements GapStore, BrokerServer {
     InMemoryGapStore behind = new InMemoryGapStore();
     boolean away;
 
@@ -83,7 +83,7 @@ final class FragileGapStores {
     public void close() {}
   }
 
-  private abstract static class OnFragile extends GapStoreConformance {
+  abstract static class OnFragile extends GapStoreConformance {
     private final Fragile shared;
 
     OnFragile(Fragile shared) {

@@ -29,7 +29,7 @@ final class ProducerExitTest {
       bowline.admin().ensure(TopicSpec.of("imported").groups("reader"));
       ReliableProducer producer = bowline.producer("import").open();
       broker.failNext(3, Verdict.UNKNOWN);
-      var unused =
+      var _ =
           producer.send(Message.to("imported")).thenRun(() -> System.out.println("It is stored"));
       System.exit(0);
     }
@@ -49,7 +49,7 @@ final class ProducerExitTest {
           .send(Message.to("imported"))
           .thenRun(() -> {
             broker.failNext(1, Verdict.UNKNOWN);
-            var unused = producer.send(Message.to("imported"));
+            var _ = producer.send(Message.to("imported"));
             System.out.println("It exits");
             System.exit(0);
           })

@@ -66,7 +66,7 @@ final class SlowLink implements BrokerFault {
   }
 
   private static void relay(CompletableFuture<Receipt> from, CompletableFuture<Receipt> to) {
-    var unused =
+    var _ =
         from.whenComplete((receipt, failure) -> {
           if (failure == null) {
             to.complete(receipt);

@@ -71,7 +71,7 @@ public final class TlsFiles {
         settings.put(name, clientSettings.get(name));
       }
     }
-    var unused = reloadIfChanged();
+    var _ = reloadIfChanged();
   }
 
   /**

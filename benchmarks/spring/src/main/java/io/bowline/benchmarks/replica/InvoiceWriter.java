@@ -32,7 +32,7 @@ final class InvoiceWriter {
     SlowCall slow = nextSlowCall.getAndSet(null);
     if (slow != null) {
       slow.onBegun.accept(order.id());
-      boolean unused = new CountDownLatch(1).await(slow.seconds, TimeUnit.SECONDS);
+      var _ = new CountDownLatch(1).await(slow.seconds, TimeUnit.SECONDS);
     }
   }
 }

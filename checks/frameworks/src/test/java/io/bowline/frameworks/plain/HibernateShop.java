@@ -91,12 +91,11 @@ final class HibernateShop implements Shop {
   @Override
   public void place(String order) {
     Message message = Messaging.message(order);
-    sessions.inTransaction(
-        session -> {
-          session.persist(new Purchase(order));
-          session.flush();
-          session.doWork(connection -> outbox.append(connection, message));
-        });
+    sessions.inTransaction(session -> {
+      session.persist(new Purchase(order));
+      session.flush();
+      session.doWork(connection -> outbox.append(connection, message));
+    });
   }
 
   /**

@@ -44,18 +44,15 @@ final class JdbiShop implements Shop {
   @Override
   public void place(String order) throws Exception {
     Message message = Messaging.message(order);
-    jdbi.useTransaction(
-        handle -> {
-          handle.execute("insert into purchase values (?)", order);
-          outbox.append(handle.getConnection(), message);
-        });
+    jdbi.useTransaction(handle -> {
+      handle.execute("insert into purchase values (?)", order);
+      outbox.append(handle.getConnection(), message);
+    });
   }
 
   private void addLine(String description) {
-    jdbi.useTransaction(
-        handle ->
-            handle.execute(
-                "insert into invoice_line values (?, ?)", UUID.randomUUID(), description));
+    jdbi.useTransaction(handle ->
+        handle.execute("insert into invoice_line values (?, ?)", UUID.randomUUID(), description));
   }
 
   @Override

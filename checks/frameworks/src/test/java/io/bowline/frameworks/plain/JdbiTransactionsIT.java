@@ -35,9 +35,8 @@ final class JdbiTransactionsIT extends ManagedTransactionsConformance {
 
   @Override
   protected void fail() {
-    shop.jdbi.useTransaction(
-        handle -> {
-          throw new IllegalStateException("planned");
-        });
+    shop.jdbi.useTransaction(handle -> {
+      throw new IllegalStateException("planned");
+    });
   }
 }

@@ -45,11 +45,10 @@ final class JooqShop implements Shop {
   @Override
   public void place(String order) {
     Message message = Messaging.message(order);
-    jooq.transaction(
-        configuration -> {
-          configuration.dsl().execute("insert into purchase values (?)", order);
-          configuration.dsl().connection(connection -> outbox.append(connection, message));
-        });
+    jooq.transaction(configuration -> {
+      configuration.dsl().execute("insert into purchase values (?)", order);
+      configuration.dsl().connection(connection -> outbox.append(connection, message));
+    });
   }
 
   @Override

@@ -36,7 +36,7 @@ final class FalseGapDetector {
 
   void add(long chain, long lane, long from, long to) {
     gapsByChain
-        .computeIfAbsent(chain, unused -> new HashMap<>())
+        .computeIfAbsent(chain, _ -> new HashMap<>())
         .putIfAbsent(new GapRange(lane, from, to), new ReceivedInGap());
   }
 

@@ -51,7 +51,7 @@ final class ServiceRecoveryCheck {
   }
 
   private SenderState stateOfSender(String sender) {
-    return statesBySender.computeIfAbsent(sender, unused -> new SenderState());
+    return statesBySender.computeIfAbsent(sender, _ -> new SenderState());
   }
 
   void onRestarted(String process) {

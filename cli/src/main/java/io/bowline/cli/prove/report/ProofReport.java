@@ -179,7 +179,7 @@ public final class ProofReport {
           String sentence = "Message " + one.message() + " " + one.seen();
           onViolation.accept(sentence);
           if (broken.merge(one.promise(), 1L, Long::sum) <= MAX_LISTED_VIOLATIONS_PER_GUARANTEE) {
-            named.computeIfAbsent(one.promise(), unused -> new ArrayList<>()).add(sentence);
+            named.computeIfAbsent(one.promise(), _ -> new ArrayList<>()).add(sentence);
           }
         });
     timeline = checker.timeline();
@@ -261,8 +261,7 @@ public final class ProofReport {
   List<SkippedCheck> uncheckedSettings() {
     Map<String, List<String>> byCause = new LinkedHashMap<>();
     criticalFindings(Finding.Status.UNVERIFIABLE)
-        .forEach(
-            one -> byCause.computeIfAbsent(one.read, unused -> new ArrayList<>()).add(one.check));
+        .forEach(one -> byCause.computeIfAbsent(one.read, _ -> new ArrayList<>()).add(one.check));
     List<SkippedCheck> all = new ArrayList<>(unreadableSettings);
     byCause.forEach(
         (why, names) -> all.add(new SkippedCheck("the audit's " + String.join(", ", names), why)));

@@ -83,7 +83,7 @@ public final class ProofSender {
           count -> {
             for (int i = 0; i < count && sending.getAsBoolean() && !stopSignal.isRequested(); i++) {
               long number = allocateAndLogMessageNumber();
-              var unused =
+              var _ =
                   producer
                       .send(workload.message(number))
                       .whenComplete((receipt, failure) ->

@@ -38,6 +38,7 @@ final class TablePrefixProxy {
     return renamingProxy(DataSource.class, database, prefix);
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private static <T> T renamingProxy(Class<T> type, Object target, String prefix) {
     InvocationHandler calls =
         (proxy, method, arguments) -> {

@@ -93,29 +93,34 @@ public final class FailureHandler {
     InFlightMessage message = call.firstMessage;
     Watched trace = message.failureObservation;
     message.failureObservation = null;
-    if (next instanceof FailureDisposition.TryAgain again) {
-      retryAfter(queue, message, again.delay(), failure);
-      SafeLogging.runInScope(trace, () -> logRetry(message, again.delay(), failure));
-    } else if (next instanceof FailureDisposition.AwaitEndOfOutage wait) {
-      retryAfter(queue, message, wait.delay(), failure);
-      SafeLogging.runInScope(trace, () -> logWait(message, wait.delay(), failure));
-    } else if (next instanceof FailureDisposition.Defer deferred) {
-      deferMessage(queue, message, deferred.delay(), failure, trace);
-    } else if (next instanceof FailureDisposition.LetLaterMessagesPass) {
-      letLaterMessagesPass(queue, message, failure, trace);
-    } else if (next instanceof FailureDisposition.AwaitCircuit) {
-      // After the pause, the queue waits at the gate.
-      queueOperations.pause(queue, message, call.delayAfterUncountedFailure);
-    } else if (next instanceof FailureDisposition.RetryIndefinitely held) {
-      keepRetryingPermanentFailure(queue, message, held.delay(), failure, trace);
-    } else if (next instanceof FailureDisposition.Park) {
-      failureComponents.forgetAttempts(message); // an operator's retry has all attempts again
-      message.failureObservation = trace;
-      Objects.requireNonNull(retryStoreOffloader)
-          .park(queue, message, failureComponents.policy().permanentFailureRetryDelay(), failure);
-    } else {
-      message.failureObservation = trace;
-      deadLetters.deadLetterUnlessParkLimitReached(queue, message, failure);
+    switch (next) {
+      case FailureDisposition.TryAgain again -> {
+        retryAfter(queue, message, again.delay(), failure);
+        SafeLogging.runInScope(trace, () -> logRetry(message, again.delay(), failure));
+      }
+      case FailureDisposition.AwaitEndOfOutage wait -> {
+        retryAfter(queue, message, wait.delay(), failure);
+        SafeLogging.runInScope(trace, () -> logWait(message, wait.delay(), failure));
+      }
+      case FailureDisposition.Defer deferred ->
+          deferMessage(queue, message, deferred.delay(), failure, trace);
+      case FailureDisposition.LetLaterMessagesPass _ ->
+          letLaterMessagesPass(queue, message, failure, trace);
+      case FailureDisposition.AwaitCircuit _ ->
+          // After the pause, the queue waits at the gate.
+          queueOperations.pause(queue, message, call.delayAfterUncountedFailure);
+      case FailureDisposition.RetryIndefinitely held ->
+          keepRetryingPermanentFailure(queue, message, held.delay(), failure, trace);
+      case FailureDisposition.Park _ -> {
+        failureComponents.forgetAttempts(message); // an operator's retry has all attempts again
+        message.failureObservation = trace;
+        Objects.requireNonNull(retryStoreOffloader)
+            .park(queue, message, failureComponents.policy().permanentFailureRetryDelay(), failure);
+      }
+      default -> {
+        message.failureObservation = trace;
+        deadLetters.deadLetterUnlessParkLimitReached(queue, message, failure);
+      }
     }
   }
 

@@ -25,7 +25,7 @@ public record GapStoreDependency(GapStore store, String topic, String group)
    */
   @Override
   public void probe() {
-    var unused = store.read(topic, group + ".probe");
+    var _ = store.read(topic, group + ".probe");
   }
 
   /**

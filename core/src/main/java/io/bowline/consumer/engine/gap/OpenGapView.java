@@ -63,7 +63,7 @@ public final class OpenGapView {
     }
 
     void completeExceptionally(RuntimeException failure) {
-      var unused =
+      var _ =
           answer.completeAsync(() -> {
             throw failure;
           });

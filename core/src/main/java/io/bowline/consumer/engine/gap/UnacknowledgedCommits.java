@@ -128,6 +128,7 @@ public final class UnacknowledgedCommits {
     return List.of();
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private static boolean isElsewhere(Place place, Inbox inbox, String server) {
     return place.inbox == inbox && !place.server.equals(server);
   }
@@ -220,7 +221,7 @@ public final class UnacknowledgedCommits {
         return hold == null;
       }
 
-      /** A call that ended earlier would be deferred, and a retry store could run it too soon. */
+      /* A call that ended earlier would be deferred, and a retry store could run it too soon. */
       @Override
       public boolean awaitEndOfHold() {
         Hold current = hold;

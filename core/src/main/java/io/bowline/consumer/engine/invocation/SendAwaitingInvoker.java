@@ -70,7 +70,7 @@ public final class SendAwaitingInvoker implements HandlerAdapter.Invoker {
     CompletableFuture<Void> call = new CompletableFuture<>();
     // Unlike handle, whenComplete does not count as seeing the failure of a send.
     stage.whenComplete((value, failure) -> {
-      var unused =
+      var _ =
           sends
               .outcome()
               .whenComplete((ended, unconfirmed) ->

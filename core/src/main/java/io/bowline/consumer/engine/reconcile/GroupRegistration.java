@@ -69,7 +69,7 @@ public final class GroupRegistration {
 
   private void recordOrRetry(InboxLedger ledger) {
     if (!closed && !tryRecordGroup(ledger)) {
-      var unused =
+      var _ =
           WRITER.schedule(() -> recordOrRetry(ledger), RETRY_DELAY.toSeconds(), TimeUnit.SECONDS);
     }
   }

@@ -31,6 +31,7 @@ final class ConsumerTimer {
 
   private boolean stopped;
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   ConsumerTimer(Machine machine) {
     this.timer =
         machine == Machine.REAL

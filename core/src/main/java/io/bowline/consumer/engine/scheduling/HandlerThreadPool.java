@@ -171,7 +171,7 @@ public final class HandlerThreadPool {
             task -> configureDaemonThread(new Thread(task), "bowline-lease-" + threadNameSuffix),
             true);
     leaseTimer = apart;
-    var unused = Threads.repeat(apart, period, check);
+    var _ = Threads.repeat(apart, period, check);
   }
 
   /** Whether the calling thread runs user code of this consumer. */

@@ -58,7 +58,7 @@ public record KeyQueueOperations(
    */
   public void runStepAfterSend(
       KeyQueue queue, CompletableFuture<?> copyResult, Consumer<@Nullable Throwable> step) {
-    var unused =
+    var _ =
         copyResult.whenComplete((receipt, failure) ->
             threads.execute(() -> runStep(queue, () -> step.accept(failure))));
   }

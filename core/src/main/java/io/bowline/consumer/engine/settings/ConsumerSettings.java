@@ -69,9 +69,9 @@ public record ConsumerSettings(
   /**
    * In which order messages are handled, and on which threads.
    *
-   * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
+   * @param virtualThreads whether handlers run on virtual threads
    */
-  public record SchedulingSettings(Ordering ordering, @Nullable Boolean virtualThreads) {}
+  public record SchedulingSettings(Ordering ordering, boolean virtualThreads) {}
 
   /**
    * What may take a message away before the handler gets it.

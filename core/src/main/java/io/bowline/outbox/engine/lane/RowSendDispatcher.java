@@ -132,7 +132,7 @@ public final class RowSendDispatcher {
 
     @Override
     public void watchResult(StartedRowSend sending) {
-      var unused =
+      var _ =
           sending
               .result()
               .whenComplete((receipt, failure) -> {

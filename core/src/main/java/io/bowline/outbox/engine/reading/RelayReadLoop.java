@@ -70,8 +70,7 @@ public final class RelayReadLoop {
                 || rowDeleter.hasRowsToDelete()
                 || lanes.stream().anyMatch(RelayLaneReadCallbacks::hasUnfinishedRows);
         long pause = Math.min(reader.nextReadNanos() - now, busy ? promptAt - now : Long.MAX_VALUE);
-        var unused =
-            machine.poll(wakeUps, Duration.ofNanos(Math.max(0, now + pause - clock.nanos())));
+        var _ = machine.poll(wakeUps, Duration.ofNanos(Math.max(0, now + pause - clock.nanos())));
       }
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();

@@ -68,6 +68,7 @@ public final class DestinationSendQueue {
   }
 
   /** Adds a row. If the destination is idle, its next batch is sent by this executor. */
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   public void add(QueuedRowSend row, Executor firstBatchExecutor) {
     queuedSends.add(row);
     if (markRunningIfIdle()) {

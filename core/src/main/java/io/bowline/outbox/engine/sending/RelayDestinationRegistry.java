@@ -96,7 +96,7 @@ public final class RelayDestinationRegistry {
   public void recountLanesInBackground(String topicName) {
     TopicDestinations topic = getOrCreateTopic(topicName);
     if (topic.recountingLanes.compareAndSet(false, true)) {
-      var unused =
+      var _ =
           CompletableFuture.runAsync(() -> fetchLaneCount(topic), blockingCallExecutor)
               .whenComplete((done, failure) -> topic.recountingLanes.set(false));
     }

@@ -83,7 +83,7 @@ public final class HandlerSends {
       openCount++;
       hasSent = true;
     }
-    var unused =
+    var _ =
         result.whenComplete((value, failure) -> {
           HandlerSends ofThread = CURRENT.get();
           CURRENT.set(this);

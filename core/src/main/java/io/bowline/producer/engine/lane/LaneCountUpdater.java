@@ -152,7 +152,7 @@ final class LaneCountUpdater {
     if (answer.growthReadFailure != null && isTemporary(answer.growthReadFailure)) {
       warnOfDelayedMove(topic, answer, answer.growthReadFailure);
     } else {
-      var unused = moveToNewLanes(broker, topic, answer);
+      var _ = moveToNewLanes(broker, topic, answer);
     }
   }
 

@@ -214,6 +214,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   public void offer(LaneSend send) {
     send.digest = digests.of(send.message.body()); // outside the lock: bodies may be large
     acquireLock();
@@ -230,6 +231,7 @@ final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracke
 
   /** Accepts messages that were all routed by the same number of lanes. */
   @Override
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   public void offer(List<LaneSend> sends) {
     LaneSend.LaneRouting by = sends.get(0).routing();
     for (LaneSend send : sends) {

@@ -38,7 +38,7 @@ final class LaneWatermarkSender {
     try {
       LaneNumber number = sequenceAssigner.numberForWatermark();
       if (number != null && schedule.beginIfDue(number, pace, dispatcher.clock.nanos())) {
-        var unused = sendWatermark(number, pace, false);
+        var _ = sendWatermark(number, pace, false);
       }
     } finally {
       lane.releaseLock();

@@ -87,7 +87,7 @@ public final class SendThreads {
   }
 
   public void runAfter(long delayNanos, Runnable task) {
-    var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    var _ = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   /** Runs a retry after this delay, or earlier by {@link #runRetriesNow}. */

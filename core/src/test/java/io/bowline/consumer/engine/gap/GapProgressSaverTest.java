@@ -45,7 +45,7 @@ class GapProgressSaverTest {
 
   @BeforeEach
   void loseASaveAndMakeProgress() {
-    var unused = saver.claimLane(0);
+    var _ = saver.claimLane(0);
     saver.addUnsavedStates(Map.of(0, List.of(finishedUpTo(5))));
     assertTrue(saver.trySaveAllLanes());
     assertEquals(0, countedLosses());

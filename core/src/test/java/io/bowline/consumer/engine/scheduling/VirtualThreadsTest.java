@@ -4,7 +4,6 @@ package io.bowline.consumer.engine.scheduling;
 import static io.bowline.consumer.ConsumerFixture.awaitAccepted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.ConsumerFixture;
@@ -17,23 +16,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests virtual threads: behaviour common to all JVMs, and that of this JVM. */
+/** The threads on which handlers run. */
 class VirtualThreadsTest {
-  private static final int JAVA = Runtime.version().feature();
-
   private final ConsumerFixture fixture = new ConsumerFixture();
 
   @AfterEach
   void close() {
     fixture.close();
-  }
-
-  private static boolean isVirtual(Thread thread) {
-    try {
-      return JAVA >= 21 && (boolean) Thread.class.getMethod("isVirtual").invoke(thread);
-    } catch (ReflectiveOperationException impossible) {
-      throw new LinkageError("cannot be: made by the test", impossible);
-    }
   }
 
   @SuppressWarnings("try") // a consumer runs while the block does
@@ -49,28 +38,16 @@ class VirtualThreadsTest {
   }
 
   @Test
-  void byDefaultTheyAreUsedWhereTheyDoNotPin() throws InterruptedException {
+  void handlersRunOnVirtualThreadsByDefault() throws InterruptedException {
     Thread thread = handlersThread();
-    assertEquals(JAVA >= 24, isVirtual(thread));
+    assertTrue(thread.isVirtual());
     assertEquals("bowline-handler-billing", thread.getName());
-  }
-
-  @Test
-  void virtualThreadsAreUsedWhenSet() throws InterruptedException {
-    if (JAVA >= 21) {
-      fixture.builder.virtualThreads(true);
-      assertTrue(isVirtual(handlersThread()));
-    } else {
-      IllegalStateException error =
-          assertThrows(IllegalStateException.class, () -> fixture.builder.virtualThreads(true));
-      assertTrue(String.valueOf(error.getMessage()).contains("JDK 21"));
-    }
   }
 
   @Test
   void theyAreNotUsedWhereRefused() throws InterruptedException {
     fixture.builder.virtualThreads(false);
-    assertFalse(isVirtual(handlersThread()));
+    assertFalse(handlersThread().isVirtual());
   }
 
   @Test

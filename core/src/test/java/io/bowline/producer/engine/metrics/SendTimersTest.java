@@ -67,7 +67,7 @@ final class SendTimersTest {
     for (Outcome outcome : List.of(Outcome.REJECTED, Outcome.UNKNOWN)) {
       toTopic.apply("refunds").onFailed(new SendException(outcome, "id-1", 1, "failed", null));
     }
-    SendObservation unused = toTopic.apply("orders");
+    var _ = toTopic.apply("orders");
     clock.add(Duration.ofMillis(3));
   }
 

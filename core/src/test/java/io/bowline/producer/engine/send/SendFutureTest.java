@@ -47,7 +47,7 @@ final class SendFutureTest {
   @Test
   void dependentStagesRunOnTheCallbackThread() throws InterruptedException {
     AtomicReference<Thread> ranOn = new AtomicReference<>();
-    var unused = future.thenRun(() -> ranOn.set(Thread.currentThread()));
+    var _ = future.thenRun(() -> ranOn.set(Thread.currentThread()));
     Thread waiter = waiting(future::join);
     assertFalse(future.hasWaiterAndNoDependents());
     send.receipt = RECEIPT;

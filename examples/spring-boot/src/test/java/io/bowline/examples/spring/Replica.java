@@ -45,7 +45,7 @@ final class Replica implements AutoCloseable {
     private Main() {}
 
     public static void main(String[] arguments) throws ReflectiveOperationException {
-      var unused =
+      var _ =
           ProcessHandle.current()
               .parent()
               .orElseThrow()

@@ -146,7 +146,7 @@ final class ReplicasIT {
     private void loseDatabase() {
       Traffic traffic = new Traffic(running);
       database.kill();
-      var unused = traffic.awaitFailures();
+      var _ = traffic.awaitFailures();
       ordered += traffic.ordered();
       assertAliveFor(OUTAGE);
       running.forEach(one -> one.awaitLogged("Check the database"));

@@ -30,7 +30,7 @@ final class SteadyOrders implements AutoCloseable {
   private int turn;
 
   SteadyOrders() {
-    var unused = timer.scheduleWithFixedDelay(this::order, 0, PAUSE_MILLIS, MILLISECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::order, 0, PAUSE_MILLIS, MILLISECONDS);
   }
 
   private synchronized void order() {

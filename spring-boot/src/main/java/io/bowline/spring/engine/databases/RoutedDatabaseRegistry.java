@@ -102,7 +102,7 @@ public final class RoutedDatabaseRegistry
     if (addressConflict != null) {
       throw addressConflict;
     }
-    var unused = Threads.repeat(timer, LIST_REFRESH_INTERVAL, () -> refreshDatabases(true));
+    var _ = Threads.repeat(timer, LIST_REFRESH_INTERVAL, () -> refreshDatabases(true));
   }
 
   /** Has each database checked for these tables. */

@@ -125,7 +125,7 @@ public final class ApplicationBrokerRegistry implements AutoCloseable {
             this.<AutoCloseable>startDaemonNowOrWhenReachable(
                 "creation of topics",
                 () -> {
-                  var unused = connectAndCreateTopics(name);
+                  var _ = connectAndCreateTopics(name);
                   return () -> {};
                 }));
       }

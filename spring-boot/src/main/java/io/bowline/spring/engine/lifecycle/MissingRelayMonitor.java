@@ -28,7 +28,7 @@ public final class MissingRelayMonitor implements AutoCloseable {
     UnservedTables tables = outbox.watchTables();
     if (tables != null && watchedOutboxTables.add(tables)) {
       // A mock of the application's tests returns null.
-      var unused = Threads.repeat(timer, CHECK_INTERVAL, tables::checkAndLogMissingRelays);
+      var _ = Threads.repeat(timer, CHECK_INTERVAL, tables::checkAndLogMissingRelays);
     }
   }
 

@@ -80,7 +80,7 @@ public final class OutboxBacklogMonitor {
             ? maxUnsentMessageAge
             : MAX_CHECK_INTERVAL;
     Runnable check = () -> checkBacklog(count);
-    var unused =
+    var _ =
         Threads.repeat(
             timer, Duration.ZERO, interval, () -> (relayRuns.getAsBoolean() ? stop : check).run());
   }

@@ -72,7 +72,7 @@ public final class RelayCloseTimer extends PhasedLifecycle {
   }
 
   private void runAfter(Duration delay, Runnable task) {
-    var unused = timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private void stopIfAllHavePeers(List<SmartLifecycle> relays) {

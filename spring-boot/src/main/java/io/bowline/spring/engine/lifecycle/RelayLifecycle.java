@@ -78,7 +78,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
     if (backlogCheck.isRelayOff()) {
       log.info("Outbox {}: the relay is turned off, so other instances must send", outboxLabel);
     } else if (brokers.hasBroker()) {
-      var unused = brokers.configuredBroker().map(builderFactory); // a wrong value ends the start
+      var _ = brokers.configuredBroker().map(builderFactory); // a wrong value ends the start
 
       relay =
           Optional.of(
@@ -106,7 +106,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
   }
 
   private void closeRelay(LateStart<OutboxRelay> relay, Duration timeout) {
-    var unused = relay.startedResource().map(running -> running.close(timeout));
+    var _ = relay.startedResource().map(running -> running.close(timeout));
     relay.close();
     if (relay.startedResource().isEmpty()) {
       log.warn(

@@ -200,7 +200,7 @@ public final class ServiceTopicAuditor {
       background.execute(done::countDown);
     }
     try {
-      var unused = done.await(MAX_START_DELAY.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = done.await(MAX_START_DELAY.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }

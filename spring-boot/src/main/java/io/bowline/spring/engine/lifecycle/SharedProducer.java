@@ -104,6 +104,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
     return attempt;
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private synchronized void forgetFailedOpenAttempt(CompletableFuture<ReliableProducer> attempt) {
     if (attempt == currentProducer) {
       currentProducer = null;

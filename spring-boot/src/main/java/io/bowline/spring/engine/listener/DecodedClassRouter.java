@@ -79,7 +79,7 @@ record DecodedClassRouter(
       return true;
     }
     try {
-      var unused = Received.of(message.origin(), null, Map.of(), new byte[0]).body(deserializer);
+      var _ = Received.of(message.origin(), null, Map.of(), new byte[0]).body(deserializer);
       return true;
     } catch (Postponed outage) {
       throw outage;

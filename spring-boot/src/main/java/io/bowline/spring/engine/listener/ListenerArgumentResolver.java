@@ -290,6 +290,7 @@ public final class ListenerArgumentResolver {
             Objects.requireNonNullElse(reader.apply(message), message.body()));
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private Function<Received, @Nullable Object> createValueReader(
       MethodParameter parameter, Type type) {
     if (type instanceof TypeVariable<?> || type == ResolvableType.NONE.getType()) {

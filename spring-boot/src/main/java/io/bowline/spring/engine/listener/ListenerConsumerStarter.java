@@ -91,10 +91,9 @@ public record ListenerConsumerStarter(
         .map(Listener::settings)
         .filter(ListenerSettings::hasStartPosition)
         .map(ListenerSettings::annotationValues)
-        .filter(
-            one ->
-                one.topics().names().stream()
-                    .anyMatch(topic -> brokers.mayStartGroupAtOldest(topic, one.group())))
+        .filter(one ->
+            one.topics().names().stream()
+                .anyMatch(topic -> brokers.mayStartGroupAtOldest(topic, one.group())))
         .forEach(IgnoredPropertyWarnings::warnOfIgnoredStartPosition);
   }
 
@@ -278,13 +277,12 @@ public record ListenerConsumerStarter(
     listeners.stream()
         .map(run -> closeTimeoutOf(run.listener))
         .max(Comparator.naturalOrder())
-        .ifPresent(
-            longest ->
-                brokers
-                    .shutdownTime()
-                    .stopListeners(
-                        longest,
-                        () -> ParallelTasks.closeConcurrently(listeners, ListenerLifecycle::stop)));
+        .ifPresent(longest ->
+            brokers
+                .shutdownTime()
+                .stopListeners(
+                    longest,
+                    () -> ParallelTasks.closeConcurrently(listeners, ListenerLifecycle::stop)));
   }
 
   private Duration closeTimeoutOf(Listener listener) {
@@ -345,13 +343,12 @@ public record ListenerConsumerStarter(
         concurrency
             .filter(any -> declared.topics().mayHaveSeveralTopics() && !inboxLimitsCalls)
             .map(calls -> new SharedConcurrency(calls, System::nanoTime));
-    limits.onListenerStarting(
-        calls -> {
-          shared.ifPresent(all -> all.setLimit(calls));
-          if (inbox != null) {
-            inbox.setConcurrency(calls);
-          }
-        });
+    limits.onListenerStarting(calls -> {
+      shared.ifPresent(all -> all.setLimit(calls));
+      if (inbox != null) {
+        inbox.setConcurrency(calls);
+      }
+    });
 
     RunningListener.TopicConsumerFactory topics =
         new RunningListener.TopicConsumerFactory() {
@@ -418,16 +415,13 @@ public record ListenerConsumerStarter(
   }
 
   private void applyStoresAndCustomizers(ConsumerBuilder builder, Listener listener) {
-    Boolean virtual = environment.getProperty("spring.threads.virtual.enabled", Boolean.class);
-    if (virtual != null) {
-      // As in Spring Boot, virtual threads are used only from Java 21 on.
-      builder.virtualThreads(virtual && Runtime.version().feature() >= 21);
-    }
+    // Actuator's thread dump shows no virtual threads, so they stay the application's choice.
+    builder.virtualThreads(
+        environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false));
     listener.filter().ifPresent(builder::filter);
-    gapAndAttemptStores.ifAvailable(
-        all ->
-            all.applyTo(
-                builder, listener.settings().storesGaps(), listener.settings().storesAttempts()));
+    gapAndAttemptStores.ifAvailable(all ->
+        all.applyTo(
+            builder, listener.settings().storesGaps(), listener.settings().storesAttempts()));
     if (listener.settings().refusesGapStore()) {
       builder.withoutGapStore();
     } else if (listener.settings().storesGaps()

@@ -222,7 +222,7 @@ final class SingleRowCallsIT {
     @Override
     protected DedupeStore open(Duration lease) {
       JdbcDedupeStore store = JdbcDedupeStore.in(kind.pooled()).lease(lease);
-      var unused = store.claim(message("first"));
+      var _ = store.claim(message("first"));
       return store;
     }
   }

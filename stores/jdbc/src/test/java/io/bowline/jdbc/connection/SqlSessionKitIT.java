@@ -28,7 +28,7 @@ final class SqlSessionKitIT extends SqlSessionConformance {
   private static final String STATE = "aBorrowedConnectionGoesBackAsItCame";
   private static final String LIMIT = "anIdleLimitIsInForceAfterEachStatementOfATransaction";
 
-  private enum Defect {
+  enum Defect {
     NONE(""),
     KEEPS_ISOLATION(STATE),
     KEEPS_MANUAL_COMMITS(STATE),

@@ -155,7 +155,7 @@ final class EarlyCommitIT {
   void theRecordOfAnotherMemberStays() throws Exception {
     assumeTrue(place == Place.MANAGED_INBOX, "only a manager can act between rollback and check");
     Handler handler = failingOnceAfter("select 1");
-    manager.afterRollback = unused -> handler.handle(message(false));
+    manager.afterRollback = _ -> handler.handle(message(false));
 
     assertSame(planned, assertThrows(IOException.class, () -> handler.handle(message(false))));
     handler.handle(message(true));

@@ -21,9 +21,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -98,7 +98,7 @@ final class HandlerSnapshotIT {
   void anInboxStartsNoSnapshotForAnyKindOfId(boolean managed) throws Exception {
     List<String> ids = List.of("stamped", derived(1), derived(2));
     try (JdbcInbox inbox = openInbox(managed)) {
-      for (String id : Stream.concat(ids.stream(), ids.stream()).toList()) {
+      for (String id : Collections.nCopies(2, ids).stream().flatMap(List::stream).toList()) {
         inbox.handler(this::readAfterOtherCommit).handle(beans.message(id));
       }
       assertEquals(3, inbox.duplicates());

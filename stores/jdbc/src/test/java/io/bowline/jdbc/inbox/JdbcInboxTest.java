@@ -320,7 +320,7 @@ final class JdbcInboxTest {
             JdbcInbox.in(fixture.database, "g").purgeEvery(Duration.ofMillis(5)).open();
         Warnings warnings = new Warnings(PurgeScheduler.class)) {
       bowline.admin().ensure(TopicSpec.of(fixture.topic).groups("g"));
-      var unused = bowline.consumer(fixture.topic, "g").start(purging.handler(fixture::deduct));
+      var _ = bowline.consumer(fixture.topic, "g").start(purging.handler(fixture::deduct));
       Gauge lag = meters.get("bowline.consumer.purge.lag").gauge();
       assertEquals(0, lag.value());
       fixture.sql("alter table bowline_inbox rename to elsewhere");

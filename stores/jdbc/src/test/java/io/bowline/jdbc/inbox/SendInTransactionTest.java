@@ -119,7 +119,7 @@ final class SendInTransactionTest {
     broker.limitMessages(50_000);
     handleOneOrder((order, connection) -> {
       Message invoice = order.attempt() == 1 ? INVOICE.body(new byte[60_000]) : INVOICE;
-      var unused = OutsideTransaction.send(() -> producer.send(invoice));
+      var _ = OutsideTransaction.send(() -> producer.send(invoice));
     });
     Patience.until("it is settled", () -> broker.unaccepted("orders", "billing") == 0);
     assertEquals(1, broker.stored("invoices").size());

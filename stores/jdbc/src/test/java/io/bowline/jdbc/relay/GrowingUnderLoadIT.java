@@ -206,12 +206,12 @@ final class GrowingUnderLoadIT {
           }
           way.accept(messages);
         };
-    var unused = senders.scheduleAtFixedRate(batch, 0, BATCH_EVERY.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = senders.scheduleAtFixedRate(batch, 0, BATCH_EVERY.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private void send(ReliableProducer producer, Message message) {
     long began = System.nanoTime();
-    var unused =
+    var _ =
         producer
             .send(message)
             .whenComplete((receipt, failure) -> {

@@ -66,7 +66,7 @@ final class PurgeLagTest {
                 .toList());
     JdbcSentLog log = JdbcSentLog.in(database);
     try (Bowline bowline = Bowline.at("memory://" + UUID.randomUUID()).metrics(meters).connect()) {
-      var unused = bowline.producer("shop").sentLog(log, Duration.ofHours(1)).open();
+      var _ = bowline.producer("shop").sentLog(log, Duration.ofHours(1)).open();
       assertLagsWhenStopped(
           meters.get("bowline.producer.purge.lag").gauge(),
           "bowline_sent_mark",

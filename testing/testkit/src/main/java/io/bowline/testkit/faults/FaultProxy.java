@@ -292,7 +292,7 @@ public final class FaultProxy implements AutoCloseable {
       listener.close();
       // The operating system keeps accepting connections until the acceptor thread has returned
       // from accept(), so this waits for that thread.
-      var unused = Threads.join(acceptor, Patience.limit());
+      var _ = Threads.join(acceptor, Patience.limit());
     } catch (IOException e) {
       throw new UncheckedIOException("Closing " + this, e);
     } finally {

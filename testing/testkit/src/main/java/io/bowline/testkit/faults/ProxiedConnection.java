@@ -148,7 +148,7 @@ final class ProxiedConnection {
 
   /** Sleeps for the given time, or until this connection is cut. */
   void sleepUnlessCut(long sleepNanos) throws InterruptedException {
-    var unused = cutSignal.await(sleepNanos, TimeUnit.NANOSECONDS);
+    var _ = cutSignal.await(sleepNanos, TimeUnit.NANOSECONDS);
   }
 
   void freeze() {

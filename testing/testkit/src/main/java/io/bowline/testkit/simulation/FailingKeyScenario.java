@@ -167,7 +167,7 @@ final class FailingKeyScenario {
     if (Lanes.of(key, SimulatedSystem.LANES) != FAILING_LANE) {
       pendingIdsOfOtherLanes.add(id);
     }
-    var unused =
+    var _ =
         producer
             .send(
                 Message.to(SimulatedBroker.TOPIC)

@@ -101,7 +101,7 @@ final class SimulatedProducer {
   private void sendOne(String processName, ReliableProducer sender) {
     Message message = nextMessage(processName);
     String id = message.id().orElseThrow();
-    var unused =
+    var _ =
         sender
             .send(message)
             .whenComplete(
@@ -117,8 +117,7 @@ final class SimulatedProducer {
       batch.add(nextMessage(processName));
     }
     batch.forEach(message -> system.ledger.recordSentInBatch(message.id().orElseThrow()));
-    var unused =
-        sender.sendAll(batch).thenAccept(result -> recordOutcomes(batch, result.results()));
+    var _ = sender.sendAll(batch).thenAccept(result -> recordOutcomes(batch, result.results()));
   }
 
   private void recordOutcomes(List<Message> batch, List<SendResult> results) {

@@ -56,7 +56,7 @@ final class SimulatedTimer extends AbstractExecutorService implements ScheduledE
 
   @Override
   public void execute(Runnable task) {
-    var unused = schedule(task, 0, TimeUnit.NANOSECONDS);
+    var _ = schedule(task, 0, TimeUnit.NANOSECONDS);
   }
 
   @Override

@@ -70,7 +70,7 @@ final class SlowBrokerScenario implements Transport {
     for (int i = 0; i < count; i++) {
       String key = ownKeys ? "k" + i : keys.next();
       Message message = Message.to("bulk").id("bulk-" + i).key(key).text("work");
-      var unused = producer.send(message).whenComplete((receipt, failure) -> completedSends++);
+      var _ = producer.send(message).whenComplete((receipt, failure) -> completedSends++);
     }
     time.await(() -> completedSends == count, Duration.ofDays(1));
     SendReport report = producer.close(Duration.ofSeconds(1));

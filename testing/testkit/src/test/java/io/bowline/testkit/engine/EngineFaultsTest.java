@@ -147,7 +147,7 @@ class EngineFaultsTest {
     try (ReliableProducer producer = producer();
         ReliableConsumer first = consumer(random)) {
       for (int i = 0; i < 2_000; i++) {
-        var unused = send(producer, i);
+        var _ = send(producer, i);
         if (i % 500 == 250) {
           aSecondMemberComesAndGoes(random, i / 2);
         }

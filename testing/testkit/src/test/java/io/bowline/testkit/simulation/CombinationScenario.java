@@ -530,7 +530,7 @@ final class CombinationScenario {
             .id(job.id)
             .tag(job.unwanted ? "unwanted" : job.filtered ? "other" : "wanted")
             .text("work");
-    var unused =
+    var _ =
         producer
             .send(job.key == null ? message : message.key(job.key))
             .whenComplete((receipt, failure) ->

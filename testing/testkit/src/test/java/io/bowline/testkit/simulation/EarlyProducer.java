@@ -15,7 +15,7 @@ final class EarlyProducer extends ForwardingProducer {
 
   @Override
   public CompletableFuture<Receipt> send(Message message) {
-    var unused = super.send(message);
+    var _ = super.send(message);
     String id = message.id().orElseThrow();
     return CompletableFuture.completedFuture(new Receipt(id, message.topic(), 0, "?"));
   }

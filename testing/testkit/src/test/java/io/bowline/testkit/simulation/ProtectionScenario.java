@@ -186,7 +186,7 @@ final class ProtectionScenario {
     for (int i = 0; i < traffic.messages; i++) {
       String key = "k" + i % traffic.keys;
       ledger.recordSent("" + i, new SimulationLedger.SentMessage("shop", key, i));
-      var unused = producer.send(Message.to(SimulatedBroker.TOPIC).id("" + i).key(key));
+      var _ = producer.send(Message.to(SimulatedBroker.TOPIC).id("" + i).key(key));
       shop.sleepInVirtualTime(traffic.pause);
     }
   }

@@ -203,6 +203,7 @@ public final class KafkaErrorClassifier {
     };
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private static String describeFailure(Throwable failure) {
     Throwable root =
         failure instanceof AuthenticationException ? CauseChain.root(failure) : failure;

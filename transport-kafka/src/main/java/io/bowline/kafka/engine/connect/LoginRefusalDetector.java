@@ -60,7 +60,7 @@ public final class LoginRefusalDetector {
       return false;
     }
     lastQueryNanos = now;
-    var unused =
+    var _ =
         brokerQuery
             .get()
             .whenComplete((answer, trouble) -> {

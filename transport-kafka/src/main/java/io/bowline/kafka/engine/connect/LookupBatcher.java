@@ -151,7 +151,7 @@ public final class LookupBatcher<K, V> {
    * has its result, since the other keys may be waiting for a broker that is down.
    */
   private void sendBatch(Map<K, CompletableFuture<V>> batch, Runnable onFirstAnswer) {
-    var unused =
+    var _ =
         CompletableFuture.anyOf(batch.values().toArray(CompletableFuture<?>[]::new))
             .whenComplete((answer, failure) -> onFirstAnswer.run());
     try {
@@ -163,7 +163,7 @@ public final class LookupBatcher<K, V> {
   }
 
   private static <V> void forwardResult(KafkaFuture<V> from, CompletableFuture<V> to) {
-    var unused =
+    var _ =
         from.whenComplete((answer, failure) -> {
           if (failure == null) {
             to.complete(answer);

@@ -69,7 +69,7 @@ public final class SharedAdminClient implements Supplier<Admin> {
     client = clientFactory.get();
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(true);
     timer.setRejectedExecutionHandler(new ThreadPoolExecutor.AbortPolicy());
-    var unused = Threads.repeat(timer, HEALTH_CHECK_INTERVAL, this::replaceClientIfBroken);
+    var _ = Threads.repeat(timer, HEALTH_CHECK_INTERVAL, this::replaceClientIfBroken);
   }
 
   /**
@@ -98,7 +98,7 @@ public final class SharedAdminClient implements Supplier<Admin> {
    * @throws RejectedExecutionException if this is closed
    */
   void schedule(Runnable task, long delayNanos) {
-    var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    var _ = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   private void replaceClientIfBroken() {

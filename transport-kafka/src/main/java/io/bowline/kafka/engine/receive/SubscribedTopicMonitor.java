@@ -95,7 +95,7 @@ public final class SubscribedTopicMonitor {
       return;
     }
     lastLookupNanos = now;
-    var unused =
+    var _ =
         topicLookup
             .get()
             .whenComplete((seen, failure) -> {

@@ -120,7 +120,7 @@ final class KafkaSend implements Callback {
     handOverThread = Thread.currentThread();
     try {
       // The returned future is ignored, since the callback receives the same result.
-      var unused = lane.client().producer().send(record, this);
+      var _ = lane.client().producer().send(record, this);
     } catch (RuntimeException e) {
       onClientFailure(FailurePhase.HANDING_OVER, e, true);
     } finally {

@@ -276,7 +276,7 @@ public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Li
               1,
               Math.min(
                   MAX_DEADLINE_CHECK_INTERVAL.toMillis(), config.confirmTimeout().toMillis() / 10));
-      var unused = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::checkDeadlines);
+      var _ = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::checkDeadlines);
     }
   }
 

@@ -29,7 +29,7 @@ final class KafkaDeadlineThreadTest {
             System::nanoTime);
     try {
       assertEquals(0, countDeadlineThreads());
-      var unused = sender.send(new Outgoing("a", "orders", 0, "key", Map.of(), new byte[1]));
+      var _ = sender.send(new Outgoing("a", "orders", 0, "key", Map.of(), new byte[1]));
       assertEquals(1, countDeadlineThreads());
     } finally {
       sender.closeAtOnce();

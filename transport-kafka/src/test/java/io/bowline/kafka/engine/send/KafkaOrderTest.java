@@ -224,7 +224,7 @@ final class KafkaOrderTest {
             .handle((receipt, failure) -> {
               first.errorNext(new OutOfOrderSequenceException("5 after 3"));
               await(KafkaOrderTest::nothingIsDisposing);
-              var unused = fixture.send("b");
+              var _ = fixture.send("b");
               return fixture.opened.size();
             });
     fixture.passDeadlines();

@@ -87,7 +87,7 @@ final class KafkaSenderRouterTest {
 
   private Object batchSize(String topic, int lane) {
     Outgoing message = new Outgoing("m", topic, lane, "k", Map.of(), new byte[1]);
-    var unused = senders.senderFor(message).send(message);
+    var _ = senders.senderFor(message).send(message);
     return confirmedBy().getOrDefault("batch.size", USUAL);
   }
 
@@ -208,7 +208,7 @@ final class KafkaSenderRouterTest {
     ScriptedProducer first = opened.keySet().iterator().next();
     Outgoing message = new Outgoing("m", "orders", 0, "k", Map.of(), new byte[1]);
     KafkaSender sender = senders.senderFor(message);
-    var unused = sender.send(message);
+    var _ = sender.send(message);
     now.addAndGet(config.confirmTimeout().toNanos());
     first.retries = 3; // as for a partition with too few replicas
     sender.checkDeadlines();
@@ -307,7 +307,7 @@ final class KafkaSenderRouterTest {
       body[0] = (byte) ('a' + lane);
       Outgoing message = new Outgoing("m", "orders", lane, "k", Map.of(), body);
       for (int i = 0; i < 100; i++) {
-        var unused = senders.senderFor(message).send(message);
+        var _ = senders.senderFor(message).send(message);
       }
     }
     assertEquals("a".repeat(7) + "b", producer.sent().substring(1));

@@ -53,7 +53,7 @@ final class PartitionSenderTest {
   void answersInOtherLanesAreProgressOnlyForLaterSends() {
     CompletableFuture<Receipt> passedOver = fixture.send("a", 0);
     fixture.pass(Duration.ofMillis(1));
-    var unused = fixture.send("b", 1);
+    var _ = fixture.send("b", 1);
     fixture.pass(Duration.ofMillis(1));
     CompletableFuture<Receipt> behind = fixture.send("c", 2);
     fixture.pass(MAX_OF_IT);
@@ -97,7 +97,7 @@ final class PartitionSenderTest {
 
   @Test
   void expiredMessagesAreDroppedAtLastAfterTheAnswersForOtherLanes() {
-    var unused = fixture.send("a");
+    var _ = fixture.send("a");
     fixture.passDeadlines();
     ScriptedProducer old = fixture.producer();
     fixture.pass(CONFIRM.multipliedBy(KafkaSender.MAX_STALLED_CONFIRM_TIMEOUTS).minusMinutes(1));
@@ -131,7 +131,7 @@ final class PartitionSenderTest {
     fixture.openLane();
     fixture.producer().roomInBuffer = 200;
     IntStream.range(0, 100).mapToObj(i -> fixture.send("a", 2, 4_000)).forEach(send -> {});
-    var unused = fixture.send("h", 1);
+    var _ = fixture.send("h", 1);
     assertEquals("0" + "a".repeat(7) + "h", fixture.producer().sent());
     fixture.producer().roomInBuffer = 1_000;
     fixture.producer().confirm('a');
@@ -149,7 +149,7 @@ final class PartitionSenderTest {
         IntStream.range(0, 40).mapToObj(i -> fixture.sender.send(large)).toList();
     assertFalse(sends.get(30).isDone());
     assertEquals(Verdict.NOT_STORED, failure(sends.get(39)).verdict());
-    var unused = fixture.send("a", 1);
+    var _ = fixture.send("a", 1);
     assertFalse(fixture.send("b", 1).isDone());
   }
 
@@ -170,7 +170,7 @@ final class PartitionSenderTest {
   /** If they were sent, a permission that returns would let them overtake the first. */
   @Test
   void sendsBehindARefusedPermissionAreRefusedToo() {
-    var unused = fixture.send("a");
+    var _ = fixture.send("a");
     CompletableFuture<Receipt> second = fixture.send("b");
     fixture.producer().errorNext(new TopicAuthorizationException("orders"));
     assertEquals(Verdict.REFUSED, failure(second).verdict());

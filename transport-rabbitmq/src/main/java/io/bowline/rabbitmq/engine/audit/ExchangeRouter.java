@@ -96,7 +96,7 @@ final class ExchangeRouter {
   /** The queues in which some messages may arrive that are published with this key, or with any. */
   Set<String> reachedQueues(String exchange, Optional<String> key) {
     Set<String> reached = new HashSet<>();
-    var unused = reach(exchange, key, reached::add);
+    var _ = reach(exchange, key, reached::add);
     return reached;
   }
 

@@ -94,10 +94,12 @@ final class RabbitDelivery implements Delivery {
         requeueCount);
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   boolean isSpilledToDisk() {
     return content.body == SPILLED_BODY_SENTINEL;
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   boolean isContentDropped() {
     return content.body == DROPPED_BODY_SENTINEL;
   }

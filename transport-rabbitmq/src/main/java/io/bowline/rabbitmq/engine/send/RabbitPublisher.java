@@ -79,7 +79,7 @@ public final class RabbitPublisher implements PublishLane.TimeoutFailureFactory 
   /** Waits for the first send, so that a service that only consumes is not woken for nothing. */
   private void startDeadlineChecksOnce() {
     if (!checksDeadlines.get() && !checksDeadlines.getAndSet(true)) {
-      var unused = Threads.repeat(timer, DEADLINE_CHECK_INTERVAL, this::checkDeadlines);
+      var _ = Threads.repeat(timer, DEADLINE_CHECK_INTERVAL, this::checkDeadlines);
     }
   }
 

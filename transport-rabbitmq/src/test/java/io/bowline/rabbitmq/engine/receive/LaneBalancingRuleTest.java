@@ -107,7 +107,7 @@ final class LaneBalancingRuleTest {
         for (Integer lane : excess(member)) {
           Deque<Member> line = lines.get(lane);
           line.add(line.remove());
-          member.held.remove(lane);
+          member.held.remove(/* element */ lane);
           line.element().held.add(lane);
           moved = true;
         }

@@ -112,7 +112,7 @@ final class AdminTls extends JdkSslContext {
           ChannelPromise connected) {
         SslHandler ofServer = newHandlerFor((InetSocketAddress) server, connected);
         context.pipeline().replace(this, context.name(), ofServer);
-        var unused = context.connect(server, local, connected);
+        var _ = context.connect(server, local, connected);
       }
     };
   }
@@ -128,7 +128,7 @@ final class AdminTls extends JdkSslContext {
       engine.setSSLParameters(parameters);
     }
     SslHandler handler = new SslHandler(engine);
-    var unused =
+    var _ =
         handler
             .handshakeFuture()
             .addListener(handshake -> {

@@ -14,7 +14,7 @@ final class NettyJarCheck {
   static Optional<String> findConflict() {
     try {
       // Each connection begins with this handler.
-      var unused = new IdleStateHandler(0, 0, 1);
+      var _ = new IdleStateHandler(0, 0, 1);
       return Optional.empty();
     } catch (LinkageError unfit) {
       return Optional.of(

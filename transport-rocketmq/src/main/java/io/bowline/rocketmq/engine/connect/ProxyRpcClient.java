@@ -143,7 +143,7 @@ public final class ProxyRpcClient {
         call.request(Integer.MAX_VALUE);
         call.sendMessage(request.body);
         call.halfClose();
-        var unused =
+        var _ =
             request.result.whenComplete((done, failure) -> {
               if (failure instanceof CancellationException) {
                 connection.onRequestUnanswered(askedAt);
@@ -194,7 +194,7 @@ public final class ProxyRpcClient {
 
     private void onFailed(Throwable failure) {
       if (firstAttempt && RocketErrorClassifier.isLoginRefused(failure)) {
-        var unused =
+        var _ =
             login
                 .renewRefusedCredentials(credentials)
                 .thenAccept(renewed -> retryIfRenewed(failure, renewed));

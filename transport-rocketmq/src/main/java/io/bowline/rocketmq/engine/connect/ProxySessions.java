@@ -129,7 +129,7 @@ public final class ProxySessions {
       stream.start(this, calls.signedHeaders());
       stream.request(Integer.MAX_VALUE);
       sendCommand(TelemetryCommand.newBuilder().setSettings(clientSettings));
-      var unused =
+      var _ =
           registered
               .copy()
               .orTimeout(requestTimeout.toNanos(), TimeUnit.NANOSECONDS)
@@ -205,7 +205,7 @@ public final class ProxySessions {
       if (clientSettings.hasSubscription()) {
         request.setGroup(clientSettings.getSubscription().getGroup());
       }
-      var unused =
+      var _ =
           calls
               .call(proxy, ProxyRpcMethod.HEARTBEAT, request.build(), requestTimeout)
               .whenComplete((answer, failure) -> {

@@ -48,7 +48,7 @@ public final class RocketCredentialsCache {
    */
   public @Nullable Credentials currentCredentials() {
     if (supplier != null && System.nanoTime() - renewAtNanos >= 0) {
-      var unused = startRenewal(supplier);
+      var _ = startRenewal(supplier);
     }
     return cachedCredentials;
   }

@@ -80,7 +80,7 @@ public final class RetryAndLossMailbox {
 
   /** Waits this long, or until the member closes. */
   void pauseUnlessClosed(Duration time) throws InterruptedException {
-    boolean unused = closedLatch.await(time.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = closedLatch.await(time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /**

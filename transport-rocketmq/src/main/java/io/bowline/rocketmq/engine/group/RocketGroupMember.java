@@ -53,6 +53,6 @@ public record RocketGroupMember(
    * without order.
    */
   public void repairGroupInBackground() {
-    var unused = prepareGroup.get();
+    var _ = prepareGroup.get();
   }
 }

@@ -90,6 +90,7 @@ final class AckAndRenewalSender {
   }
 
   /** Sends the acknowledgements that were collected, by one request for each queue. */
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   void sendAcks() {
     long now = System.nanoTime();
     for (List<UnsentAck> ofQueue : unsentAcksByQueue.values()) {
@@ -122,7 +123,7 @@ final class AckAndRenewalSender {
         continue;
       }
       MessageView view = held.view;
-      CompletableFuture<?> unused =
+      var _ =
           member
               .consumer()
               .changeInvisibleTime(view, member.invisibleTime())
@@ -149,6 +150,7 @@ final class AckAndRenewalSender {
   }
 
   /** Reads the received answers, and returns the acknowledged messages. */
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   List<LeasedMessage> processAnswers() {
     List<LeasedMessage> ended = new ArrayList<>();
     for (RequestResult answer = unprocessedAnswers.poll();

@@ -221,7 +221,7 @@ public final class LongPollReceiver {
     master.openReceives++;
     master.requestedMessages += maxMessages;
     String name = queue.getBroker().getName();
-    var unused =
+    var _ =
         ensureGroupPrepared(name)
             .thenComposeAsync(
                 done -> member.consumer().receive(queue, maxMessages), workers.callbackExecutor)

@@ -68,7 +68,7 @@ public final class TopicRouteTracker {
    */
   public synchronized LaneQueuePlacement latestPlacement() {
     if (isLastLookupOlderThan(possiblyStale ? REFRESH_INTERVAL_AFTER_FAILURE : REFRESH_INTERVAL)) {
-      var unused = lookUp();
+      var _ = lookUp();
     }
     return placement;
   }
@@ -88,7 +88,7 @@ public final class TopicRouteTracker {
     if (isLastLookupOlderThan(MAX_AGE_FOR_SENDING.dividedBy(2))) {
       // The route is refreshed early in the background, so that steady traffic does not wait
       // for it.
-      var unused = lookUp();
+      var _ = lookUp();
     }
     return CompletableFuture.completedFuture(placement);
   }
@@ -203,7 +203,7 @@ public final class TopicRouteTracker {
    */
   private synchronized void recheckWhileProblemReported() {
     recheckScheduled = false;
-    var unused =
+    var _ =
         lookUp()
             .whenComplete((next, failure) -> {
               if (failure != null && RocketErrorClassifier.isNotFound(failure)) {

@@ -76,7 +76,7 @@ public final class ProxyProducer {
      */
     void send(Consumer<String> onConfirmed, Consumer<Throwable> onFailed) {
       TopicRouteTracker route = routes.routeOf(message.getTopic());
-      var unused =
+      var _ =
           route
               .placementForSending()
               .thenCompose(placement -> sendTo(requireProxy(placement), route))

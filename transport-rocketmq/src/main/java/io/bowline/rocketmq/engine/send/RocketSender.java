@@ -72,7 +72,7 @@ public final class RocketSender {
             1,
             Math.min(
                 MAX_DEADLINE_CHECK_INTERVAL.toMillis(), settings.confirmTimeout().toMillis() / 10));
-    var unused = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::failOverdue);
+    var _ = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::failOverdue);
   }
 
   /** Records that a topic exists. */

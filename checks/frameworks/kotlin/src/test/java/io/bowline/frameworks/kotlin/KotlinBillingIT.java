@@ -36,9 +36,8 @@ final class KotlinBillingIT extends BillingContract {
     SpringShop(Surroundings surroundings) {
       context =
           new SpringApplicationBuilder(KotlinShop.class)
-              .initializers(
-                  starting ->
-                      starting.getBeanFactory().registerSingleton("surroundings", surroundings))
+              .initializers(starting ->
+                  starting.getBeanFactory().registerSingleton("surroundings", surroundings))
               .properties(
                   "spring.application.name=shop",
                   "spring.datasource.url=" + surroundings.database(),

@@ -42,6 +42,7 @@ final class BorrowedJpaConnection implements InvocationHandler {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
     try {
       return switch (method.getName()) {

@@ -63,7 +63,7 @@ public final class FilteredNumberRows {
       throws SQLException {
     List<Row> rows = new ArrayList<>();
     numbers.forEach((chain, set) -> rows.addAll(toRows(chain, set)));
-    var unused =
+    var _ =
         transaction.executeBatch(
             "insert into bowline_inbox_filtered (%s) values (?, ?, ?, ?, ?, ?, ?, %s)"
                 .formatted(TABLE.columns(), transaction.dialect().nowMillisSql()),

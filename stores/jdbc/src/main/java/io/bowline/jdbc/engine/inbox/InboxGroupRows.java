@@ -105,7 +105,7 @@ public final class InboxGroupRows {
     Optional<RecordedGroup> known = read(transaction, topic, inboxName);
     if (known.isEmpty()) {
       long startedAt = transaction.queryNowMillis() - sinceStart.toMillis();
-      var unused =
+      var _ =
           transaction.insertIfAbsent(
               "insert into bowline_inbox_group (" + TABLE.columns() + ") values (?, ?, ?, ?, ?, ?)",
               keyOf(topic, inboxName),

@@ -62,6 +62,7 @@ public final class JtaSuspendingDataSource implements DataSource {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   private Connection withResumeOnClose(Connection connection, Transaction suspended) {
     AtomicBoolean closed = new AtomicBoolean();
     InvocationHandler calls =

@@ -56,7 +56,7 @@ public final class OutboxLaneReader {
           + " id in (%s))";
 
   private static final Comparator<PageRequest> BY_LANE =
-      Comparator.comparing(page -> page.lease().lane());
+      Comparator.comparingInt(page -> page.lease().lane());
 
   private final Transaction transaction;
   private final String outboxName;

@@ -62,7 +62,7 @@ public final class ParkedKeyBatch {
     Set<Integer> lanes = new TreeSet<>(readLanes(tokens).values());
     if (!dryRun) {
       // While a lane is locked, relays move no row of its keys aside.
-      var unused =
+      var _ =
           SqlInClause.queryInParts(
               transaction, LOCK_LANES, row -> 1, List.copyOf(lanes), outboxName);
     }

@@ -56,7 +56,7 @@ public final class JdbcRepair {
 
   /** Fails with the cause if a database does not answer. */
   public static void requireReachable(DataSource database) {
-    var unused =
+    var _ =
         new JdbcTransactionRunner(database)
             .run("Connecting to the database", Transaction::queryNowMillis);
   }

@@ -222,8 +222,7 @@ public final class StoreTableAdmin {
         return true;
       });
     }
-    var unused =
-        summarizeAndOptionallyDelete(rows.table, rows.topic, rows.owner, Optional.of(upTo));
+    var _ = summarizeAndOptionallyDelete(rows.table, rows.topic, rows.owner, Optional.of(upTo));
   }
 
   /** Reads the rows of a group by their unique index, and deletes those up to a time if given. */

@@ -53,7 +53,7 @@ final class IdleKeySequencePurgeTest {
 
   /** Returns when the number is drawn, or waits for a lock of the purge. */
   private void startToDraw(String key, CompletableFuture<Long> number) throws SQLException {
-    var unused = number.completeAsync(() -> nextNumber(key), task -> new Thread(task).start());
+    var _ = number.completeAsync(() -> nextNumber(key), task -> new Thread(task).start());
     try (Connection watch = database.getConnection()) {
       Patience.until(
           "the draw ends or waits",

@@ -84,7 +84,7 @@ public final class InboxProcess {
       Message message = Message.to(settings.topic()).key("k" + i % KEYS).id("m" + i).text("m" + i);
       // The copy has another key, so that it may be handled at the same time as the original.
       Message copy = Message.to(settings.topic()).key("copy" + i % KEYS).id("m" + i).text("m" + i);
-      var unused = producer.sendAll(List.of(message, copy));
+      var _ = producer.sendAll(List.of(message, copy));
     }
   }
 

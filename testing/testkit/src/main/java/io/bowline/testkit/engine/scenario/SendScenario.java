@@ -80,8 +80,7 @@ public final class SendScenario {
     Message message = Message.to(topicAndGroups.topic()).id(id).text(text);
     ledger.called(id, key, text);
     CompletableFuture<Receipt> answer = producer.send(key == null ? message : message.key(key));
-    CompletableFuture<Receipt> unused =
-        answer.whenComplete((receipt, failure) -> onSendCompleted(id, receipt, failure));
+    var _ = answer.whenComplete((receipt, failure) -> onSendCompleted(id, receipt, failure));
   }
 
   private void onSendCompleted(String id, @Nullable Receipt receipt, @Nullable Throwable failure) {

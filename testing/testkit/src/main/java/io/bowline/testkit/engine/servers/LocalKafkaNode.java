@@ -94,7 +94,7 @@ public final class LocalKafkaNode {
     String file =
         folder.write("server.properties", COMMON_BROKER_SETTINGS + formatSettings()).toString();
     List<String> arguments = List.of(file, plaintextAddress(listeners));
-    var unused = ServerClasspath.of("kafka"); // a missing server fails before any start
+    var _ = ServerClasspath.of("kafka"); // a missing server fails before any start
     // The jars are looked up at each start, so that a restart can upgrade the node.
     process =
         folder.newProcess(

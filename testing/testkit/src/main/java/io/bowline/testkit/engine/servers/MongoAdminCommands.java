@@ -61,7 +61,7 @@ public final class MongoAdminCommands {
     Document settings =
         new Document("electionTimeoutMillis", ELECTION_TIMEOUT_MILLIS)
             .append("heartbeatIntervalMillis", ELECTION_TIMEOUT_MILLIS / 6);
-    var unused =
+    var _ =
         tryAdminCommand(
             server,
             new Document(

@@ -31,14 +31,13 @@ final class MessagingBean {
     database = DelegatingDataSource.unwrapDataSource(injected);
     transactions =
         (silence, work) ->
-            operations.executeWrite(
-                status -> {
-                  work.in(status.getConnection());
-                  if (status.isRollbackOnly()) {
-                    throw new IllegalStateException("The transaction is marked for rollback");
-                  }
-                  return null;
-                });
+            operations.executeWrite(status -> {
+              work.in(status.getConnection());
+              if (status.isRollbackOnly()) {
+                throw new IllegalStateException("The transaction is marked for rollback");
+              }
+              return null;
+            });
     outbox = JdbcOutbox.in(database, "shop");
     inbox = JdbcInbox.in(database, "billing").transactions(transactions).open();
     bowline =

@@ -104,6 +104,7 @@ public final class GuardedConnection {
   }
 
   /** Whether the connection threw this exception last; otherwise it comes from elsewhere. */
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   public boolean isLastFailure(SQLException failure) {
     return failure == lastFailure;
   }
@@ -138,6 +139,7 @@ public final class GuardedConnection {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
         throws Throwable {
       Object first = args == null || args.length == 0 ? null : args[0];
@@ -171,6 +173,7 @@ public final class GuardedConnection {
       return invokeTarget(method, args);
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     private @Nullable Object checkAndInvoke(
         Method method, @Nullable Object @Nullable [] args, @Nullable Object firstArgument)
         throws Throwable {
@@ -248,7 +251,7 @@ public final class GuardedConnection {
       throw forbiddenCallError(callDescription);
     }
     if (endingKeyword.equals("rollback")) {
-      var unused = lastStatements.remove();
+      var _ = lastStatements.remove();
     } else {
       transactionCheck.verifyIntact();
       runLastStatements();

@@ -143,9 +143,8 @@ final class PurgeSchedulerTest {
     }
   }
 
-  @SuppressWarnings("deprecation") // its replacement needs JDK 19
   private static long waits() {
-    long thread = Thread.currentThread().getId();
+    long thread = Thread.currentThread().threadId();
     return ManagementFactory.getThreadMXBean().getThreadInfo(thread).getWaitedCount();
   }
 

@@ -20,9 +20,8 @@ final class ConflictBackOffTest {
       new JdbcTransactionRunner(TestDatabases.H2.source());
   private final List<Long> waitsBeforeAttempts = new ArrayList<>();
 
-  @SuppressWarnings("deprecation") // Java 17 has no threadId()
   private int loseDeadlock() throws SQLException {
-    long thread = Thread.currentThread().getId();
+    long thread = Thread.currentThread().threadId();
     waitsBeforeAttempts.add(
         ManagementFactory.getThreadMXBean().getThreadInfo(thread).getWaitedCount());
     throw new SQLException("Deadlock detected", "40001");

@@ -61,6 +61,7 @@ final class SqlKeywordScannerTest {
 
   @ParameterizedTest
   @MethodSource("io.bowline.jdbc.engine.sql.vendor.Dialects#all")
+  @SuppressWarnings("ReferenceEquality") // the very same object is meant
   void statementsAboutTablesCommitOnTheWayButOnPostgres(Dialect dialect) {
     boolean commits = dialect != Dialects.POSTGRESQL;
     for (String sql : new String[] {"create table t (n int)", "DROP TABLE t", "truncate t"}) {
