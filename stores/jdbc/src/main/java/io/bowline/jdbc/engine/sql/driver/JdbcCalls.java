@@ -52,7 +52,10 @@ public final class JdbcCalls {
   /** Aborts a connection, so that its pool does not hand it out again. */
   public static void abort(Connection connection) {
     try {
-      connection.abort(Runnable::run);
+      // Agroal 3.2 would take a closed one back again, although another thread may have it by now.
+      if (!connection.isClosed()) {
+        connection.abort(Runnable::run);
+      }
       // The failure of a statement makes a pool discard the connection.
       try (Statement statement = connection.createStatement()) {
         statement.execute("select 1");
