@@ -97,6 +97,9 @@ final class Build {
 
   private static String exportOptions(String program, String... options) throws IOException {
     List<String> words = new ArrayList<>(List.of("-XX:+UseSerialGC", "-Dbowline.root=" + ROOT));
+    // Without these, the JVM warns of what RocketMQ's client does.
+    words.add("--enable-native-access=ALL-UNNAMED");
+    words.add("--sun-misc-unsafe-memory-access=allow");
     words.addAll(List.of(options));
     return Boolean.getBoolean("cmd") ? writeArgumentFile(program, words) : quoteForShell(words);
   }

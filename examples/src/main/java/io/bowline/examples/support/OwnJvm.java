@@ -34,7 +34,12 @@ public final class OwnJvm {
   private static ProcessBuilder prepareJava(List<String> program, String... arguments) {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     ProcessBuilder builder =
-        new ProcessBuilder(java, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+        new ProcessBuilder(
+            java,
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow");
     builder.command().addAll(program);
     builder.command().addAll(List.of(arguments));
     return builder;
