@@ -15,7 +15,7 @@
 
   <properties>
     <spring-boot.version>4.2.1</spring-boot.version>
-    <kotlin.version>2.5.0</kotlin.version>
+    <kotlin.version>2.4.21</kotlin.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
