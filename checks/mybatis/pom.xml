@@ -84,7 +84,8 @@
     <dependency>
       <groupId>org.apache.shardingsphere</groupId>
       <artifactId>shardingsphere-jdbc</artifactId>
-      <version>5.5.3</version>
+      <!-- From 5.5.3 on, this artifact lacks modules that its driver needs to start. -->
+      <version>5.5.2</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
