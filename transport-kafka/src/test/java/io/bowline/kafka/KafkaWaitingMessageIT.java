@@ -61,7 +61,7 @@ final class KafkaWaitingMessageIT {
     List<String> handled = new CopyOnWriteArrayList<>();
     try (ReliableConsumer consumer = builder.start(message -> handled.add(message.text()))) {
       Patience.until("all is committed", () -> committedOffset() == 4);
-      assertEquals(List.of(), consumer.gaps());
+      awaitGapsFrom(List.of(), consumer);
     }
     assertEquals(List.of("waits"), handled);
   }
@@ -78,8 +78,7 @@ final class KafkaWaitingMessageIT {
     List<String> handled = new CopyOnWriteArrayList<>();
     try (ReliableConsumer consumer = builder.start(message -> handled.add(message.text()))) {
       Patience.until("all is committed", () -> committedOffset() == 4);
-      Patience.until("a gap", () -> !consumer.gaps().isEmpty());
-      assertEquals(List.of(4L), consumer.gaps().stream().map(Gap::from).toList());
+      awaitGapsFrom(List.of(4L), consumer);
     }
     assertEquals(List.of("waits"), handled);
   }
@@ -102,6 +101,14 @@ final class KafkaWaitingMessageIT {
     send("c");
 
     assertEquals(List.of("a", "b", "c"), runUntil("c", consumer()));
+  }
+
+  /** The list is up to a second old, so it may still suspect the message that was waiting. */
+  private static void awaitGapsFrom(List<Long> firstNumbers, ReliableConsumer consumer) {
+    Patience.until(
+        "the gaps begin at " + firstNumbers,
+        () -> consumer.gaps().stream().map(Gap::from).toList().equals(firstNumbers),
+        consumer::gaps);
   }
 
   private ConsumerBuilder consumer() {
