@@ -4,7 +4,7 @@
 
   <groupId>io.bowline</groupId>
   <artifactId>bowline-parent</artifactId>
-  <version>2.0.0</version>
+  <version>2.1.0</version>
   <packaging>pom</packaging>
   <name>Bowline</name>
   <description>Reliable messaging for Java on Kafka, RabbitMQ and RocketMQ</description>

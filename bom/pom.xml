@@ -5,7 +5,7 @@
   <!-- No parent: the parent imports this list, and a list must not inherit what imports it. -->
   <groupId>io.bowline</groupId>
   <artifactId>bowline-bom</artifactId>
-  <version>2.0.0</version>
+  <version>2.1.0</version>
   <packaging>pom</packaging>
   <name>Bowline BOM</name>
   <description>One version for every Bowline artifact</description>

@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.bowline</groupId>
     <artifactId>bowline-parent</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 

@@ -5,7 +5,7 @@
   <!-- Without Bowline's parent, so that Quarkus sets the versions, as it does in a service. -->
   <groupId>io.bowline</groupId>
   <artifactId>bowline-example-quarkus</artifactId>
-  <version>2.0.0</version>
+  <version>2.1.0</version>
   <name>Bowline example: Quarkus</name>
   <description>A shop in Quarkus, with an outbox and an inbox in Jakarta transactions</description>
 

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.bowline</groupId>
     <artifactId>bowline-parent</artifactId>
-    <version>2.0.0</version>
+    <version>2.1.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -17,7 +17,7 @@
   <properties>
     <java.version>25</java.version>
     <spring-boot.version>4.2.1</spring-boot.version>
-    <bowline.version>2.0.0</bowline.version>
+    <bowline.version>2.1.0</bowline.version>
     <!-- One test method has two replicas go through a deployment, an idle minute and two outages. -->
     <bowline.hang>30 m</bowline.hang>
     <maven.install.skip>true</maven.install.skip>
