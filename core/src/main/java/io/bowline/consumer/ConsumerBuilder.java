@@ -117,7 +117,7 @@ public final class ConsumerBuilder {
   private @Nullable GroupStartPosition groupStart;
   private boolean isStartChosen;
   private int concurrency = DEFAULT_CONCURRENCY;
-  private boolean virtualThreads = true;
+  private boolean virtualThreads;
   private int maxMessagesInMemory = DEFAULT_MAX_MESSAGES;
   private OptionalLong maxBytesInMemory = OptionalLong.empty();
   private int maxMessagesPastOldestUnacknowledged = SubscriptionSpec.DEFAULT_MAX_SPAN;
@@ -331,8 +331,8 @@ public final class ConsumerBuilder {
 
   /**
    * Whether handlers run on virtual threads, up to {@link #concurrency} at a time. The default is
-   * true. Set {@code false} for handlers that compute for long without blocking, since virtual
-   * threads share few platform threads.
+   * false. Set {@code true} for a concurrency of thousands, if the handlers mostly wait. A handler
+   * that computes then holds up other virtual threads, since the JDK does not preempt them.
    */
   public ConsumerBuilder virtualThreads(boolean enabled) {
     this.virtualThreads = enabled;

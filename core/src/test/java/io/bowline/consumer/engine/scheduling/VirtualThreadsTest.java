@@ -38,21 +38,21 @@ class VirtualThreadsTest {
   }
 
   @Test
-  void handlersRunOnVirtualThreadsByDefault() throws InterruptedException {
+  void handlersRunOnPlatformThreadsByDefault() throws InterruptedException {
+    assertFalse(handlersThread().isVirtual());
+  }
+
+  @Test
+  void handlersRunOnVirtualThreadsIfThatIsSet() throws InterruptedException {
+    fixture.builder.virtualThreads(true);
     Thread thread = handlersThread();
     assertTrue(thread.isVirtual());
     assertEquals("bowline-handler-billing", thread.getName());
   }
 
   @Test
-  void theyAreNotUsedWhereRefused() throws InterruptedException {
-    fixture.builder.virtualThreads(false);
-    assertFalse(handlersThread().isVirtual());
-  }
-
-  @Test
   void concurrencyBoundsThemToo() throws InterruptedException {
-    fixture.builder.concurrency(3);
+    fixture.builder.virtualThreads(true).concurrency(3);
     List<String> keys = List.of("a", "b", "c", "d", "e");
     keys.forEach(fixture::hold);
     ScriptedSubscription member = fixture.start();
@@ -67,6 +67,7 @@ class VirtualThreadsTest {
 
   @Test
   void aHungOneIsInterruptedAtTheClosing() throws InterruptedException {
+    fixture.builder.virtualThreads(true);
     fixture.hold("a");
     ScriptedSubscription member = fixture.start();
     member.deliver("k", "a");
