@@ -23,6 +23,7 @@ import io.bowline.consumer.engine.disposition.FailureHandlingComponents;
 import io.bowline.consumer.engine.disposition.FailurePolicy;
 import io.bowline.consumer.engine.disposition.LetterRecorder;
 import io.bowline.consumer.engine.disposition.OutOfTurnResender;
+import io.bowline.consumer.engine.disposition.OutageAlarm;
 import io.bowline.consumer.engine.disposition.OutageDetector;
 import io.bowline.consumer.engine.disposition.ParkedKeys;
 import io.bowline.consumer.engine.diversion.Diversion;
@@ -188,14 +189,24 @@ public final class ConsumerAssembler {
         compatibility::purgeLagSeconds);
     meters.registerOnHoldGauge(brokerChangeHold::isOnHold);
     meters.registerCircuitOpenGauge(healthMonitor::isHeldBackByCircuit);
-    meters.registerOutageGauge(() ->
-        healthMonitor.countMessagesBlockedByLock()
-            + (outages == null || gate.isPaused() ? 0 : outages.countWaitingMessages()));
     meters.registerFencedLanesGauge(healthMonitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parkedKeys == null ? 0 : parkedKeys.size());
     LoadShedder shedder = createLoadShedder(threads);
     BacklogMonitor backlogMonitor = createBacklogMonitor(gate, shedder, handler.maxBatchSize() > 1);
     meters.registerLagGauge(backlogMonitor::backlogMessages);
+    meters.registerOutageGauge(() ->
+        healthMonitor.countMessagesBlockedByLock()
+            + (outages == null || gate.isPaused()
+                ? 0
+                : OutageAlarm.countPagingMessages(
+                    outages.findWaitingMessages(),
+                    retryStoreAssembler == null
+                        ? 0
+                        : retryStoreAssembler.countMessagesBehindFirst(),
+                    // A group's last message holds up nothing. An unknown backlog is NaN.
+                    id ->
+                        healthMonitor.isBlockingItsLane(id)
+                            && backlogMonitor.backlogMessages() != 1)));
     registerReplayGauges(meters, backlogMonitor);
     meters.registerStoreUnreachableGauge(() -> outageDetector.healthReason().isPresent());
     meters.registerStoreUnreachableGauge(healthMonitor::isBlockedByStore);
@@ -423,7 +434,7 @@ public final class ConsumerAssembler {
           reasons.addAll(membership.healthReasons());
           reasons.addAll(compatibility.healthRisks());
           if (outages != null) {
-            reasons.addAll(outages.healthReasons());
+            reasons.addAll(OutageAlarm.describeForHealth(outages.findWaitingMessages()));
           }
           if (retryStoreAssembler != null) {
             reasons.addAll(

@@ -72,6 +72,7 @@ public final class FailureHandler {
    */
   public void onCallFailed(HandlerInvocation call, Throwable failure, boolean countsAsAttempt) {
     InFlightMessage inFlight = call.firstMessage;
+    inFlight.messagesBehindAtFailure = call.queue.lengthAtLastTake - 1;
     if (Deferral.isDeferral(failure)) {
       inFlight.attempts.recordDeferral(failure);
     } else {
@@ -172,7 +173,7 @@ public final class FailureHandler {
           inFlight.attempts.failedCalls(),
           CauseChain.root(failure).getClass().getName(),
           OutageDetector.describeWait(failure),
-          OutageDetector.ADVICE);
+          OutageAlarm.ADVICE);
     }
   }
 

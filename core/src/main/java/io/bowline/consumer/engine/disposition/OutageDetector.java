@@ -5,6 +5,7 @@ import io.bowline.consumer.engine.failure.FailureKind;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.engine.BoundedMap;
+import io.bowline.engine.CauseChain;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
@@ -12,13 +13,13 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +31,6 @@ import org.jspecify.annotations.Nullable;
 public final class OutageDetector {
   /** How long a message waits without evidence. RabbitMQ's default consumer_timeout is longer. */
   private static final Duration WAIT_LIMIT = Duration.ofMinutes(25);
-
-  /** What ends the wait sooner, for the log and for health. */
-  static final String ADVICE =
-      "If a dependency is down, repair it, and the messages continue in their order. To give up"
-          + " sooner, throw Unprocessable, or set retry.attempts (retry in plain Java)";
 
   /** Failures that end sooner than this are not reported as a wait. */
   private static final long REPORT_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
@@ -55,7 +51,7 @@ public final class OutageDetector {
   /** The least recently failed message is first. */
   private final Map<MessageIdentity, FailingMessage> failingMessages = new LinkedHashMap<>();
 
-  private final Map<String, TypeHistory> historyByType = new BoundedMap<>(MAX_TYPES);
+  private final Map<String, TypeEvidence> evidenceByType = new BoundedMap<>(MAX_TYPES);
 
   /** The types whose next success is news. Other successes take no lock. */
   private final Set<String> typesAwaitingSuccess = ConcurrentHashMap.newKeySet();
@@ -63,21 +59,28 @@ public final class OutageDetector {
   /** Numbers the failures, so that a call can be placed among them without a clock. */
   private volatile long lastFailureNumber;
 
+  private volatile boolean hasGivenUpSinceSuccess;
+
+  /**
+   * A message that has waited for a minute or more.
+   *
+   * @param isUnavailable whether its last failure was that of a connection, a lock or a time limit
+   * @param isPassedByOthers whether another has succeeded between its last two failures
+   * @param followsOtherFailure whether another of its type has failed since the last success, or
+   *     one of any type was given up
+   * @param messagesBehind how many later messages of its key are in memory
+   */
+  public record WaitingMessage(
+      String id,
+      boolean isUnavailable,
+      boolean isPassedByOthers,
+      boolean followsOtherFailure,
+      int messagesBehind) {}
+
   private record MessageIdentity(String id, Optional<String> key) {
     static MessageIdentity of(Received message) {
       return new MessageIdentity(message.id(), message.key());
     }
-  }
-
-  /** The calls of one type since its last success. */
-  private static final class TypeHistory {
-    /** The last failure before the start of a successful call. */
-    long failureNumberBeforeSuccess;
-
-    long lastFailureNumber;
-    @Nullable MessageIdentity firstToFail;
-    boolean severalHaveFailed;
-    boolean newMessageHasFailed;
   }
 
   /** The failures of one message that fall under the same rule. */
@@ -87,31 +90,23 @@ public final class OutageDetector {
   }
 
   private static final class FailingMessage {
-    final TypeHistory type;
-    final long firstFailureNumber;
+    final TypeEvidence.Failures evidence;
     final long firstFailureNanos;
 
     /** Apart, so that a proxy's 503 at the end of a long outage does not end the wait at once. */
     final Tally unavailable = new Tally();
 
     final Tally other = new Tally();
-    long lastFailureNumber;
     long lastFailureNanos;
 
     /** Twice the back-off after its last failure, and at least twice the default's longest. */
     long nextCallWithinNanos;
 
-    boolean othersSucceed;
+    /** How it is reported; null once it has no attempt left. */
+    @Nullable WaitingMessage waiting;
 
-    /** Whether one has succeeded between its last two failures, so that traffic still flows. */
-    boolean isPassedByOthers;
-
-    boolean waits;
-
-    FailingMessage(TypeHistory type, long failureNumber, long nowNanos) {
-      this.type = type;
-      this.firstFailureNumber = failureNumber;
-      this.lastFailureNumber = failureNumber;
+    FailingMessage(TypeEvidence.Failures evidence, long nowNanos) {
+      this.evidence = evidence;
       this.firstFailureNanos = nowNanos;
     }
   }
@@ -151,9 +146,12 @@ public final class OutageDetector {
     if (lastFailureNumber == 0) {
       return;
     }
+    if (hasGivenUpSinceSuccess && !call.handlerSkipped) {
+      hasGivenUpSinceSuccess = false;
+    }
     for (InFlightMessage inFlight : call.messages()) {
       if (!inFlight.attempts.hasNoFailureOrDeferral() || inFlight.delivery.attempt() > 1) {
-        forget(inFlight);
+        recordRecovery(inFlight);
       }
       if (!call.handlerSkipped
           && !typesAwaitingSuccess.isEmpty()
@@ -163,25 +161,25 @@ public final class OutageDetector {
     }
   }
 
-  private synchronized void recordSuccess(String typeName, long failureNumberAtStart) {
-    TypeHistory type = historyByType.get(typeName);
-    if (type == null) {
-      return;
+  private synchronized void recordRecovery(InFlightMessage inFlight) {
+    FailingMessage message = failingMessages.remove(MessageIdentity.of(inFlight.message));
+    if (message != null) {
+      evidenceByType.values().forEach(type -> type.recordRecovery(message.evidence));
     }
-    type.failureNumberBeforeSuccess =
-        Math.max(type.failureNumberBeforeSuccess, failureNumberAtStart);
-    // A call that began before a failure does not show that the dependency still works.
-    if (failureNumberAtStart >= type.lastFailureNumber) {
-      typesAwaitingSuccess.remove(typeName);
-    }
-    type.firstToFail = null;
-    type.severalHaveFailed = false;
-    type.newMessageHasFailed = false;
   }
 
-  /** Forgets a message that has succeeded or is given up, so that a replay begins anew. */
+  private synchronized void recordSuccess(String typeName, long failureNumberAtStart) {
+    TypeEvidence type = evidenceByType.get(typeName);
+    if (type != null && !type.recordSuccess(failureNumberAtStart)) {
+      typesAwaitingSuccess.remove(typeName);
+    }
+  }
+
+  /** Forgets a message that is given up, so that a replay begins anew. */
   synchronized void forget(InFlightMessage inFlight) {
-    failingMessages.remove(MessageIdentity.of(inFlight.message));
+    if (failingMessages.remove(MessageIdentity.of(inFlight.message)) != null) {
+      hasGivenUpSinceSuccess = true;
+    }
   }
 
   /**
@@ -194,68 +192,84 @@ public final class OutageDetector {
    */
   OptionalInt recordFailure(InFlightMessage inFlight, Throwable failure, Duration maxBackoff) {
     // An exception's causes are user code, which must not run under the lock.
-    return recordFailure(inFlight, FailureKind.of(failure), maxBackoff);
+    return recordFailure(
+        inFlight, FailureKind.of(failure), CauseChain.root(failure).getClass(), maxBackoff);
   }
 
   private synchronized OptionalInt recordFailure(
-      InFlightMessage inFlight, FailureKind kind, Duration maxBackoff) {
-    MessageIdentity identity = MessageIdentity.of(inFlight.message);
+      InFlightMessage inFlight, FailureKind kind, Class<?> cause, Duration maxBackoff) {
     OptionalInt allFailures = OptionalInt.of(inFlight.attempts.usedAttempts());
     long now = nanoClock.getAsLong();
     long number = lastFailureNumber + 1;
     lastFailureNumber = number;
-    forgetOverdueMessages(now);
-    TypeHistory type = historyAwaitingSuccess(typeOf(inFlight));
-    type.lastFailureNumber = number;
-    if (type.firstToFail == null) {
-      type.firstToFail = identity;
-    }
-    type.severalHaveFailed |= !identity.equals(type.firstToFail);
-
-    FailingMessage message = failingMessages.remove(identity);
+    FailingMessage message = findOrAddMessage(inFlight, number, now);
     if (message == null) {
-      if (failingMessages.size() >= MAX_MESSAGES) {
-        return allFailures;
-      }
-      type.newMessageHasFailed = true;
-      message = new FailingMessage(type, number, now);
+      return allFailures;
     }
-    failingMessages.put(identity, message);
-    message.othersSucceed = doOthersSucceed(message, type);
-    message.isPassedByOthers = type.failureNumberBeforeSuccess >= message.lastFailureNumber;
-    message.lastFailureNumber = number;
-    if (kind == FailureKind.UNAVAILABLE) {
+    TypeEvidence.Failures evidence = message.evidence;
+    boolean othersSucceed = evidence.doOthersSucceed();
+    boolean isPassedByOthers = evidence.hasSuccessAfterLast();
+    evidence.recordFailure(number, cause);
+    boolean isUnavailable = kind == FailureKind.UNAVAILABLE;
+    if (isUnavailable) {
       // This time does not count for other failures, since a proxy's 503 may begin the outage too.
       message.other.firstNanos += now - message.lastFailureNanos;
     }
     message.lastFailureNanos = now;
     message.nextCallWithinNanos =
         2 * Math.max(SteadyClock.nanos(maxBackoff), Retry.DEFAULT_LONGEST.toNanos());
-    Tally tally = kind == FailureKind.UNAVAILABLE ? message.unavailable : message.other;
+    Tally tally = isUnavailable ? message.unavailable : message.other;
     if (tally.counted == 0) {
       tally.firstNanos = now;
     }
     boolean counts =
         tally.counted == 0
-            || message.othersSucceed
-            || (kind == FailureKind.BUG && !type.severalHaveFailed);
+            || othersSucceed
+            || (evidence.standsOut() && message.unavailable.counted == 0)
+            || (kind == FailureKind.BUG && !evidence.haveSeveralFailed());
     tally.counted += counts ? 1 : 0;
-    boolean isGivenUp = isGivenUp(message, tally, now);
+    boolean hasNoAttemptLeft = !retry.allowsAfter(tally.counted);
+    boolean hasWaitedLong =
+        now - Math.max(tally.firstNanos, resumedAtNanos.getAsLong()) >= WAIT_LIMIT.toNanos();
+    boolean isGivenUp =
+        isUnavailable
+            ? hasNoAttemptLeft && hasWaitedLong && othersSucceed
+            : hasNoAttemptLeft || hasWaitedLong;
     // Without a dead-letter topic, a message that is given up for its age goes on waiting.
-    message.waits = !isGivenUp || retry.allowsAfter(tally.counted);
+    message.waiting =
+        isGivenUp && hasNoAttemptLeft
+            ? null
+            : new WaitingMessage(
+                inFlight.message.id(),
+                isUnavailable,
+                isPassedByOthers,
+                evidence.haveSeveralFailed() || hasGivenUpSinceSuccess,
+                inFlight.messagesBehindAtFailure);
     if (isGivenUp) {
       return OptionalInt.empty();
     }
     return counts && tally.counted > 1 ? OptionalInt.of(tally.counted) : allFailures;
   }
 
-  private TypeHistory historyAwaitingSuccess(String typeName) {
-    TypeHistory type = historyByType.computeIfAbsent(typeName, name -> new TypeHistory());
-    typesAwaitingSuccess.add(typeName);
+  /** Makes the message the most recently failed one. Returns null if there is no room for it. */
+  private @Nullable FailingMessage findOrAddMessage(
+      InFlightMessage inFlight, long failureNumber, long nowNanos) {
+    forgetOverdueMessages(nowNanos);
+    TypeEvidence type = evidenceByType.computeIfAbsent(typeOf(inFlight), _ -> new TypeEvidence());
+    typesAwaitingSuccess.add(typeOf(inFlight));
     if (typesAwaitingSuccess.size() > MAX_TYPES) {
-      typesAwaitingSuccess.retainAll(historyByType.keySet());
+      typesAwaitingSuccess.retainAll(evidenceByType.keySet());
     }
-    return type;
+    MessageIdentity identity = MessageIdentity.of(inFlight.message);
+    FailingMessage message = failingMessages.remove(identity);
+    if (message == null) {
+      if (failingMessages.size() >= MAX_MESSAGES) {
+        return null;
+      }
+      message = new FailingMessage(type.addFailingMessage(failureNumber), nowNanos);
+    }
+    failingMessages.put(identity, message);
+    return message;
   }
 
   private void forgetOverdueMessages(long nowNanos) {
@@ -266,59 +280,23 @@ public final class OutageDetector {
     }
   }
 
-  /**
-   * Whether a success since the message's first failure still holds. The failure of a new message
-   * ends it. If several old ones fail, it holds for one failure of each, since it may have been a
-   * short break of their outage.
-   */
-  private static boolean doOthersSucceed(FailingMessage message, TypeHistory type) {
-    long since = type.severalHaveFailed ? message.lastFailureNumber : message.firstFailureNumber;
-    return !type.newMessageHasFailed && type.failureNumberBeforeSuccess >= since;
-  }
-
-  private boolean isGivenUp(FailingMessage message, Tally tally, long nowNanos) {
-    boolean hasNoAttemptLeft = !retry.allowsAfter(tally.counted);
-    boolean hasWaitedLong =
-        nowNanos - Math.max(tally.firstNanos, resumedAtNanos.getAsLong()) >= WAIT_LIMIT.toNanos();
-    return tally == message.unavailable
-        ? hasNoAttemptLeft && hasWaitedLong && message.othersSucceed
-        : hasNoAttemptLeft || hasWaitedLong;
-  }
-
-  /**
-   * How many messages have waited for a minute or more, as in an outage. A single one beside which
-   * others keep succeeding is no sign of an outage, and gives 0.
-   */
-  public synchronized int countWaitingMessages() {
+  /** The messages that have waited for a minute or more. */
+  public synchronized List<WaitingMessage> findWaitingMessages() {
     long now = nanoClock.getAsLong();
-    List<FailingMessage> waiting =
-        failingMessages.values().stream().filter(message -> hasWaitedLong(message, now)).toList();
-    return waiting.size() == 1 && waiting.get(0).isPassedByOthers ? 0 : waiting.size();
+    return failingMessages.values().stream()
+        .filter(message -> isReported(message, now))
+        .flatMap(message -> Stream.ofNullable(message.waiting))
+        .toList();
   }
 
-  private boolean hasWaitedLong(FailingMessage message, long nowNanos) {
-    if (!message.waits
-        || nowNanos - message.lastFailureNanos - message.nextCallWithinNanos > REPORT_AFTER_NANOS) {
+  private static boolean isReported(FailingMessage message, long nowNanos) {
+    if (nowNanos - message.lastFailureNanos - message.nextCallWithinNanos > REPORT_AFTER_NANOS) {
       return false;
     }
     // Another member may have finished it since its last failure here, but hardly while no call
     // of its type succeeds.
-    boolean noneHasSucceeded = message.type.failureNumberBeforeSuccess < message.firstFailureNumber;
-    return (noneHasSucceeded ? nowNanos : message.lastFailureNanos) - message.firstFailureNanos
-        >= REPORT_AFTER_NANOS;
-  }
-
-  /** A sentence for health if messages wait. */
-  public List<String> healthReasons() {
-    int waiting = countWaitingMessages();
-    return waiting == 0
-        ? List.of()
-        : List.of(
-            String.format(
-                Locale.ROOT,
-                "%,d failed %s for the end of an outage. %s",
-                waiting,
-                waiting == 1 ? "message waits" : "messages wait",
-                ADVICE));
+    long seenAtNanos =
+        message.evidence.hasSuccessAfterFirst() ? message.lastFailureNanos : nowNanos;
+    return seenAtNanos - message.firstFailureNanos >= REPORT_AFTER_NANOS;
   }
 }

@@ -256,6 +256,12 @@ public final class ConsumerHealthMonitor {
         && (heldMessageCount > 0 || hasRetryStoreMessages.getAsBoolean());
   }
 
+  /** Whether the message with this id kept its lane from taking more messages at the last check. */
+  public boolean isBlockingItsLane(String messageId) {
+    return deliveryObstacles.blockedLanes().stream()
+        .anyMatch(lane -> lane.firstMessageId().equals(messageId));
+  }
+
   /** A message is dead-lettered without a call, since its key is parked. */
   public void countParkedKeyMessage() {
     consecutiveParkedKeyMessages.incrementAndGet();

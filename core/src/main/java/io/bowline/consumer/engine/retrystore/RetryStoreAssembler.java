@@ -97,6 +97,11 @@ public final class RetryStoreAssembler {
     return state.healthReasons(failingThreshold);
   }
 
+  /** How many of the group's stored messages wait behind the first one of their key. */
+  public long countMessagesBehindFirst() {
+    return state.summary().messages() - state.summary().keys();
+  }
+
   /** Creates the part of the consumer that uses the retry store, without starting it. */
   public RetryStoreCoordinator createCoordinator(
       Supplier<RetryQueues.Limits> leaseLimits,

@@ -57,6 +57,9 @@ public final class InFlightMessage {
    */
   public boolean outOfTurn;
 
+  /** How many later messages of its key were in memory when its last failed call began. */
+  public int messagesBehindAtFailure;
+
   /** The records of an inbox that the user's own handler has called for it; null if none. */
   public @Nullable LetterLog lettersOfCalledInbox;
 

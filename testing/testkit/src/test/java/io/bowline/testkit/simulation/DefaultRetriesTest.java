@@ -4,27 +4,36 @@ package io.bowline.testkit.simulation;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
+import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.bowline.consumer.Postponed;
 import io.bowline.testkit.engine.Seed;
 import io.bowline.testkit.simulation.TrafficScenario.Partner;
 import io.bowline.testkit.simulation.TrafficScenario.Result;
 import io.bowline.testkit.simulation.TrafficScenario.Setup;
+import io.bowline.testkit.simulation.TrafficScenario.Traffic;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -40,6 +49,8 @@ import org.slf4j.LoggerFactory;
 @ExtendWith(Seed.class)
 final class DefaultRetriesTest {
   private static final Duration OUTAGE_START = ofMinutes(1);
+  private static final int BACKLOG = 600;
+  private static final Partner HEALTHY = (_, _) -> {};
 
   private final Logger engine = (Logger) LoggerFactory.getLogger("io.bowline.consumer");
 
@@ -49,7 +60,8 @@ final class DefaultRetriesTest {
     SQL_TIMEOUT(SQLTimeoutException::new),
     READ_TIMEOUT(SocketTimeoutException::new),
     BUG(NullPointerException::new),
-    OTHER(RuntimeException::new);
+    OTHER(RuntimeException::new),
+    OWN(UnknownCustomer::new);
 
     @SuppressWarnings("ImmutableEnumChecker") // a constructor
     private final Supplier<Exception> create;
@@ -58,6 +70,10 @@ final class DefaultRetriesTest {
       this.create = create;
     }
   }
+
+  /** An exception of the service, of which Bowline knows nothing. */
+  @SuppressWarnings("serial")
+  private static final class UnknownCustomer extends Exception {}
 
   enum Affected {
     ALL,
@@ -103,18 +119,15 @@ final class DefaultRetriesTest {
           STATUS_503  | ONE_TYPE        |      10 | DEFAULTS                |           0 | true
           SQL_TIMEOUT | ALL             |      10 | DEFAULTS                |           0 | true
           BUG         | ALL             |      10 | DEFAULTS                |         0-2 | true
-          REFUSED     | ALL             |      60 | DEFAULTS                |           0 | true
           STATUS_503  | ALL             |      10 | BATCHES                 |           0 | true
           STATUS_503  | ONE_TYPE        |      10 | BATCHES_ACROSS_KEYS     |           0 | true
           STATUS_503  | ONE_TYPE        |      10 | SHARED_TRANSACTIONS     |           0 | true
           STATUS_503  | ALL             |      10 | RETRY_STORE             |           0 | true
           STATUS_503  | ONE_TYPE        |      10 | BREAKER                 |           0 | true
-          REFUSED     | ALL             |      60 | BREAKER_AND_RETRY_STORE |           0 | true
           # What the user has set is obeyed.
           REFUSED     | ALL             |      10 | SET_ATTEMPTS            |     595-600 | false
           # Accepted: an outage is taken for bad messages.
           STATUS_503  | A_TENTH_OF_KEYS |      10 | DEFAULTS                |       55-60 | false
-          STATUS_503  | ALL             |      30 | DEFAULTS                |      90-125 | true
           """)
   void anOutageEndsAsListed(
       Failure failure, Affected affected, int minutes, Setup setup, String dead, boolean pages) {
@@ -126,6 +139,22 @@ final class DefaultRetriesTest {
     Duration pagedAt = Objects.requireNonNullElse(result.pagedAt(), ofMinutes(1_000));
     assertEquals(
         pages, isBetween(pagedAt, OUTAGE_START, OUTAGE_START.plusMinutes(5)), result::toString);
+  }
+
+  @Tag("long")
+  @ParameterizedTest(name = "{0} for {1} min with {2}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # failure  | minutes | setup                   | dead of 720
+          REFUSED    |      60 | DEFAULTS                |           0
+          REFUSED    |      60 | BREAKER_AND_RETRY_STORE |           0
+          # Accepted: an outage is taken for bad messages.
+          STATUS_503 |      30 | DEFAULTS                |      90-125
+          """)
+  void anOutageBeyondTheLimitEndsAsListed(Failure failure, int minutes, Setup setup, String dead) {
+    anOutageEndsAsListed(failure, Affected.ALL, minutes, setup, dead, true);
   }
 
   @ParameterizedTest(name = "{0} among {2} orders every {1} s with {3}")
@@ -145,7 +174,7 @@ final class DefaultRetriesTest {
           OTHER        |       1 |     60 | BREAKER             |            1-5 | false
           # Accepted: a message that is alone of its type looks like an outage.
           READ_TIMEOUT |       5 |      8 | DEFAULTS            |      1500-1530 | true
-          OTHER        |       1 |      5 | DEFAULTS            |      1500-1530 | true
+          OTHER        |       1 |      5 | DEFAULTS            |      1500-1530 | false
           """)
   void oneBadOrderLeavesItsKeyAsListed(
       Failure failure, double every, int orders, Setup setup, String seconds, boolean pages) {
@@ -166,6 +195,244 @@ final class DefaultRetriesTest {
     assertTrue(
         BreakerOutcomesTest.isWithin(seconds, (int) leftAfter.toSeconds()), leftAfter::toString);
     assertEquals(pages, result.pagedAt() != null, result::toString);
+  }
+
+  /** Fails the bad orders, and checks that exactly these become dead letters. */
+  private static Result playWithBadOrders(
+      long seed, Traffic traffic, Setup setup, Failure failure, Set<Integer> bad, Partner partner) {
+    TrafficScenario scenario = new TrafficScenario(seed, traffic);
+    Result result =
+        scenario.play(
+            setup,
+            (order, now) -> {
+              partner.call(order, now);
+              if (bad.contains(order)) {
+                throw failure.create.get();
+              }
+            });
+    assertEquals(bad, scenario.deadLetters(), "seed " + seed);
+    return result;
+  }
+
+  private static Set<Integer> drawBadOrders(long seed, int orders, int percent) {
+    return new Random(seed)
+        .ints(0, orders)
+        .distinct()
+        .limit(orders * percent / 100)
+        .boxed()
+        .collect(toSet());
+  }
+
+  @ParameterizedTest(name = "{1} % fail by {0}, with {2} keys, {3} queues and {5}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # Quick is at most three times as long as with five fixed attempts. Queues are RocketMQ's.
+          # failure | % bad | keys | queues | later orders | setup       | quick
+          BUG       |     1 |    5 |      0 |          200 | DEFAULTS    | true
+          BUG       |     5 |    5 |      0 |          200 | DEFAULTS    | true
+          OWN       |     1 |    5 |      0 |          200 | DEFAULTS    | true
+          OWN       |     5 |    5 |      0 |          200 | DEFAULTS    | true
+          OWN       |     5 |   20 |      0 |          200 | DEFAULTS    | true
+          OWN       |     5 | 1000 |      0 |          200 | DEFAULTS    | true
+          OWN       |     5 | 1000 |      7 |          200 | DEFAULTS    | true
+          BUG       |     5 |    5 |      0 |            0 | DEFAULTS    | true
+          BUG       |     1 | 1000 |      1 |          200 | DEFAULTS    | true
+          OWN       |     5 | 1000 |      1 |          200 | RETRY_STORE | true
+          # Accepted: nothing can be tried after a bad order at the end of the only queue's batch.
+          OWN       |     1 | 1000 |      1 |          200 | DEFAULTS    | false
+          """)
+  void aBacklogWithBadOrdersEndsAsListed(
+      Failure failure, int percent, int keys, int queues, int later, Setup setup, boolean isQuick) {
+    Traffic traffic = new Traffic(BACKLOG + later, BACKLOG, ofMillis(200), keys, queues);
+    Set<Integer> bad = drawBadOrders(1, BACKLOG, percent);
+    Result fixed = playWithBadOrders(1, traffic, Setup.SET_ATTEMPTS, failure, bad, HEALTHY);
+    Result result = playWithBadOrders(1, traffic, setup, failure, bad, HEALTHY);
+
+    Duration limit = fixed.backlogEndedAt().multipliedBy(3);
+    assertEquals(
+        isQuick, result.backlogEndedAt().compareTo(limit) <= 0, result + " beside " + fixed);
+    assertEquals(!isQuick, result.pagedAt() != null, result::toString);
+  }
+
+  /** Accepted: the first bad order delays its key until the other keys have finished. */
+  @Test
+  void aBadOrderInTheLastKeyOfAQuietTopicWaitsAndPages() {
+    Traffic traffic = new Traffic(100, 100, Duration.ZERO, 5, 0);
+    Result result =
+        playWithBadOrders(1, traffic, Setup.DEFAULTS, Failure.OWN, Set.of(0, 20), HEALTHY);
+
+    assertTrue(isBetween(result.lastLetterAt(), ofMinutes(25), ofMinutes(26)), result::toString);
+    assertNotNull(result.pagedAt());
+  }
+
+  @Test
+  void noBacklogWithAFewBadOrdersPagesOrLosesAGoodOne() {
+    List<Failure> failures = List.of(Failure.BUG, Failure.STATUS_503, Failure.OWN);
+    List<Setup> setups = List.copyOf(EnumSet.range(Setup.DEFAULTS, Setup.RETRY_STORE));
+    for (long seed : Seed.series(Boolean.getBoolean("bowline.long") ? 200 : 4)) {
+      Random random = new Random(seed);
+      Traffic traffic =
+          new Traffic(
+              BACKLOG + 200,
+              BACKLOG,
+              ofMillis(500),
+              15 + 2 * random.nextInt(50),
+              random.nextBoolean() ? 0 : 7);
+      Setup setup = setups.get(random.nextInt(setups.size()));
+      Failure failure = failures.get(random.nextInt(failures.size()));
+      Set<Integer> bad = drawBadOrders(seed, BACKLOG, 1 + random.nextInt(5));
+
+      assertNull(
+          playWithBadOrders(seed, traffic, setup, failure, bad, HEALTHY).pagedAt(),
+          "seed %d: %s in %s with %s".formatted(seed, failure, traffic, setup));
+    }
+  }
+
+  @Test
+  void badOrdersDoNotStopTheBacklogThatAnOutageHasLeft() {
+    Traffic traffic = new Traffic(900, 0, ofMillis(200), 5, 0);
+    Partner down = failing(Failure.STATUS_503, Affected.ALL, ofSeconds(70));
+    Set<Integer> bad = drawBadOrders(1, 300, 5).stream().map(order -> 350 + order).collect(toSet());
+
+    Result result = playWithBadOrders(1, traffic, Setup.DEFAULTS, Failure.OWN, bad, down);
+
+    assertTrue(result.lastLetterAt().compareTo(ofMinutes(4)) < 0, result::toString);
+  }
+
+  @Test
+  void failuresThatPassDoNotHideTheBadOrdersOfABacklog() {
+    Traffic traffic = new Traffic(BACKLOG + 200, BACKLOG, ofMillis(200), 5, 0);
+    Set<Integer> failingOnce = new HashSet<>(drawBadOrders(2, BACKLOG, 3));
+    Set<Integer> bad = drawBadOrders(1, BACKLOG, 4);
+    failingOnce.removeAll(bad);
+    Partner flaky =
+        (order, _) -> {
+          if (failingOnce.remove(order)) {
+            throw Failure.STATUS_503.create.get();
+          }
+        };
+
+    assertNull(playWithBadOrders(1, traffic, Setup.DEFAULTS, Failure.OWN, bad, flaky).pagedAt());
+  }
+
+  @Test
+  void ifEverySecondOrderIsBadOnlyThoseBecomeDeadLetters() {
+    Traffic traffic = new Traffic(40, 40, Duration.ZERO, 5, 0);
+    Set<Integer> bad =
+        IntStream.range(0, 40).filter(order -> order % 4 < 2).boxed().collect(toSet());
+
+    playWithBadOrders(1, traffic, Setup.DEFAULTS, Failure.OWN, bad, HEALTHY);
+  }
+
+  @Test
+  void aReleaseThatBreaksAllOrdersOfABacklogWaitsAndPages() {
+    Partner released =
+        (_, now) -> {
+          if (now.toMinutes() < 10) {
+            throw Failure.BUG.create.get();
+          }
+        };
+    Result result =
+        new TrafficScenario(1, new Traffic(100, 100, Duration.ZERO, 5, 0))
+            .play(Setup.DEFAULTS, released);
+
+    assertEquals(0, result.deadLetters());
+    assertNotNull(result.pagedAt());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 3", "200, 1"})
+  void shortBreaksOfAnOutageSpeakAgainstNoWaitingOrder(int keys, long seed) {
+    Partner crashing =
+        (_, now) -> {
+          if (now.toSeconds() < 200 && now.toSeconds() % 30 != 0) {
+            throw Failure.STATUS_503.create.get();
+          }
+        };
+    TrafficScenario scenario =
+        new TrafficScenario(seed, new Traffic(400, 0, ofMillis(500), keys, 0));
+
+    assertEquals(0, scenario.play(Setup.DEFAULTS, crashing).deadLetters());
+  }
+
+  @ParameterizedTest(name = "with {0}, postponed: {1}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # setup    | postponed | dead of 1,000
+          DEFAULTS   | true      |             0
+          RATE_LIMIT | false     |             0
+          # Accepted: the refused orders fail while others succeed.
+          DEFAULTS   | false     |          1-60
+          """)
+  void aPartnerThatRefusesAbove100CallsASecondAfterAnOutageEndsAsListed(
+      Setup setup, boolean isPostponed, String dead) {
+    AtomicLong nextFreeMillis = new AtomicLong(15_000);
+    Partner throttling =
+        (_, now) -> {
+          if (now.toMillis() < nextFreeMillis.get() - 100) {
+            throw isPostponed ? new Postponed("Status 429") : new IllegalStateException("429");
+          }
+          nextFreeMillis.set(Math.max(nextFreeMillis.get(), now.toMillis()) + 10);
+        };
+    Result result =
+        new TrafficScenario(1, new Traffic(1_000, 1_000, Duration.ZERO, 200, 0))
+            .play(setup, throttling);
+
+    assertTrue(BreakerOutcomesTest.isWithin(dead, result.deadLetters()), result::toString);
+  }
+
+  @ParameterizedTest(name = "{0} with {1} orders of {2} keys, {3} queues and {4}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # The first order fails for ten minutes, and further ones come every 5 s.
+          # failure    | orders | keys | queues | setup       | pages
+          OWN          |      1 |    1 |      0 | DEFAULTS    | false
+          REFUSED      |      1 |    1 |      0 | DEFAULTS    | true
+          # More than ten wait behind it.
+          OWN          |     11 |    1 |      0 | DEFAULTS    | false
+          OWN          |     12 |    1 |      0 | DEFAULTS    | true
+          OWN          |     11 |    1 |      0 | RETRY_STORE | false
+          OWN          |     12 |    1 |      0 | RETRY_STORE | true
+          # It holds up the other keys of its RocketMQ queue.
+          READ_TIMEOUT |    130 |  200 |      0 | DEFAULTS    | false
+          READ_TIMEOUT |    130 |  200 |      7 | DEFAULTS    | true
+          READ_TIMEOUT |    130 |  200 |      7 | RETRY_STORE | false
+          """)
+  void oneWaitingOrderPagesAsListed(
+      Failure failure, int orders, int keys, int queues, Setup setup, boolean pages) {
+    Partner partner =
+        (order, now) -> {
+          if (order == 0 && now.toMinutes() < 10) {
+            throw failure.create.get();
+          }
+        };
+    Result result =
+        new TrafficScenario(1, new Traffic(orders, 0, ofSeconds(5), keys, queues))
+            .play(setup, partner);
+
+    assertEquals(0, result.deadLetters());
+    assertEquals(pages, result.pagedAt() != null, result::toString);
+  }
+
+  @Test
+  void theSecondOrderOfOneKeyPagesIfNothingHasSucceededSinceTheFirstWasGivenUp() {
+    Result result =
+        playWithBadOrders(
+            1,
+            new Traffic(2, 2, Duration.ZERO, 1, 0),
+            Setup.DEFAULTS,
+            Failure.OWN,
+            Set.of(0, 1),
+            HEALTHY);
+
+    Duration pagedAt = Objects.requireNonNull(result.pagedAt());
+    assertTrue(isBetween(pagedAt, ofMinutes(25), ofMinutes(30)), result::toString);
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.bowline.retrystore.InMemoryRetryStore;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Outgoing;
+import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.engine.Connected;
 import io.micrometer.core.instrument.Gauge;
@@ -33,12 +34,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders of 200 keys and two alternating types arrive at a steady pace, and the members of a group
- * pass them to a partner that fails.
+ * Orders of two alternating types arrive at a steady pace, perhaps behind a backlog, and the
+ * members of a group pass them to a partner that fails.
  */
 final class TrafficScenario {
-  private static final int KEYS = 200;
-  private static final int LANES = 8;
+  private static final int RATE_LIMIT_PER_SECOND = 90;
   private static final String ORDER_HEADER = "order";
 
   /** How often the gauges are read, and how long they must be set before an alert fires. */
@@ -56,8 +56,18 @@ final class TrafficScenario {
     BREAKER_AND_RETRY_STORE,
     SET_ATTEMPTS,
     LONG_BACKOFF,
+    RATE_LIMIT,
     NO_DEAD_LETTERS
   }
+
+  /**
+   * The orders of a topic.
+   *
+   * @param backlog how many of them are there at the start
+   * @param interval the time between the others
+   * @param queues how many RocketMQ queues the topic has; 0 for a broker with eight plain lanes
+   */
+  record Traffic(int orders, int backlog, Duration interval, int keys, int queues) {}
 
   interface Partner {
     void call(int order, Duration now) throws Exception;
@@ -67,6 +77,7 @@ final class TrafficScenario {
    * What came of the orders.
    *
    * @param lastLetterAt since the start; zero if there is no dead letter
+   * @param backlogEndedAt when the last order of the backlog was handled or became a dead letter
    * @param pagedAt when a paging alert fired first; null if none did
    * @param lastPagedAt when it was last seen to fire; zero if it never did
    * @param healthAtPage the reasons of health at that time
@@ -74,6 +85,7 @@ final class TrafficScenario {
   record Result(
       int deadLetters,
       Duration lastLetterAt,
+      Duration backlogEndedAt,
       @Nullable Duration pagedAt,
       Duration lastPagedAt,
       String healthAtPage) {}
@@ -84,41 +96,56 @@ final class TrafficScenario {
   private final SimulatedMachine service;
   private final InMemoryRetryStore store;
   private final MeterRegistry meters = new SimpleMeterRegistry();
-  private final int orders;
+  private final Traffic traffic;
   private final List<ReliableConsumer> members = new ArrayList<>();
   private final Set<Integer> handled = new HashSet<>();
   private final Map<Integer, Integer> lastOrderByKey = new HashMap<>();
   private final List<Integer> overtaken = new ArrayList<>();
-  private final Set<String> deadLetters = new HashSet<>();
+  private final Set<Integer> deadLetters = new HashSet<>();
   private Duration lastLetterAt = Duration.ZERO;
+  private Duration backlogEndedAt = Duration.ZERO;
   private Duration gaugesClearAt = Duration.ZERO;
   private @Nullable Duration pagedAt;
   private Duration lastPagedAt = Duration.ZERO;
   private String healthAtPage = "";
 
+  /** Orders of 200 keys without a backlog. */
   TrafficScenario(long seed, int orders, Duration interval) {
-    this.orders = orders;
+    this(seed, new Traffic(orders, 0, interval, 200, 0));
+  }
+
+  TrafficScenario(long seed, Traffic traffic) {
+    this.traffic = traffic;
+    int lanes = traffic.queues() == 0 ? 8 : traffic.queues();
     time = new VirtualTimeScheduler(seed);
     ledger = new SimulationLedger(time);
     service = createMachine("service");
     store = new InMemoryRetryStore(service.clock());
     broker = new SimulatedBroker(time, createMachine("broker"), ledger, BrokerFlaw.NONE);
-    broker.createTopic(SimulatedBroker.TOPIC, LANES);
+    broker.createTopic(SimulatedBroker.TOPIC, lanes);
     broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
-    for (int order = 0; order < orders; order++) {
+    for (int order = 0; order < traffic.orders(); order++) {
       String id = "" + order;
-      String key = "k" + order % KEYS;
+      String key = "k" + order % traffic.keys();
       Map<String, String> headers =
           Map.of(ORDER_HEADER, id, "bowline-type", order % 2 == 0 ? "placed" : "paid");
       Outgoing message =
-          new Outgoing(id, SimulatedBroker.TOPIC, Lanes.of(key, LANES), key, headers, new byte[1]);
+          new Outgoing(id, SimulatedBroker.TOPIC, Lanes.of(key, lanes), key, headers, new byte[1]);
       ledger.recordSent(id, new SimulationLedger.SentMessage("shop", key, order));
-      time.schedule(
-          broker.machine(), interval.multipliedBy(order), () -> broker.store(message, false));
+      if (order < traffic.backlog()) {
+        broker.store(message, false);
+      } else {
+        time.schedule(
+            broker.machine(),
+            traffic.interval().multipliedBy(order - traffic.backlog()),
+            () -> broker.store(message, false));
+      }
     }
     ledger.setMessageStoredListener(letter -> {
       if (letter.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC) && letter.key() != null) {
-        deadLetters.add(letter.headers().get(ORDER_HEADER));
+        int order = Integer.parseInt(Objects.requireNonNull(letter.headers().get(ORDER_HEADER)));
+        deadLetters.add(order);
+        recordEnd(order);
         lastLetterAt = now();
       }
     });
@@ -131,6 +158,17 @@ final class TrafficScenario {
 
   private Duration now() {
     return Duration.ofNanos(time.nowNanos());
+  }
+
+  private void recordEnd(int order) {
+    if (order < traffic.backlog()) {
+      backlogEndedAt = now();
+    }
+  }
+
+  /** The numbers of the orders that have become dead letters. */
+  Set<Integer> deadLetters() {
+    return deadLetters;
   }
 
   /** Lets a further member join at this time. */
@@ -147,6 +185,7 @@ final class TrafficScenario {
 
   /** Runs until each order is handled or a dead letter, and checks that no key was reordered. */
   Result play(Setup setup, Partner partner) {
+    int orders = traffic.orders();
     addMemberAt(Duration.ZERO, setup, partner);
     time.schedule(service, SCRAPE_INTERVAL, this::scrape);
     try {
@@ -157,7 +196,8 @@ final class TrafficScenario {
     }
     assertEquals(orders, handled.size() + deadLetters.size(), "orders that have ended");
     assertEquals(List.of(), overtaken, "orders that took effect after later ones of their keys");
-    return new Result(deadLetters.size(), lastLetterAt, pagedAt, lastPagedAt, healthAtPage);
+    return new Result(
+        deadLetters.size(), lastLetterAt, backlogEndedAt, pagedAt, lastPagedAt, healthAtPage);
   }
 
   private void scrape() {
@@ -180,9 +220,11 @@ final class TrafficScenario {
   private ReliableConsumer startMember(Setup setup, Partner partner) {
     SimulatedFaultRates network = new SimulatedFaultRates(time);
     network.endFaults();
+    Transport client =
+        PartnerScenario.withLongerPolls(new SimulatedTransport(broker, service, network));
     Connected connected =
         new Connected(
-                PartnerScenario.withLongerPolls(new SimulatedTransport(broker, service, network)),
+                traffic.queues() == 0 ? client : BatchedLanes.of(client),
                 TransportConfig.of(BrokerAddress.parse("simulated://broker")),
                 opened -> {})
             .machine(service)
@@ -199,6 +241,9 @@ final class TrafficScenario {
     }
     if (setup == Setup.BREAKER || setup == Setup.BREAKER_AND_RETRY_STORE) {
       builder.circuitBreaker(CircuitBreaker.after(10).backoff(ofSeconds(1), ofSeconds(10)));
+    }
+    if (setup == Setup.RATE_LIMIT) {
+      builder.rateLimit(RATE_LIMIT_PER_SECOND);
     }
     if (setup == Setup.SET_ATTEMPTS) {
       builder.retry(Retry.attempts(Retry.DEFAULT_ATTEMPTS));
@@ -224,7 +269,9 @@ final class TrafficScenario {
       partner.call(order, now());
     }
     for (int order : numbers) {
-      if (handled.add(order) && lastOrderByKey.merge(order % KEYS, order, Math::max) > order) {
+      recordEnd(order);
+      if (handled.add(order)
+          && lastOrderByKey.merge(order % traffic.keys(), order, Math::max) > order) {
         overtaken.add(order);
       }
     }
