@@ -58,7 +58,9 @@ final class ReleasedCommandsTest {
   private static String taken(ArgSpec argument) {
     Object initial = argument.initialValue();
     String value = argument.defaultValue() == null ? "" + initial : argument.defaultValue();
-    boolean isNothing = Set.of("", "null", "false", "[]", "{}").contains(value);
+    // The initial value of a required argument is never used, and may be the present time.
+    boolean isNothing =
+        !demanded(argument).isEmpty() || Set.of("", "null", "false", "[]", "{}").contains(value);
     return "takes " + argument.arity() + (isNothing ? "" : ", default " + value);
   }
 
