@@ -153,8 +153,8 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The locations for Flyway. They must have exactly these two names: an instance of 1.10.0
-             refuses to start if a migration was applied that it does not have. -->
+        <!-- The locations for Flyway. They must have exactly these two names, which are in users'
+             histories: Flyway refuses to start if a migration was applied that it does not have. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>

@@ -34,7 +34,7 @@ final class FailingConsumer {
     run(args, (builder, database) -> builder);
   }
 
-  /** A member with a retry store, for the releases that have one. */
+  /** A member with a retry store. */
   static final class Storing {
     private Storing() {}
 

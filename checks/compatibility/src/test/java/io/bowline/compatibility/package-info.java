@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What users program against, compared with the released version. */
+/** Runs the last release beside this version. */
 @NullMarked
 package io.bowline.compatibility;
 

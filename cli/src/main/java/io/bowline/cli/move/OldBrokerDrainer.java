@@ -120,7 +120,7 @@ final class OldBrokerDrainer {
         services.outboxesStillSending().stream()
             .map(name ->
                 new Obstacle(
-                    "the relays of outbox %s to pause. If that takes more than 30 s, upgrade or stop them"
+                    "the relays of outbox %s to pause. If that takes more than 30 s, stop them"
                         .formatted(name),
                     0))
             .toList();

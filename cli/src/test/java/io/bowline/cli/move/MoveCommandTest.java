@@ -225,9 +225,9 @@ final class MoveCommandTest {
   }
 
   @Test
-  void aRelayOfAnEarlierVersionIsWaitedFor() {
-    outbox.beat("released", Duration.ofHours(1));
-    assertSays(ExitStatus.PROBLEMS_FOUND, "upgrade or stop them", move("--wait=1ms"));
+  void aRelayThatDoesNotPauseIsWaitedFor() {
+    outbox.beat("stuck", Duration.ofHours(1));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "30 s, stop them", move("--wait=1ms"));
   }
 
   @Test

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 /**
  * The value of {@link DeadLetterHeaders#RECORDED}: the key, the letter's time, and the database if
  * it has a name, with spaces between them. The time ties it to one failure, since a consumer of
- * 1.10.0 that fails on a letter leaves the header on its own. Pure.
+ * 1.10.0 that failed on a letter has left the header on its own. Pure.
  *
  * @param key the key of the record, in 32 hexadecimal digits
  * @param database the name of the database; empty if the group has only one

@@ -19,9 +19,9 @@ import javax.sql.DataSource;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The scripts add columns to a filled inbox of the last release. */
+/** The scripts add columns to a filled inbox of a release before 2.0.0. */
 final class InboxColumnsUpgradeIT {
-  private static final String INSERT_OF_LAST_RELEASE =
+  private static final String INSERT =
       "insert into bowline_inbox (message_key, group_key, topic, group_name, message_id, done_at)"
           + " values (?, ?, 'orders', 'billing', 'm', 1)";
 
@@ -38,18 +38,17 @@ final class InboxColumnsUpgradeIT {
 
   @ParameterizedTest
   @EnumSource
-  void theRowsStayAndTheLastReleaseGoesOnWriting(TestDatabases kind) throws Exception {
+  void theRowsStay(TestDatabases kind) throws Exception {
     DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.BEFORE_INBOX_COLUMNS);
     try (Connection connection = database.getConnection()) {
       long before = on(connection).queryLong("select count(*) from bowline_inbox");
 
       runScript(connection);
       runScript(connection);
-      on(connection).update(INSERT_OF_LAST_RELEASE, new byte[16], new byte[16]);
 
       assertTrue(before > 0);
       assertEquals(
-          before + 1,
+          before,
           on(connection)
               .queryLong(
                   "select count(*) from bowline_inbox where source is null and appended_at is null"
@@ -65,7 +64,7 @@ final class InboxColumnsUpgradeIT {
     try (Connection open = database.getConnection();
         Connection migration = database.getConnection()) {
       open.setAutoCommit(false);
-      on(open).update(INSERT_OF_LAST_RELEASE, new byte[16], new byte[16]);
+      on(open).update(INSERT, new byte[16], new byte[16]);
 
       SQLException refused = assertThrows(SQLException.class, () -> runScript(migration));
       open.commit();

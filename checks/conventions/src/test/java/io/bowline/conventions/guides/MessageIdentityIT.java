@@ -225,8 +225,6 @@ final class MessageIdentityIT {
           producer.send(letter(id, group)).join();
         }
       }
-      // This is looked up as 1.10.0 looks up a letter.
-      producer.send(Message.to(topic).id("new").key("anna").text("new")).join();
       producer.send(letter("last", "stock")).join();
     }
     try (ReliableConsumer consumer = open(store).apply(builder)) {

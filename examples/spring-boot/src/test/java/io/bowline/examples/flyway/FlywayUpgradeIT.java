@@ -22,24 +22,20 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/**
- * A team replaces its copies of the last release's scripts by the jar's location, and goes back.
- */
+/** A team replaces its copies of the scripts of 1.10.0 by the jar's location. */
 final class FlywayUpgradeIT {
   @ParameterizedTest
   @ValueSource(strings = {"postgresql", "mariadb"})
-  void bothVersionsStartInTurnAndTheRowsStay(String vendor, @TempDir Path copies) throws Exception {
+  void theHistoryStaysValidAndTheRowsStay(String vendor, @TempDir Path copies) throws Exception {
     DataSource database = createDatabase(vendor);
     JdbcTemplate sql = new JdbcTemplate(database);
-    copyScriptsOfLastRelease(vendor, copies);
+    copyReleasedScripts(vendor, copies);
     migrate(database, "filesystem:" + copies);
     sql.update(
         "insert into bowline_inbox values (?, ?, 'orders', 'billing', 'old', 1)",
         new byte[16],
         new byte[16]);
 
-    migrate(database, "classpath:bowline/flyway/" + vendor);
-    migrate(database, "filesystem:" + copies);
     migrate(database, "classpath:bowline/flyway/" + vendor);
 
     AtomicInteger calls = new AtomicInteger();
@@ -66,7 +62,7 @@ final class FlywayUpgradeIT {
     return new DriverManagerDataSource(server.replaceFirst("(:\\d+/)\\w*", "$1" + name));
   }
 
-  private static void copyScriptsOfLastRelease(String vendor, Path folder) throws IOException {
+  private static void copyReleasedScripts(String vendor, Path folder) throws IOException {
     for (String name : List.of("R__bowline.sql", "R__bowline_resend.sql")) {
       Files.write(
           folder.resolve(name),

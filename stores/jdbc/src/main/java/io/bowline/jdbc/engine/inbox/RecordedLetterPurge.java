@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ends the records of the dead letters of one topic and group. It looks each one up in the inbox,
- * so that a message pays nothing for it, and a replay that 1.10.0 has handled counts too. That must
- * happen before the inbox forgets the effect, which it keeps for at least an hour. Thread-safe.
+ * so that a message pays nothing for it. That must happen before the inbox forgets the effect,
+ * which it keeps for at least an hour. Thread-safe.
  */
 public final class RecordedLetterPurge implements PurgeScheduler.PurgeTask {
   private static final int PAGE_ROWS = 500;

@@ -163,7 +163,7 @@ public final class InboxDocuments {
   /**
    * Whether a member that saves no progress has recorded a message of a topic since a time. Only
    * the time of expiry has an index, so that member must have remembered for as long as this one,
-   * or for its minimum, as 1.10.0 does.
+   * or for its minimum, as 1.10.0 did.
    */
   public boolean hasUnsavedMessages(String topic, Instant since) {
     return Stream.of(retention.remembers(), retention.findTimeToLive(topic))
