@@ -99,7 +99,7 @@
     <bowline.forks>1</bowline.forks>
     <!-- RocketMQ's client writes a stack trace to the home folder for each failed attempt to send. -->
     <rocketmq.log.level>off</rocketmq.log.level>
-    <project.build.outputTimestamp>2027-01-04T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-08T00:00:00Z</project.build.outputTimestamp>
     <!-- true in a module that is not published. -->
     <maven.install.skip>false</maven.install.skip>
     <bowline.packaging>${maven.multiModuleProjectDirectory}/packaging</bowline.packaging>

@@ -4,7 +4,6 @@ package io.bowline.cli.reconcile;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.consumer.Handler;
-import io.bowline.jdbc.JdbcGapStore;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
@@ -38,7 +37,6 @@ public final class OlderReplica {
         bowline
             .consumer(arguments[2], arguments[3])
             .deadLetters(arguments[4])
-            .gapStore(JdbcGapStore.in(pool))
             .filter(order -> !order.id().startsWith("sample"))
             .retry(Retry.forever().backoff(Duration.ofSeconds(5), Duration.ofSeconds(5)))
             .retryStore(JdbcRetryStore.in(pool), Duration.ofMillis(100))

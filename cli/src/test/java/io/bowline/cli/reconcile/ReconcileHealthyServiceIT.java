@@ -174,6 +174,7 @@ final class ReconcileHealthyServiceIT {
 
   private void startOlderReplica(Shop shop) throws IOException {
     shop.receiver.run("create table older_invoice (order_id varchar(400))");
+    List<String> relays = shop.sender.run("select relay from bowline_outbox_relay");
     List<String> arguments =
         List.of(
             shop.brokerAddress, shop.receiver.address, shop.topic, shop.group, shop.deadLetters());
@@ -190,15 +191,12 @@ final class ReconcileHealthyServiceIT {
             .redirectOutput(Path.of("target", shop.topic + ".log").toFile())
             .start();
     replicas.add(0, () -> older.destroyForcibly().waitFor());
-    // Only the last release leaves a row, or a message, without the time of its append.
-    String withoutOrigin =
-        "bowline_inbox where group_name = ? and message_id like 'order%%' and appended_at is null"
-            + " and message_id %s (select order_id from older_invoice)";
-    for (String billedByIt : List.of("in", "not in")) {
-      Patience.until(
-          "the last release bills and relays orders",
-          () -> shop.receiver.count(withoutOrigin.formatted(billedByIt), shop.group) > 0);
-    }
+    Patience.until("the last release bills orders", () -> shop.receiver.count("older_invoice") > 0);
+    Patience.until(
+        "the last release relays orders",
+        () ->
+            !relays.containsAll(
+                shop.sender.run("select owner from bowline_outbox_lane where owner <> ''")));
   }
 
   private static long discardSomeLetters(Shop shop) {

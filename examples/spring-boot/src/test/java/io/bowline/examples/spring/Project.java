@@ -52,10 +52,6 @@ final class Project {
     write(file, before.replace(text, replacement));
   }
 
-  void delete(String file) throws IOException {
-    Files.delete(sources.resolve(file));
-  }
-
   /**
    * Compiles into a new folder, and fails if the code uses a deprecated member.
    *

@@ -7,23 +7,24 @@ import static java.util.stream.Collectors.joining;
 
 import io.bowline.jdbc.JdbcSchema;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
- * The last release's Spring example, with its recommended configuration and its copies of the
- * scripts. Flyway owns the database, and the service has only the rights that the manual grants.
+ * The last release's Spring example, with its recommended configuration. Flyway owns the database,
+ * and the service has only the rights that the last release grants.
  */
 final class ReleasedExample implements ReleasedService {
   private static final String MAIN = "examples/spring-boot/src/main/";
-  private static final String SCRIPTS = "db/vendor/postgresql/";
-  private static final String GRANTS = SCRIPTS + "afterMigrate.sql";
-  private static final List<String> COPIES = List.of("R__bowline.sql", "R__bowline_resend.sql");
-
   private static final String OWN_GRANTS =
       """
+      select pg_advisory_xact_lock(hashtext('afterMigrate'));
       grant select, insert, update on customer, product, invoice to shop;
       grant usage on sequence invoice_id to shop;
       """;
@@ -47,33 +48,32 @@ final class ReleasedExample implements ReleasedService {
         SteadyOrders.CUSTOMERS.stream()
             .map(name -> "('" + name + "', '', 0)")
             .collect(joining(", ", "insert into customer values ", "")));
-    project.write(
-        GRANTS,
-        OWN_GRANTS
-            + Manual.sql(Files.readString(released("docs/operation/stores.md")), "grant")
-            + "\ngrant select, insert, update, delete"
-            + " on bowline_retry_lane, bowline_retry_key, bowline_retry_message to shop;");
+    project.write("db/migration/afterMigrate.sql", OWN_GRANTS + readReleasedGrants());
     new JdbcTemplate(new DriverManagerDataSource(database)).execute("create user shop");
   }
 
-  @Override
-  public void prepareUpgrade() throws IOException {
-    requireStep("delete your copies `R__bowline.sql` and `R__bowline_resend.sql`");
-    for (String copy : COPIES) {
-      project.delete(SCRIPTS + copy);
+  /** What the last release's {@code bowline tables grants --service shop} prints. */
+  private static String readReleasedGrants() throws IOException {
+    List<URL> libraries = new ArrayList<>();
+    for (String library : Libraries.ofLastRelease()) {
+      libraries.add(Path.of(library).toUri().toURL());
     }
-    requireStep("add [the jar's location]");
-    project.replace("application.yaml", "{vendor}", "{vendor},classpath:bowline/flyway/{vendor}");
-    requireStep("`afterMigrate.sql`");
-    project.write(GRANTS, OWN_GRANTS + String.join("\n", JdbcSchema.grants().forService("shop")));
+    try (var release =
+        new URLClassLoader(libraries.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      Object grants =
+          release.loadClass(JdbcSchema.class.getName()).getMethod("grants").invoke(null);
+      Method forService = grants.getClass().getMethod("forService", String.class);
+      List<?> statements = (List<?>) forService.invoke(grants, "shop");
+      return statements.stream().map(String::valueOf).collect(joining("\n"));
+    } catch (ReflectiveOperationException failure) {
+      throw new LinkageError("The last release prints its grants in another way", failure);
+    }
   }
 
   @Override
-  public void prepareWayBack() throws IOException {
-    requireStep("Restore the Flyway copies");
-    for (String copy : COPIES) {
-      project.copy(released(MAIN + "resources/" + SCRIPTS + copy), SCRIPTS + copy);
-    }
+  public void prepareUpgrade() {
+    requireStep("take the scripts [from the jar]");
+    requireStep("the grants stay as they are");
   }
 
   @Override

@@ -12,11 +12,8 @@ interface ReleasedService {
   /** Writes its project, and prepares its empty database, as the manual of that release says. */
   void install() throws IOException;
 
-  /** Takes the steps of the section "Before the deployment", except for the change of version. */
-  default void prepareUpgrade() throws IOException {}
-
-  /** Takes the steps of the section "Going back", except for the change of version. */
-  default void prepareWayBack() throws IOException {}
+  /** Takes the steps of the page about upgrades, except for the change of version. */
+  void prepareUpgrade();
 
   String mainClass();
 

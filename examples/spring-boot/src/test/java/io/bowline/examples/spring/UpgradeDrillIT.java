@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -92,18 +91,14 @@ final class UpgradeDrillIT {
 
         service.prepareUpgrade();
         String upgraded = project.build(Libraries.today());
-        String checkOften = "--bowline.inbox.reconcile-every=" + RECONCILE_EVERY.toSeconds() + "s";
-        shop.replaceOldest(upgraded, checkOften);
+        shop.replaceOldest(upgraded);
         Operator.createAccounts(database.address());
-        shop.assertReconciledBy(1);
-        shop.replaceOldest(upgraded, checkOften);
-        shop.assertReconciledBy(2);
+        shop.assertReconciled();
+        for (String classPath : List.of(upgraded, before, before)) {
+          shop.replaceOldest(classPath);
+          shop.assertReconciled();
+        }
 
-        service.prepareWayBack();
-        String takenBack = project.build(lastRelease);
-        shop.replaceOldest(takenBack);
-        shop.assertReconciledBy(1);
-        shop.replaceOldest(takenBack);
         shop.assertEachOrderIsBilledOnceAndInOrder();
         shop.assertNoAlarm();
       }
@@ -136,9 +131,9 @@ final class UpgradeDrillIT {
       operator = new Operator(broker.address(), database.address(), running);
     }
 
-    void addReplica(String classPath, String... settings) throws IOException {
+    void addReplica(String classPath) throws IOException {
       List<String> arguments = new ArrayList<>(service.arguments());
-      Collections.addAll(arguments, settings);
+      arguments.add("--bowline.inbox.reconcile-every=" + RECONCILE_EVERY.toSeconds() + "s");
       Replica replica =
           new Replica(
               new Replica.Program(classPath, service.mainClass()),
@@ -154,8 +149,8 @@ final class UpgradeDrillIT {
     }
 
     /** Like Kubernetes, it stops a replica when its successor is ready. */
-    void replaceOldest(String classPath, String... settings) throws IOException {
-      addReplica(classPath, settings);
+    void replaceOldest(String classPath) throws IOException {
+      addReplica(classPath);
       Replica oldest = running.remove(0);
       orders.exclude(oldest);
       oldest.terminate();
@@ -176,13 +171,13 @@ final class UpgradeDrillIT {
     }
 
     /** The group's own check and the command find nothing missing among the messages until now. */
-    void assertReconciledBy(int upgradedReplicas) {
+    void assertReconciled() {
       Instant now = Instant.now().truncatedTo(SECONDS);
       awaitBilled();
       String age = "bowline_consumer_reconciled_age_seconds";
       prometheus.await(
           "count(timestamp(%s) - %s > %d and bowline_consumer_missing_messages >= 0) == %d"
-              .formatted(age, age, now.plus(RECONCILE_EVERY).getEpochSecond(), upgradedReplicas));
+              .formatted(age, age, now.plus(RECONCILE_EVERY).getEpochSecond(), running.size()));
       assertNoAlarm();
       String report =
           operator
