@@ -8,6 +8,7 @@ import io.bowline.engine.Names;
 import io.bowline.engine.Threads;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.store.LeaseHolder;
 import io.bowline.engine.store.TransactionScope;
 import java.time.Duration;
 import java.util.Optional;
@@ -51,6 +52,7 @@ public final class LeasedLocks implements KeyLock {
   private final LongSupplier nanoClock;
   private final Set<LeasedLockHandle> heldLeases = ConcurrentHashMap.newKeySet();
   private final CountDownLatch closed = new CountDownLatch(1);
+  private final LeaseHolder leaseHolder = new LeaseHolder();
   private final long renewAtRemainingNanos;
   private final Runnable removeLeaseEndListener;
   private final ScheduledExecutorService renewalTimer =
@@ -203,7 +205,7 @@ public final class LeasedLocks implements KeyLock {
   private void renewLease(LeasedLockHandle lease) {
     try {
       long end = leaseEndNanosIfGrantedNow();
-      if (store.renew(lease.storeLease(), leaseDuration)) {
+      if (leaseHolder.call(() -> store.renew(lease.storeLease(), leaseDuration))) {
         lease.extendUntil(end);
         renewalFailureLogged = false;
       } else if (heldLeases.contains(lease)) {

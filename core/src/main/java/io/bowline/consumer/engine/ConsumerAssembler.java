@@ -61,6 +61,7 @@ import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.LeaseMargin;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.store.LeaseHolder;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.message.engine.LetterSources;
 import io.bowline.message.engine.ReplayGroups;
@@ -620,7 +621,8 @@ public final class ConsumerAssembler {
             invocation.identity(),
             meters.dedupeMeters(),
             threads::isStopped);
-    threads.runPeriodicallyOnOwnThread(LeaseMargin.renewAfter(store.lease()), claims::extendClaims);
+    threads.runPeriodicallyOnOwnThread(
+        LeaseMargin.renewAfter(store.lease()), new LeaseHolder().mark(claims::extendClaims));
     return claims;
   }
 

@@ -10,6 +10,7 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.store.LeaseHolder;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.RelayBrokerChangeHold;
 import io.bowline.outbox.OutboxHealth;
@@ -116,6 +117,7 @@ public final class RelayEngine implements AutoCloseable {
   private final RelayLeaseCoordinator leases;
   private final List<RelayLane> lanes = new ArrayList<>();
   private final ThrottledLog throttledLog = new ThrottledLog(log);
+  private final LeaseHolder leaseHolder = new LeaseHolder();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
   private @Nullable Listening appendListener;
@@ -247,7 +249,8 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private ThreadFactory threadFactoryFor(String role) {
-    return Threads.daemonFactory("bowline-outbox-" + role + "-" + outboxLabel);
+    return leaseHolder.markThreads(
+        Threads.daemonFactory("bowline-outbox-" + role + "-" + outboxLabel));
   }
 
   /** Opens the producer and starts the threads. */

@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.retrystore;
 
 import io.bowline.engine.Threads;
+import io.bowline.engine.store.LeaseHolder;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -55,7 +56,8 @@ final class RetryStoreThread {
             .machine()
             .pool(
                 1,
-                Threads.daemonFactory("bowline-retrystore-" + parts.group()),
+                new LeaseHolder()
+                    .markThreads(Threads.daemonFactory("bowline-retrystore-" + parts.group())),
                 new ThreadPoolExecutor.DiscardPolicy());
     pool.execute(() -> {
       try {

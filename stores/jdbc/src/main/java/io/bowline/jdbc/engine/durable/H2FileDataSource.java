@@ -9,6 +9,7 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.durable.FileDamageDetector.Findings;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.runner.ThreadBoundDataSource;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.reflect.InvocationHandler;
@@ -31,7 +32,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * <p>Only one thread at a time has a connection: if H2 is killed while several transactions write,
  * it may keep half of one.
  */
-public final class H2FileDataSource implements DataSource, AtRisk, AutoCloseable {
+public final class H2FileDataSource implements ThreadBoundDataSource, AtRisk, AutoCloseable {
   public static final String DRIVER_CLASS_NAME = "org.h2.Driver";
 
   private static final Logger log = LoggerFactory.getLogger(H2FileDataSource.class);

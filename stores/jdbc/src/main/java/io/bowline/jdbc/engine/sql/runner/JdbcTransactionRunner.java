@@ -204,7 +204,7 @@ public final class JdbcTransactionRunner {
 
   /** A connection of the data source, not of a transaction of the caller. */
   public Connection openConnection() throws SQLException {
-    return dataSource.getConnection();
+    return ConnectionPrefetcher.getConnection(dataSource);
   }
 
   /** A connection for statements of the application, which may append to an outbox. */
@@ -218,8 +218,7 @@ public final class JdbcTransactionRunner {
     try {
       return openConnection();
     } catch (SQLException failure) {
-      // A pool's own timeout has no state, unlike a failure to connect.
-      String advice = failure.getSQLState() == null ? EXHAUSTED_POOL_ADVICE : "";
+      String advice = ConnectionPrefetcher.isPoolTimeout(failure) ? EXHAUSTED_POOL_ADVICE : "";
       throw new JdbcStoreException(
           "%s failed: the data source returned no connection to %s: %s%s"
               .formatted(

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.engine.store;
+
+import java.util.Optional;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Supplier;
+
+/**
+ * Marks the background work of one component that holds leases, which must not wait long for the
+ * connections of a store. A store may fetch them on other threads, and pass them among the threads
+ * of one holder. So the work of the application's threads, whose state may select a database, is
+ * never marked. Thread-safe.
+ */
+public final class LeaseHolder {
+  private static final ScopedValue<LeaseHolder> CURRENT = ScopedValue.newInstance();
+
+  /** The holder for which the calling thread works. */
+  public static Optional<LeaseHolder> current() {
+    return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
+  }
+
+  public <T> T call(Supplier<T> work) {
+    return ScopedValue.where(CURRENT, this).call(work::get);
+  }
+
+  public Runnable mark(Runnable work) {
+    return () -> ScopedValue.where(CURRENT, this).run(work);
+  }
+
+  /** A factory of threads that work only for this holder. */
+  public ThreadFactory markThreads(ThreadFactory factory) {
+    return task -> factory.newThread(mark(task));
+  }
+}
