@@ -85,6 +85,9 @@ public final class RelayEngine implements AutoCloseable {
   /** How long the thread of a periodic store call stays alive after that call has returned. */
   private static final long PERIODIC_THREAD_KEEP_ALIVE_MILLIS = 20;
 
+  /** The longest default close, which is less than the 30 s that Kubernetes grants. */
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(25);
+
   private final OutboxStore store;
   private final String outboxLabel;
   private final RelayProducer producer;
@@ -491,14 +494,13 @@ public final class RelayEngine implements AutoCloseable {
 
   @Override
   public void close() {
-    var _ = close(OutboxRelay.CLOSED_WITHIN);
+    var _ = close(OutboxRelay.CLOSED_WITHIN, CLOSE_LIMIT);
   }
 
-  public boolean close(Duration timeout) {
+  public boolean close(Duration timeout, Duration limit) {
     if (!closed.compareAndSet(false, true)) {
       return true;
     }
-    long end = clock.nanos() + timeout.toNanos();
     closing = true;
     // Draining, deregistering and counting may each hang in the store.
     ExecutorService closer = machine.pool(3, threadFactoryFor("closing"), new DiscardPolicy());
@@ -515,7 +517,7 @@ public final class RelayEngine implements AutoCloseable {
             this::readSoon,
             leases,
             lanes);
-    drain.awaitDrained(timeout);
+    long end = drain.awaitDrained(timeout, limit);
     leases.beginClosing();
     if (appendListener != null) {
       appendListener.close();

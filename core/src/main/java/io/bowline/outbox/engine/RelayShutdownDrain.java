@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine;
 
+import io.bowline.engine.Durations;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
 import io.bowline.outbox.OutboxRelay;
@@ -22,7 +23,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,8 +36,11 @@ import org.slf4j.LoggerFactory;
 final class RelayShutdownDrain {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The closing time divided by this number is reserved for releasing the lanes. */
+  /** Without confirms, the timeout divided by this number is reserved for releasing the lanes. */
   private static final int LANE_RELEASE_TIME_DIVISOR = 5;
+
+  /** While confirms arrive, a tenth of the limit is reserved instead, and at most this time. */
+  private static final Duration MAX_RELEASE_TIME_WHILE_SENDING = Duration.ofSeconds(2);
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
   private static final Duration EMPTY_LANES_QUERY_INTERVAL = Duration.ofMillis(50);
@@ -58,6 +61,9 @@ final class RelayShutdownDrain {
   private final List<RelayLane> lanes;
   private final CountDownLatch drainEnded = new CountDownLatch(1);
   private boolean outboxWasEmpty;
+
+  /** When the closing began, or when the last relay last saw a confirm. */
+  private volatile long progressAtNanos;
 
   /**
    * @param storeExecutor calls the store, which may take longer than the closing has
@@ -90,18 +96,33 @@ final class RelayShutdownDrain {
 
   /**
    * Waits while a closing relay sends its remaining messages, until it should give up its lanes.
-   * The timeout is for the whole closing.
+   *
+   * @param timeout for the whole closing, counted from the last progress
+   * @param limit for the whole closing, whatever its progress
+   * @return when the closing must end, in nanoseconds
    */
-  void awaitDrained(Duration timeout) {
-    if (timeout.compareTo(Duration.ZERO) > 0) {
-      long end = clock.nanos() + timeout.toNanos();
-      outboxWasEmpty =
-          callWithin(
-                  timeout.minus(timeout.dividedBy(LANE_RELEASE_TIME_DIVISOR)),
-                  () -> drainUnlessEmpty(end))
-              .orElse(false);
+  long awaitDrained(Duration timeout, Duration limit) {
+    progressAtNanos = clock.nanos();
+    long end = progressAtNanos + limit.toNanos();
+    if (timeout.isPositive()) {
+      Duration patience = timeout.minus(timeout.dividedBy(LANE_RELEASE_TIME_DIVISOR));
+      long drainEnd =
+          end - Durations.min(limit.dividedBy(10), MAX_RELEASE_TIME_WHILE_SENDING).toNanos();
+      var drain = CompletableFuture.supplyAsync(() -> drainUnlessEmpty(end), storeExecutor);
+      Duration left = timeLeft(patience, drainEnd);
+      do {
+        outboxWasEmpty = awaitResult(left, drain).orElse(false);
+        left = timeLeft(patience, drainEnd);
+      } while (!drain.isDone() && left.isPositive() && !Thread.currentThread().isInterrupted());
     }
     drainEnded.countDown();
+    return clock.nanos() + timeLeft(timeout, end).toNanos();
+  }
+
+  private Duration timeLeft(Duration afterProgress, long endNanos) {
+    long now = clock.nanos();
+    return Durations.min(
+        afterProgress.minusNanos(now - progressAtNanos), Duration.ofNanos(endNanos - now));
   }
 
   /**
@@ -138,7 +159,10 @@ final class RelayShutdownDrain {
       long now = clock.nanos();
       long before = confirms;
       confirms = countConfirms();
-      progressAt = confirms == before ? progressAt : now;
+      if (confirms != before) {
+        progressAt = now;
+        progressAtNanos = now;
+      }
       if (answered.getAsBoolean()) {
         confirmDelay = now - sentAt;
         sentAt = now;
@@ -207,7 +231,9 @@ final class RelayShutdownDrain {
     }
     Duration timeout = Collections.max(List.of(timeLeft, MIN_COUNT_TIMEOUT));
     long rows =
-        callWithin(timeout, this::countRowsIfNoRelayRemains)
+        awaitResult(
+                timeout,
+                CompletableFuture.supplyAsync(this::countRowsIfNoRelayRemains, storeExecutor))
             .orElse(leases.isLastRelay() ? -1L : 0L);
     if (rows != 0) {
       log.warn(
@@ -253,9 +279,9 @@ final class RelayShutdownDrain {
     }
   }
 
-  private <T> Optional<T> callWithin(Duration timeout, Supplier<T> call) {
+  private <T> Optional<T> awaitResult(Duration timeout, CompletableFuture<T> call) {
     try {
-      return Optional.of(machine.get(CompletableFuture.supplyAsync(call, storeExecutor), timeout));
+      return Optional.of(machine.get(call, timeout));
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException failure) {

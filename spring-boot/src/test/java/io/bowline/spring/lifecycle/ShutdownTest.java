@@ -56,6 +56,16 @@ final class ShutdownTest {
   }
 
   @Test
+  void aRelayThatMakesProgressHasMostOfTheShutdownsTime() {
+    CompletableFuture<List<Long>> seconds = new CompletableFuture<>();
+    new ShutdownTimeBudget(new StandardEnvironment())
+        .closeRelays(
+            "relay",
+            (timeout, limit) -> seconds.complete(List.of(timeout.toSeconds(), limit.toSeconds())));
+    assertEquals(List.of(10L, 22L), seconds.join());
+  }
+
+  @Test
   void aPartThatCannotCloseDoesNotHoldUpTheShutdown() {
     CompletableFuture<Boolean> serverIsBack = new CompletableFuture<>();
     CompletableFuture<Boolean> closed = new CompletableFuture<>();

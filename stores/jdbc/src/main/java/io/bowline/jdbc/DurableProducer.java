@@ -128,8 +128,8 @@ public final class DurableProducer implements AutoCloseable {
   }
 
   /**
-   * Stops accepting messages, waits at most {@link OutboxRelay#CLOSED_WITHIN} for stored ones to be
-   * sent, disconnects and closes the file. Messages that are not confirmed by then stay in it.
+   * Stops accepting messages, sends stored ones for as long as {@link OutboxRelay#close()} does,
+   * disconnects and closes the file. Messages that are not confirmed by then stay in it.
    */
   @Override
   public void close() {

@@ -282,7 +282,7 @@ public final class RoutedDatabaseRegistry
     Threads.runInBackground(
         "bowline-closing",
         () -> {
-          closeRelay(database, OutboxRelay.CLOSED_WITHIN);
+          closeRelay(database, OutboxRelay.CLOSED_WITHIN, OutboxRelay.CLOSED_WITHIN);
           if (!hasNewPool) {
             database.warnOfUnsentMessages();
           }
@@ -334,14 +334,15 @@ public final class RoutedDatabaseRegistry
     synchronized (this) {
       running = false;
     }
-    shutdown.closeWithinRemainingTime(
+    shutdown.closeRelays(
         "relays",
-        allowed ->
-            ParallelTasks.closeConcurrently(all(), database -> closeRelay(database, allowed)));
+        (timeout, limit) ->
+            ParallelTasks.closeConcurrently(
+                all(), database -> closeRelay(database, timeout, limit)));
   }
 
-  private static void closeRelay(RoutedDatabase database, Duration timeout) {
-    database.outbox().ifPresent(outbox -> outbox.relay().closeWithin(timeout));
+  private static void closeRelay(RoutedDatabase database, Duration timeout, Duration limit) {
+    database.outbox().ifPresent(outbox -> outbox.relay().closeWithin(timeout, limit));
   }
 
   @Override

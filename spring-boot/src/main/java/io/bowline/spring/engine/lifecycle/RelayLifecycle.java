@@ -93,20 +93,20 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   @Override
   void onStop() {
-    brokers.shutdownTime().closeWithinRemainingTime("relay", this::closeWithin);
+    brokers.shutdownTime().closeRelays("relay", this::closeWithin);
   }
 
-  /** Closes the relay, which may go on sending for this long. */
-  public void closeWithin(Duration timeout) {
+  /** Closes the relay within the timeout, or within the limit while its messages are confirmed. */
+  public void closeWithin(Duration timeout, Duration limit) {
     runningRelays.remove(this);
     backlogCheck.stop();
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
-    ending.ifPresent(one -> closeRelay(one, timeout));
+    ending.ifPresent(one -> closeRelay(one, timeout, limit));
   }
 
-  private void closeRelay(LateStart<OutboxRelay> relay, Duration timeout) {
-    var _ = relay.startedResource().map(running -> running.close(timeout));
+  private void closeRelay(LateStart<OutboxRelay> relay, Duration timeout, Duration limit) {
+    var _ = relay.startedResource().map(running -> running.close(timeout, limit));
     relay.close();
     if (relay.startedResource().isEmpty()) {
       log.warn(

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +38,7 @@ public final class ShutdownTimeBudget {
 
   /**
    * How long a component that closes after the listeners, such as the relay, waits for the broker
-   * at most: 10 s.
+   * at most, unless it makes progress: 10 s.
    */
   private static final Duration MAX_COMPONENT_CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -45,6 +46,9 @@ public final class ShutdownTimeBudget {
    * How long a closing component, such as the relay, has to end after its wait for the broker: 1 s.
    */
   private static final Duration COMPONENT_CLOSE_GRACE_PERIOD = Duration.ofSeconds(1);
+
+  /** What a relay that is still sending leaves to the sender and the connection: 4 s. */
+  private static final Duration TIME_AFTER_RELAYS = Duration.ofSeconds(4);
 
   private final Duration listenerDrainTimeout;
   private final AtomicLong spentNanos = new AtomicLong();
@@ -80,17 +84,35 @@ public final class ShutdownTimeBudget {
   }
 
   /**
-   * Closes a component that stops after the listeners, such as the relay. It gets half of the
+   * Closes a component that stops after the listeners, such as the sender. It gets half of the
    * remaining shutdown time, and at most 10 s.
    */
   public void closeWithinRemainingTime(String componentName, Consumer<Duration> closeWithin) {
-    Duration half = Duration.ofNanos(Math.max(0, TOTAL_TIMEOUT.toNanos() - spentNanos.get()) / 2);
-    Duration allowed = Collections.min(List.of(half, MAX_COMPONENT_CLOSE_TIMEOUT));
+    Duration timeout = componentTimeout();
+    closeComponent(componentName, timeout, () -> closeWithin.accept(timeout));
+  }
+
+  /**
+   * Closes relays, with the timeout of any component, and with a limit up to which they go on while
+   * their messages are confirmed. The components that close later go on sending meanwhile.
+   */
+  public void closeRelays(String componentName, BiConsumer<Duration, Duration> closeWithin) {
+    Duration timeout = componentTimeout();
+    Duration limit = Collections.max(List.of(timeout, remainingTime().minus(TIME_AFTER_RELAYS)));
+    closeComponent(componentName, limit, () -> closeWithin.accept(timeout, limit));
+  }
+
+  private Duration remainingTime() {
+    return Duration.ofNanos(Math.max(0, TOTAL_TIMEOUT.toNanos() - spentNanos.get()));
+  }
+
+  private Duration componentTimeout() {
+    return Collections.min(List.of(remainingTime().dividedBy(2), MAX_COMPONENT_CLOSE_TIMEOUT));
+  }
+
+  private void closeComponent(String componentName, Duration limit, Runnable close) {
     spentNanos.addAndGet(
-        closeWithTimeout(
-            componentName,
-            allowed.plus(COMPONENT_CLOSE_GRACE_PERIOD),
-            () -> closeWithin.accept(allowed)));
+        closeWithTimeout(componentName, limit.plus(COMPONENT_CLOSE_GRACE_PERIOD), close));
   }
 
   /**
