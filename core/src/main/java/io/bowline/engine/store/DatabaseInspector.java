@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads what waits in the outboxes and the retry store of one database, whichever service owns
- * them. It changes nothing, and each method throws if the database fails. Thread-safe.
+ * Reads what the outboxes, the inboxes and the retry store of one database hold, whichever service
+ * owns them. It changes nothing, and each method throws if the database fails. Thread-safe.
  */
 public interface DatabaseInspector {
   /** For a store that has neither outboxes nor retries, such as Redis. */
@@ -32,6 +32,14 @@ public interface DatabaseInspector {
   /** For how long the oldest unparked message of an outbox has been due; zero if none is. */
   default Duration readLongestWait(String outbox) {
     return Duration.ZERO;
+  }
+
+  /**
+   * Whether an inbox or a version guard of any group has the record of a message of this topic;
+   * true in doubt. May scan tables.
+   */
+  default boolean hasProcessedMessagesOf(String topic) {
+    return true;
   }
 
   /** The messages of a group in the retry store of this database; 0 if it has no such store. */

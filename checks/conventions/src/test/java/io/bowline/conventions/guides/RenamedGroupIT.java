@@ -66,6 +66,14 @@ final class RenamedGroupIT {
         .handler((order, connection) -> handled.add(order.text()));
   }
 
+  private void useInboxIn(MongoClient client) {
+    MongoSchema.create(client, topic);
+    inboxOf =
+        group ->
+            MongoInbox.in(client, topic, group)
+                .handler((order, session) -> handled.add(order.text()));
+  }
+
   private void runFormerRelease(String address) {
     bowline = Patience.connect(address);
     bowline.admin().ensure(TopicSpec.of(topic).lanes(1).groups(billing));
@@ -135,6 +143,84 @@ final class RenamedGroupIT {
     }
   }
 
+  /** Another service has started on the empty topic. */
+  private void startBillingWithoutOrders(String address) {
+    bowline = Patience.connect(address);
+    bowline.admin().ensure(TopicSpec.of(topic).lanes(1).groups(billing));
+    consumer(billing).start(inboxOf.apply(billing)).close();
+  }
+
+  private void assertSecondServiceStarts(String address) {
+    startBillingWithoutOrders(address);
+    try (ReliableConsumer consumer = consumer(invoicing).start(inboxOf.apply(invoicing))) {
+      send("first");
+      awaitHandled(consumer, "first");
+    }
+  }
+
+  @Test
+  void aGroupIsNotHeldBesideOneThatHasHadNoEffect() {
+    assertSecondServiceStarts(Servers.kafka().address());
+  }
+
+  @Test
+  void onRabbitMqAGroupIsNotHeldBesideOneThatHasHadNoEffect() {
+    assertSecondServiceStarts(Servers.rabbitmq().address());
+  }
+
+  @Test
+  @Tag("long")
+  void onRocketMqAGroupIsNotHeldBesideOneThatHasHadNoEffect() {
+    assertSecondServiceStarts(Servers.rocketmq().address());
+  }
+
+  @Test
+  void inMongoDbOnlyAGroupThatHasHadAnEffectHoldsAnother() {
+    try (MongoClient client = MongoClients.create(Servers.mongoDb().address())) {
+      useInboxIn(client);
+      assertSecondServiceStarts(Servers.rabbitmq().address());
+      bowline.close();
+      client.getDatabase(topic).drop();
+      useInboxIn(client);
+      bowline = Patience.connect(Servers.rabbitmq().address());
+      assertHandles(consumer(billing).withoutGapStore(), billing, "first");
+      assertHeld(consumer(invoicing), "fromOldest()");
+    }
+  }
+
+  private void deleteRowsOf(String table) {
+    new JdbcTemplate(pool).update("delete from " + table);
+  }
+
+  @Test
+  void aPurgedInboxLiftsNoHoldThoughTheBrokerHasNoMessage() {
+    runFormerRelease(Servers.rabbitmq().address());
+    deleteRowsOf("bowline_inbox");
+    assertHeld(consumer(invoicing), "fromOldest()");
+  }
+
+  @Test
+  void aPurgedInboxLiftsNoHoldThoughNoProgressWasSaved() {
+    runFormerRelease(Servers.kafka().address());
+    deleteRowsOf("bowline_inbox");
+    deleteRowsOf("bowline_gap_lane");
+    assertHeld(consumer(invoicing), "fromOldest()");
+  }
+
+  @Test
+  void aRowOfTheInboxHoldsAGroupThoughNothingElseShowsAnEffect() {
+    runFormerRelease(Servers.rabbitmq().address());
+    deleteRowsOf("bowline_gap_lane");
+    assertHeld(consumer(invoicing), "fromOldest()");
+  }
+
+  @Test
+  void onRabbitMqAGroupIsHeldIfMessagesWaitForTheOldOne() {
+    startBillingWithoutOrders(Servers.rabbitmq().address());
+    send("first");
+    assertHeld(consumer(invoicing), "fromOldest()");
+  }
+
   @Test
   void aGroupOfAnotherTopicIsNoFormerName() {
     runFormerRelease(Servers.kafka().address());
@@ -166,11 +252,7 @@ final class RenamedGroupIT {
   @Test
   void anInboxInMongoDbDoesTheSame() {
     try (MongoClient client = MongoClients.create(Servers.mongoDb().address())) {
-      MongoSchema.create(client, topic);
-      inboxOf =
-          group ->
-              MongoInbox.in(client, topic, group)
-                  .handler((order, session) -> handled.add(order.text()));
+      useInboxIn(client);
       runFormerRelease(Servers.kafka().address());
       assertHeld(consumer(invoicing), "fromOldest()");
       send("second");

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a new group that may be another one renamed, because its empty inbox would repeat each
- * effect. That is suspected if its store knows a group of the topic that the service lacks, and
- * nothing shows that the group has run before. Thread-safe.
+ * effect. That is suspected if its store knows a group of the topic that the service lacks, unless
+ * the new group has run before, or the other has had no effect. Thread-safe.
  */
 public final class RenamedGroupCheck implements NewGroupHold {
   /** How long a program gets to start its other groups before the hold is logged. */
@@ -79,7 +79,7 @@ public final class RenamedGroupCheck implements NewGroupHold {
         return Optional.empty();
       }
       if (verdict == null) {
-        verdict = decide();
+        verdict = decide(absentGroups);
       }
       return switch (verdict) {
         case MAY_START -> Optional.empty();
@@ -117,18 +117,21 @@ public final class RenamedGroupCheck implements NewGroupHold {
                     && one.settings.topic().equals(settings.topic()));
   }
 
-  private Verdict decide() {
+  private Verdict decide(List<String> absentGroups) {
     HandlerStores.Database database = settings.invocation().handlerStores().database();
     if ((database != null && database.consumers().hasProcessedMessages()) || hasMovedOnInLog()) {
       return Verdict.MAY_START;
     }
     GroupStartPosition start = settings.arrival().groupStart();
-    if (isStartChosen && start != null) {
-      return tryToStartAt(start) ? Verdict.MAY_START : Verdict.START_IS_OVERRIDDEN;
+    if (isStartChosen && start != null && tryToStartAt(start)) {
+      return Verdict.MAY_START;
     }
     // Without its queues, the group would miss what is sent while it waits.
     findQueueCreator().ifPresent(queues -> queues.keepMessagesFor(settings.subscription()));
-    return Verdict.NEEDS_START_POSITION;
+    if (new UnusedTopicCheck(broker, settings).isUnusedBy(absentGroups)) {
+      return Verdict.MAY_START;
+    }
+    return isStartChosen ? Verdict.START_IS_OVERRIDDEN : Verdict.NEEDS_START_POSITION;
   }
 
   /**

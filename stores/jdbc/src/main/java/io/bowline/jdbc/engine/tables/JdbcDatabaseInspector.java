@@ -9,6 +9,7 @@ import io.bowline.jdbc.engine.outbox.ScheduledMessageRows;
 import io.bowline.jdbc.engine.retry.JdbcRetryKeyAdmin;
 import io.bowline.jdbc.engine.retry.RetryQueueRows;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import java.time.Duration;
@@ -21,7 +22,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 
-/** Reads the tables of the outboxes and of the retry store in one database. Thread-safe. */
+/**
+ * Reads the tables of the outboxes, the inboxes and the retry store in one database. Thread-safe.
+ */
 public final class JdbcDatabaseInspector implements DatabaseInspector {
   private static final String COUNT_LIVE_RELAYS =
       "select l.outbox, (select count(*) from bowline_outbox_relay r where r.outbox = l.outbox"
@@ -78,6 +81,22 @@ public final class JdbcDatabaseInspector implements DatabaseInspector {
     return transactions.run("Looking for a retry store", RetryQueueRows.TABLE::isReadable)
         ? new JdbcRetryKeyAdmin(transactions, topic, group).summary().messages()
         : 0;
+  }
+
+  @Override
+  public boolean hasProcessedMessagesOf(String topic) {
+    return transactions.run(
+        "Looking for a processed message of topic " + topic,
+        transaction -> {
+          for (String table : List.of("bowline_inbox", "bowline_version")) {
+            String query = "select 1 as one from " + table + " where topic = ?";
+            if (new RequiredTable(table, "topic").isReadable(transaction)
+                && transaction.countWithLimit(query, RowKey.truncateName(topic), 1) > 0) {
+              return true;
+            }
+          }
+          return false;
+        });
   }
 
   @Override

@@ -21,7 +21,7 @@ import java.util.Set;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 
-/** Reads the collections of the outboxes in one database, which has no retry store. Thread-safe. */
+/** Reads the outboxes and the inboxes in one database, which has no retry store. Thread-safe. */
 public final class MongoDatabaseInspector implements DatabaseInspector {
   private final MongoStoreDatabase mongo;
 
@@ -70,6 +70,14 @@ public final class MongoDatabaseInspector implements DatabaseInspector {
     return new OutboxDocuments(mongo, outbox, new OutboxLeaseDocuments(mongo, outbox))
         .countPending(1)
         .oldest();
+  }
+
+  @Override
+  public boolean hasProcessedMessagesOf(String topic) {
+    return mongo.runOperation(
+        "Looking for a processed message of topic " + topic,
+        () ->
+            mongo.collection(MongoStoreCollection.INBOX).find(eq("topic", topic)).first() != null);
   }
 
   @Override
