@@ -21,14 +21,17 @@ final class Repository {
   private static final Set<String> FOREIGN_FOLDERS =
       Set.of("target", ".git", ".idea", ".settings", ".vscode");
 
+  private static final List<SourceFile> FILES = filesIn(root());
+
   private Repository() {}
 
   static Path root() {
     return Path.of(System.getProperty("bowline.root", "../.."));
   }
 
+  /** All tests share these, so that each file is parsed once. */
   static List<SourceFile> files() {
-    return filesIn(root());
+    return FILES;
   }
 
   static List<SourceFile> filesIn(Path root) {

@@ -7,6 +7,7 @@ import com.github.javaparser.ParserConfiguration;
 import com.github.javaparser.ParserConfiguration.LanguageLevel;
 import com.github.javaparser.ast.CompilationUnit;
 import com.github.javaparser.ast.Node;
+import com.github.javaparser.printer.DefaultPrettyPrinter;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -63,19 +64,25 @@ final class SourceFile {
     return sources < 0 ? "" : path.substring(0, sources);
   }
 
-  /** The syntax tree; an IllegalArgumentException if this is not Java 25. */
-  CompilationUnit tree() {
+  /**
+   * The syntax tree, which tests share and must not change; an IllegalArgumentException if this is
+   * not Java 25.
+   */
+  synchronized CompilationUnit tree() {
     if (tree == null) {
       // The checks of a language level take a third of the time, and the compiler has made them.
       // But only with a level does the parser know this keyword.
       LanguageLevel level = text.contains("yield") ? LanguageLevel.JAVA_25 : LanguageLevel.RAW;
-      ParseResult<CompilationUnit> result =
-          new JavaParser(new ParserConfiguration().setLanguageLevel(level)).parse(text);
+      // Without a printer, or with a detected line separator, toString() would write to the tree.
+      ParserConfiguration settings =
+          new ParserConfiguration().setLanguageLevel(level).setDetectOriginalLineSeparator(false);
+      ParseResult<CompilationUnit> result = new JavaParser(settings).parse(text);
       tree =
           result
               .getResult()
               .filter(unit -> result.isSuccessful())
-              .orElseThrow(() -> new IllegalArgumentException(path + " is not Java 25: " + result));
+              .orElseThrow(() -> new IllegalArgumentException(path + " is not Java 25: " + result))
+              .printer(new DefaultPrettyPrinter());
     }
     return tree;
   }
