@@ -60,24 +60,30 @@ final class TestCertificateGenerator {
     folder.toFile().setExecutable(true, false);
     folder.toFile().setReadable(true, false);
     Instant end = now.plus(VALIDITY);
-    Signed authority = sign("Bowline test authority", null, end);
-    Signed other = sign("Another authority", null, end);
-    writeIdentity("server", "localhost", authority, end);
-    writeIdentity("untrusted", "localhost", other, end);
-    writeIdentity("expired", "localhost", authority, now.minus(Duration.ofDays(1)));
-    writeIdentity("client", TestCertificates.CLIENT_NAME, authority, end);
+    // Few keys are RSA: each takes seconds in a JVM without the optimizing compiler.
+    Signed authority = sign("Bowline test authority", generateKeys("EC", 256), null, end);
+    Signed other = sign("Another authority", generateKeys("EC", 256), null, end);
+    KeyPair server = generateKeys("RSA", 2048);
+    writeIdentity("server", "localhost", server, authority, end);
+    writeIdentity("untrusted", "localhost", server, other, end);
+    writeIdentity("expired", "localhost", server, authority, now.minus(Duration.ofDays(1)));
+    writeIdentity(
+        "client", TestCertificates.CLIENT_NAME, generateKeys("RSA", 2048), authority, end);
     writePem("ca.pem", authority.certificate);
     writeTrustStore("trust.p12", authority.certificate);
     writeTrustStore("other-trust.p12", other.certificate);
     return new TestCertificates(folder, password);
   }
 
-  /** Creates a key and its certificate; without an issuer, those of an authority. */
-  private Signed sign(String commonName, @Nullable Signed issuer, Instant end)
+  private static KeyPair generateKeys(String algorithm, int bits) throws GeneralSecurityException {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+    generator.initialize(bits);
+    return generator.generateKeyPair();
+  }
+
+  /** Creates the certificate of these keys; without an issuer, that of an authority. */
+  private Signed sign(String commonName, KeyPair keys, @Nullable Signed issuer, Instant end)
       throws IOException, GeneralSecurityException {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-    generator.initialize(2048);
-    KeyPair keys = generator.generateKeyPair();
     X500Principal subject = new X500Principal("CN=" + commonName);
     var builder =
         new JcaX509v3CertificateBuilder(
@@ -98,7 +104,7 @@ final class TestCertificateGenerator {
     }
     try {
       var signer =
-          new JcaContentSignerBuilder("SHA256withRSA")
+          new JcaContentSignerBuilder("SHA256withECDSA")
               .build(issuer == null ? keys.getPrivate() : issuer.key);
       return new Signed(
           keys.getPrivate(),
@@ -108,9 +114,10 @@ final class TestCertificateGenerator {
     }
   }
 
-  private void writeIdentity(String alias, String commonName, Signed issuer, Instant end)
+  private void writeIdentity(
+      String alias, String commonName, KeyPair keys, Signed issuer, Instant end)
       throws IOException, GeneralSecurityException {
-    Signed own = sign(commonName, issuer, end);
+    Signed own = sign(commonName, keys, issuer, end);
     KeyStore store = emptyKeyStore();
     Certificate[] chain = {own.certificate, issuer.certificate};
     store.setKeyEntry(alias, own.key, password.toCharArray(), chain);

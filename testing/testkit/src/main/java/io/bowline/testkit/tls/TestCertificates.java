@@ -7,7 +7,8 @@ import java.nio.file.Path;
  * Keys and certificates for tests of TLS, in a temporary folder that is deleted with this JVM: an
  * authority, its certificate for a server at {@code localhost} and {@code 127.0.0.1}, the same one
  * expired a day ago, the same one of an authority that is not trusted, and a client's certificate
- * with the name {@value #CLIENT_NAME}. Keys are RSA with 2048 bits.
+ * with the name {@value #CLIENT_NAME}. The server and the client each have one RSA key with 2048
+ * bits; the authorities sign with ECDSA.
  *
  * <p>All stores are PKCS12 with the same random password. PEM files are UTF-8 text; their keys are
  * PKCS#8, unencrypted, and readable by every user of the machine, since brokers may run as another
