@@ -166,7 +166,9 @@
             </goals>
             <configuration>
               <target>
-                <property name="flyway" value="${project.build.outputDirectory}/bowline/flyway"/>
+                <property name="flyway" value="${project.build.directory}/flyway"/>
+                <property name="packaged" value="${project.build.outputDirectory}/bowline/flyway"/>
+                <delete dir="${flyway}"/>
                 <concat destfile="${flyway}/postgresql/R__bowline.sql" encoding="UTF-8">
                   <filelist dir="src/main/resources/bowline" files="schema-postgresql.sql,retry-postgresql.sql,scheduled-postgresql.sql"/>
                 </concat>
@@ -176,8 +178,14 @@
                 <replace file="${flyway}/mysql/R__bowline.sql" token=") character set utf8mb4;" value=") engine=InnoDB character set utf8mb4;" encoding="UTF-8"/>
                 <echo file="${flyway}/postgresql/R__bowline_resend.sql">-- R__bowline.sql has all tables. Flyway refuses to start if this applied migration is gone.&#10;</echo>
                 <copy file="${flyway}/postgresql/R__bowline_resend.sql" todir="${flyway}/mysql"/>
-                <copy todir="${flyway}/mariadb" overwrite="true">
+                <copy todir="${flyway}/mariadb">
                   <fileset dir="${flyway}/mysql"/>
+                </copy>
+                <!-- Only what differs: a newer file makes a new jar, and its users would be compiled again. -->
+                <copy todir="${packaged}" overwrite="true">
+                  <fileset dir="${flyway}">
+                    <different targetdir="${packaged}"/>
+                  </fileset>
                 </copy>
               </target>
             </configuration>
