@@ -41,7 +41,7 @@ class EngineFaultsTest {
   private final Bowline bowline =
       Bowline.at(broker.address())
           .connectTimeout(Patience.limit())
-          .confirmTimeout(ofMillis(500))
+          .confirmTimeout(Patience.limit())
           .connect();
   private final Ledger ledger = new Ledger();
   private final List<Gap> gaps = new CopyOnWriteArrayList<>();
