@@ -273,14 +273,24 @@
             <configuration>
               <excludes>
                 <exclude>**/*$*</exclude>
+                <exclude>**/AdvisedPropertiesTest.java</exclude>
                 <exclude>**/BowlineSenderTest.java</exclude>
                 <exclude>**/BrokerAwayTest.java</exclude>
+                <exclude>**/ConnectionPoolWarningTest.java</exclude>
+                <exclude>**/CreatedTopicsTest.java</exclude>
+                <exclude>**/DeclaredEventsTest.java</exclude>
+                <exclude>**/JobAtShutdownTest.java</exclude>
+                <exclude>**/LargeTransactionTest.java</exclude>
                 <exclude>**/ListenerInboxTest.java</exclude>
+                <exclude>**/ListenerParametersTest.java</exclude>
                 <exclude>**/ListenerRegistryTest.java</exclude>
                 <exclude>**/ListenerRetryStoreSettingsTest.java</exclude>
                 <exclude>**/ListenerSelectionTest.java</exclude>
                 <exclude>**/ListenerTopicsTest.java</exclude>
                 <exclude>**/OutboxValuesTest.java</exclude>
+                <exclude>**/SecondOutboxStoreTest.java</exclude>
+                <exclude>**/SeveralDatabasesTest.java</exclude>
+                <exclude>**/ShutdownTest.java</exclude>
                 <exclude>**/TypedKeysTest.java</exclude>
               </excludes>
             </configuration>

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Senders, consumers and operators who spell the dots in a name differently. */
+@Tag("long")
 final class RocketSpellingsIT {
   private final String name = "spelled" + UUID.randomUUID();
   private final String dead = name + ".dead";

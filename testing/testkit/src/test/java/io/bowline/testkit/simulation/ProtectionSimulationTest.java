@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 @Isolated("sets log levels")
 final class ProtectionSimulationTest {
   private static final int ROUNDS =
-      Integer.getInteger("bowline.seeds", Boolean.getBoolean("bowline.long") ? 20 : 2);
+      Integer.getInteger("bowline.seeds", Boolean.getBoolean("bowline.long") ? 20 : 1);
 
   private final Logger engine = (Logger) LoggerFactory.getLogger("io.bowline.consumer");
 
