@@ -1013,10 +1013,11 @@
       </build>
     </profile>
     <profile>
-      <!-- For ./verify. The two longest suites, Kafka's and store-jdbc's, would otherwise run one after the other. -->
+      <!-- For ./verify. A module waits for the tests of those that it needs, so the longest of these run apart. -->
       <id>tests-apart</id>
       <modules>
         <module>transport-kafka/checks</module>
+        <module>testing/testkit/checks</module>
         <!-- These run the tests of another module again, and an IDE cannot give one folder to two modules. -->
         <module>spring-boot/boot-4</module>
         <module>examples/spring-boot/boot-3</module>

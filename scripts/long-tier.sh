@@ -107,7 +107,7 @@ windows() {
   if scripts/wine >>"$log"; then
     step "The build on Linux"
     maven package dependency:build-classpath -Dmdep.outputFile=target/windows.classpath -am \
-      -pl "$SERVERS,examples" -Dtest=none -Dbowline.long=false
+      -pl "$SERVERS,examples,testing/testkit/checks" -Dtest=none -Dbowline.long=false
     step "Demos, kills and the unit tests of core under Wine"
     scripts/check-windows </dev/null 2>&1 | record
   else

@@ -357,4 +357,15 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The examples and the tests on Boot 4 wait for these tests, which use less than one core. -->
+      <id>added</id>
+      <properties>
+        <forkCount>2</forkCount>
+        <bowline.forks>2</bowline.forks>
+      </properties>
+    </profile>
+  </profiles>
 </project>
