@@ -153,8 +153,10 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The locations for Flyway. They must have exactly these two names, which are in users'
-             histories: Flyway refuses to start if a migration was applied that it does not have. -->
+        <!-- The locations for Flyway. bowline/flyway must have exactly its two migrations, which are in
+             users' histories: Flyway refuses to start if a migration was applied that it does not have.
+             bowline/tables has a callback instead. That is in __root, since Spring Modulith looks only
+             there, and Flyway searches all folders. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
@@ -166,9 +168,11 @@
             </goals>
             <configuration>
               <target>
-                <property name="flyway" value="${project.build.directory}/flyway"/>
-                <property name="packaged" value="${project.build.outputDirectory}/bowline/flyway"/>
-                <delete dir="${flyway}"/>
+                <property name="generated" value="${project.build.directory}/flyway"/>
+                <property name="packaged" value="${project.build.outputDirectory}/bowline"/>
+                <delete dir="${generated}"/>
+
+                <property name="flyway" value="${generated}/flyway"/>
                 <concat destfile="${flyway}/postgresql/R__bowline.sql" encoding="UTF-8">
                   <filelist dir="src/main/resources/bowline" files="schema-postgresql.sql,retry-postgresql.sql,scheduled-postgresql.sql"/>
                 </concat>
@@ -178,12 +182,31 @@
                 <replace file="${flyway}/mysql/R__bowline.sql" token=") character set utf8mb4;" value=") engine=InnoDB character set utf8mb4;" encoding="UTF-8"/>
                 <echo file="${flyway}/postgresql/R__bowline_resend.sql">-- R__bowline.sql has all tables. Flyway refuses to start if this applied migration is gone.&#10;</echo>
                 <copy file="${flyway}/postgresql/R__bowline_resend.sql" todir="${flyway}/mysql"/>
+                <copy todir="${flyway}/mysql">
+                  <fileset dir="src/main/flyway" includes="afterMigrateError__*"/>
+                </copy>
                 <copy todir="${flyway}/mariadb">
                   <fileset dir="${flyway}/mysql"/>
                 </copy>
+
+                <property name="tables" value="${generated}/tables"/>
+                <concat destfile="${tables}/postgresql/__root/beforeMigrate__bowline.sql" encoding="UTF-8">
+                  <file file="src/main/flyway/postgresql-begin.sql"/>
+                  <file file="${flyway}/postgresql/R__bowline.sql"/>
+                  <file file="src/main/flyway/postgresql-end.sql"/>
+                </concat>
+                <concat destfile="${tables}/mysql/__root/beforeMigrate__bowline.sql" encoding="UTF-8">
+                  <file file="src/main/flyway/mysql-begin.sql"/>
+                  <file file="${flyway}/mysql/R__bowline.sql"/>
+                  <file file="src/main/flyway/mysql-end.sql"/>
+                </concat>
+                <copy todir="${tables}/mariadb">
+                  <fileset dir="${tables}/mysql"/>
+                </copy>
+
                 <!-- Only what differs: a newer file makes a new jar, and its users would be compiled again. -->
                 <copy todir="${packaged}" overwrite="true">
-                  <fileset dir="${flyway}">
+                  <fileset dir="${generated}">
                     <different targetdir="${packaged}"/>
                   </fileset>
                 </copy>

@@ -8,7 +8,7 @@ spring:
       minimum-idle: 10
       connection-timeout: 3000
       validation-timeout: 1000
-  flyway.locations: classpath:db/migration,classpath:bowline/flyway/{vendor}
+  flyway.locations: classpath:db/migration,classpath:bowline/tables/{vendor}
   jpa.open-in-view: false
 bowline:
   address: ${BROKER_ADDRESS}

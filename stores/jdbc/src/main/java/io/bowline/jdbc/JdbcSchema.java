@@ -30,7 +30,7 @@ import javax.sql.DataSource;
  * the jar of this module: {@code bowline/schema-postgresql.sql}, {@code schema-mysql.sql} (also for
  * MariaDB) and {@code schema-h2.sql}; {@link JdbcRetryStore} has {@code retry-….sql}, and {@link
  * JdbcOutbox#scheduling} has {@code scheduled-….sql}. They can be run repeatedly, and only add what
- * is missing. With Flyway, add the location {@code classpath:bowline/flyway/postgresql}, {@code
+ * is missing. With Flyway, add the location {@code classpath:bowline/tables/postgresql}, {@code
  * mysql} or {@code mariadb}. With Liquibase, include {@code bowline/liquibase.xml}. Only the
  * features in use need their tables: see {@link #only}. Thread-safe.
  */

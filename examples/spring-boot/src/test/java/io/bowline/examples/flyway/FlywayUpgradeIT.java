@@ -5,13 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.message.Received;
-import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
@@ -27,7 +25,7 @@ final class FlywayUpgradeIT {
   @ParameterizedTest
   @ValueSource(strings = {"postgresql", "mariadb"})
   void theHistoryStaysValidAndTheRowsStay(String vendor, @TempDir Path copies) throws Exception {
-    DataSource database = createDatabase(vendor);
+    DataSource database = new DriverManagerDataSource(Databases.create(vendor));
     JdbcTemplate sql = new JdbcTemplate(database);
     copyReleasedScripts(vendor, copies);
     migrate(database, "filesystem:" + copies);
@@ -52,14 +50,6 @@ final class FlywayUpgradeIT {
         sql.queryForList("select message_id from bowline_inbox order by 1", String.class));
     assertEquals(
         List.of(), sql.queryForList("select 1 from bowline_retry_key, bowline_outbox_scheduled"));
-  }
-
-  private static DataSource createDatabase(String vendor) {
-    String name = "upgrade_" + UUID.randomUUID().toString().replace("-", "");
-    String server =
-        (vendor.equals("postgresql") ? Servers.postgres() : Servers.mariaDb()).address();
-    new JdbcTemplate(new DriverManagerDataSource(server)).execute("create database " + name);
-    return new DriverManagerDataSource(server.replaceFirst("(:\\d+/)\\w*", "$1" + name));
   }
 
   private static void copyReleasedScripts(String vendor, Path folder) throws IOException {

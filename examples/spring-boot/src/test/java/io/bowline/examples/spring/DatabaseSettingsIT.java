@@ -119,7 +119,7 @@ final class DatabaseSettingsIT {
             String.join("\n", JdbcSchema.grants().forService("shop")),
             "grant select, insert, update on customer, product, invoice to shop;",
             "grant usage on sequence invoice_id to shop;"));
-    return "classpath:db/migration,classpath:bowline/flyway/{vendor},filesystem:" + folder;
+    return "classpath:db/migration,classpath:bowline/tables/{vendor},filesystem:" + folder;
   }
 
   private static String shopAddress(BrokerServer server) {

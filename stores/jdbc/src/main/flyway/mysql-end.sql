@@ -1,0 +1,2 @@
+
+set session sql_notes = @bowline_notes;
