@@ -13,18 +13,28 @@ import io.bowline.replay.ReplayBuilder;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.kstream.Consumed;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A replay or discard deletes the records that nobody needs any more, and no others. */
 final class KafkaTrimmingIT {
@@ -165,6 +175,57 @@ final class KafkaTrimmingIT {
       discardAll(billing);
     }
     assertEquals(List.of("a"), stored());
+  }
+
+  @Test
+  void whatAStreamsGroupHasNotReadStays(@TempDir Path state) {
+    String archive = PlainKafka.name();
+    store(billing, "a");
+    List<String> archived = new CopyOnWriteArrayList<>();
+    StreamsBuilder job = new StreamsBuilder();
+    job.stream(dead, Consumed.with(Serdes.String(), Serdes.String()))
+        .foreach((_, text) -> archived.add(String.valueOf(text)));
+    StreamsConfig settings =
+        new StreamsConfig(
+            kafka.settings(
+                Map.of(
+                    "application.id",
+                    archive,
+                    "group.protocol",
+                    "streams",
+                    "state.dir",
+                    state.toString())));
+    try (KafkaStreams streams = new KafkaStreams(job.build(), settings)) {
+      streams.start();
+      PlainKafka.await(() -> archived.contains("a"));
+    }
+
+    store(billing, "b");
+    discardAll(billing);
+
+    assertEquals(List.of("b"), stored());
+    assertTrue(bowline.admin().groups(dead).contains(archive));
+  }
+
+  @Test
+  void aShareGroupKeepsAll() {
+    try (var member =
+        new KafkaShareConsumer<>(
+            kafka.settings(Map.of("group.id", PlainKafka.name())),
+            new ByteArrayDeserializer(),
+            new ByteArrayDeserializer())) {
+      member.subscribe(List.of(dead));
+      // It begins at the end of the topic, at some time after it has joined.
+      PlainKafka.await(() -> {
+        store(billing, "read");
+        return !member.poll(Duration.ofSeconds(1)).isEmpty();
+      });
+    }
+
+    store(billing, "unread");
+    discardAll(billing);
+
+    assertTrue(stored().contains("unread"));
   }
 
   /** Listeners skip the copy that a replay writes back, so they need the original. */

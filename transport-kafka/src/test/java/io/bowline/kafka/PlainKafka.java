@@ -48,10 +48,16 @@ public final class PlainKafka implements PlainClient {
     admin = Admin.create(Map.of("bootstrap.servers", hosts));
   }
 
-  KafkaProducer<byte[], byte[]> producer(Map<String, Object> more) {
-    Map<String, Object> settings = new java.util.HashMap<>(more);
+  /** The settings of a client for this broker. */
+  Map<String, Object> settings(Map<String, Object> more) {
+    Map<String, Object> settings = new HashMap<>(more);
     settings.put("bootstrap.servers", hosts);
-    return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+    return settings;
+  }
+
+  KafkaProducer<byte[], byte[]> producer(Map<String, Object> more) {
+    return new KafkaProducer<>(
+        settings(more), new ByteArraySerializer(), new ByteArraySerializer());
   }
 
   public KafkaConsumer<byte[], byte[]> consumer() {

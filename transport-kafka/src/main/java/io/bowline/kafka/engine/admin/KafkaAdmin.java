@@ -372,12 +372,12 @@ public final class KafkaAdmin
   }
 
   @Override
-  @SuppressWarnings({"deprecation", "removal"}) // clients before 4.1 have no listGroups
   public Map<String, List<String>> groupsByTopic(List<String> topics) {
     String tried = "Listing the groups of topic " + LogSafeText.formatList(topics) + " on Kafka";
     Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
-    KafkaAdminCalls.await(admin.get().listConsumerGroups().all(), requestTimeout, tried)
-        .forEach(group -> all.put(group.groupId(), new ListConsumerGroupOffsetsSpec()));
+    new KafkaGroupLister(admin.get(), requestTimeout, tried)
+        .listCommittingGroups()
+        .forEach(group -> all.put(group, new ListConsumerGroupOffsetsSpec()));
     topics.forEach(topic -> all.remove(KafkaTopicGrowth.growthRecordGroupOf(topic)));
     Map<String, Set<String>> readers = new HashMap<>();
     if (!all.isEmpty()) {

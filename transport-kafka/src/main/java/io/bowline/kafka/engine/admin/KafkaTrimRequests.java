@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.admin;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -9,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
@@ -32,9 +34,9 @@ record KafkaTrimRequests(Admin admin, Duration requestTimeout) {
    * Lists the groups whose members read the topic, which need not have committed yet.
    *
    * @throws TransportException REFUSED unless the login may see every group. Kafka silently leaves
-   *     groups out of its list otherwise
+   *     groups out of its list otherwise. Also REFUSED if the topic may have a reader whose
+   *     position no commit shows
    */
-  @SuppressWarnings({"deprecation", "removal"}) // clients before 4.1 have no listGroups
   List<String> listGroupsWithMembersOn(String topic) {
     DescribeClusterOptions options = new DescribeClusterOptions().includeAuthorizedOperations(true);
     if (!allows(
@@ -45,16 +47,22 @@ record KafkaTrimRequests(Admin admin, Duration requestTimeout) {
           "Kafka may hide groups that still need the records of topic %s. Grant the login DESCRIBE on the cluster and on all groups"
               .formatted(topic));
     }
-    List<String> groups =
-        await(admin.listConsumerGroups().all(), topic).stream()
-            .map(group -> group.groupId())
-            .toList();
-    return await(admin.describeConsumerGroups(groups).all(), topic).values().stream()
-        .filter(group ->
-            group.members().stream()
-                .flatMap(member -> member.assignment().topicPartitions().stream())
-                .anyMatch(partition -> partition.topic().equals(topic)))
-        .map(group -> group.groupId())
+    KafkaGroupLister groups = new KafkaGroupLister(admin, requestTimeout, describeTrimming(topic));
+    if (groups.mayOverlookGroups()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "This Kafka client cannot see the streams groups and share groups that may still need the records of topic %s. Use kafka-clients 4.1 or later, or the command line"
+              .formatted(topic));
+    }
+    List<String> shareGroups = groups.listShareGroupsOn(topic);
+    if (!shareGroups.isEmpty()) {
+      throw new TransportException(
+          Verdict.REFUSED,
+          "Share group %s may still need the records of topic %s. Set the topic's retention.ms, so that Kafka deletes them"
+              .formatted(LogSafeText.formatList(shareGroups), topic));
+    }
+    return Stream.concat(
+            groups.listConsumerGroupsOn(topic).stream(), groups.listStreamsGroupsOn(topic).stream())
         .toList();
   }
 
@@ -70,6 +78,10 @@ record KafkaTrimRequests(Admin admin, Duration requestTimeout) {
   }
 
   private <T> T await(KafkaFuture<T> answer, String topic) {
-    return KafkaAdminCalls.await(answer, requestTimeout, "Trimming topic " + topic + " on Kafka");
+    return KafkaAdminCalls.await(answer, requestTimeout, describeTrimming(topic));
+  }
+
+  private static String describeTrimming(String topic) {
+    return "Trimming topic " + topic + " on Kafka";
   }
 }
