@@ -208,6 +208,14 @@ final class RenamedGroupIT {
   }
 
   @Test
+  void aPurgedInboxLiftsNoHoldWithoutAGapStore() {
+    runFormerRelease(Servers.rabbitmq().address());
+    deleteRowsOf("bowline_inbox");
+    deleteRowsOf("bowline_gap_lane");
+    assertHeld(consumer(invoicing).withoutGapStore(), "fromOldest()");
+  }
+
+  @Test
   void aRowOfTheInboxHoldsAGroupThoughNothingElseShowsAnEffect() {
     runFormerRelease(Servers.rabbitmq().address());
     deleteRowsOf("bowline_gap_lane");

@@ -38,14 +38,14 @@ final class UnusedTopicCheck {
    * @throws RuntimeException if the gap store or the broker did not answer
    */
   boolean isUnusedBy(List<String> otherGroups) {
-    return otherGroups.stream().noneMatch(this::hasSavedProgress)
+    return otherGroups.stream().noneMatch(this::mayHaveMadeProgress)
         && otherGroups.stream().noneMatch(this::mayHaveMessagesAtBroker)
         && !mayHaveProcessedMessages();
   }
 
-  private boolean hasSavedProgress(String group) {
+  private boolean mayHaveMadeProgress(String group) {
     GapStore store = settings.arrival().gaps().store();
-    return store != null && !store.read(topic, group).values().stream().allMatch(List::isEmpty);
+    return store == null || !store.read(topic, group).values().stream().allMatch(List::isEmpty);
   }
 
   private boolean mayHaveMessagesAtBroker(String otherGroup) {
