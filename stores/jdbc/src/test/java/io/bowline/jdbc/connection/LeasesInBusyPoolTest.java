@@ -2,6 +2,7 @@
 package io.bowline.jdbc.connection;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
@@ -93,6 +94,10 @@ final class LeasesInBusyPoolTest {
   private void assertRequestsConnectionsAhead() throws SQLException {
     try (Connection held = pool.getConnection()) {
       Patience.until("connections are requested ahead", () -> countWaiters() > 5);
+      // This list has no virtual threads, which could be starved while they wait at the pool.
+      assertTrue(
+          Thread.getAllStackTraces().keySet().stream()
+              .anyMatch(thread -> thread.getName().equals("bowline-prefetch")));
     }
     IntSupplier borrowed = pool.getHikariPoolMXBean()::getActiveConnections;
     Patience.until("the pool is idle", () -> countWaiters() + borrowed.getAsInt() == 0);

@@ -32,6 +32,8 @@ import org.slf4j.LoggerFactory;
 final class ConnectionPrefetcher {
   private static final Logger log = LoggerFactory.getLogger(ConnectionPrefetcher.class);
 
+  private static final String THREAD_NAME = "bowline-prefetch";
+
   /** A pool is exhausted while a request has waited for this long. */
   private static final Duration LONG_WAIT = Duration.ofSeconds(1);
 
@@ -43,18 +45,17 @@ final class ConnectionPrefetcher {
   /** No spare requests are made for a holder that has needed no connection for this long. */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Fills a queue of 30 s, after which HikariCP ends a wait by default. */
-  private static final int MAX_SPARE_REQUESTS = 150;
+  /** Each request takes a thread, so all holders share them. 150 fill HikariCP's wait of 30 s. */
+  private static final Semaphore SPARE_REQUESTS = new Semaphore(300);
 
   /** Beyond this number of open requests, threads wait at the pool themselves. */
-  private static final int MAX_REQUESTS = 2_000;
+  private static final int MAX_REQUESTS = 300;
 
   private static final Map<LeaseHolder, Map<DataSource, ConnectionPrefetcher>> BY_HOLDER =
       new WeakHashMap<>();
 
   private final DataSource pool;
   private final Queue<CompletableFuture<Connection>> waiters = new ConcurrentLinkedQueue<>();
-  private final Semaphore spareRequests = new Semaphore(MAX_SPARE_REQUESTS);
 
   // This object's monitor guards the following fields.
   private final List<Long> requestStartsNanos = new ArrayList<>();
@@ -97,7 +98,7 @@ final class ConnectionPrefetcher {
     CompletableFuture<Connection> waiter = new CompletableFuture<>();
     waiters.add(waiter);
     try {
-      startThread(() -> requestAndPassOn(waiter));
+      startRequest(() -> requestAndPassOn(waiter));
       return waiter.get();
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
@@ -121,7 +122,9 @@ final class ConnectionPrefetcher {
   private synchronized void recordUse() {
     lastUseNanos = System.nanoTime();
     if (!isWatching) {
-      startThread(this::makeSpareRequestsUntilIdle);
+      Thread.ofVirtual()
+          .name(THREAD_NAME)
+          .start(TracingAgent.suppressed(this::makeSpareRequestsUntilIdle));
       isWatching = true;
     }
   }
@@ -187,11 +190,8 @@ final class ConnectionPrefetcher {
     try {
       Threads.pause(Machine.REAL, LONG_WAIT);
       while (goesOnWatching()) {
-        if (isExhausted() && spareRequests.tryAcquire()) {
-          startThread(() -> {
-            requestAndPassOn(null);
-            spareRequests.release();
-          });
+        if (isExhausted() && SPARE_REQUESTS.availablePermits() > 0) {
+          startRequest(this::makeSpareRequest);
         }
         Threads.pause(Machine.REAL, SPARE_REQUEST_INTERVAL);
       }
@@ -203,6 +203,13 @@ final class ConnectionPrefetcher {
     }
   }
 
+  private void makeSpareRequest() {
+    if (SPARE_REQUESTS.tryAcquire()) {
+      requestAndPassOn(null);
+      SPARE_REQUESTS.release();
+    }
+  }
+
   private synchronized boolean goesOnWatching() {
     // A use is recorded just before its request.
     Duration limit = requestStartsNanos.isEmpty() ? SPARE_REQUEST_INTERVAL : IDLE_TIMEOUT;
@@ -210,8 +217,11 @@ final class ConnectionPrefetcher {
     return isWatching;
   }
 
-  /** Virtual, since hundreds may wait. It inherits the thread-locals that its holder has. */
-  private static void startThread(Runnable task) {
-    Thread.ofVirtual().name("bowline-prefetch").start(TracingAgent.suppressed(task));
+  /**
+   * Not on a virtual thread: if that found no carrier, HikariCP would wait for it with each
+   * connection that the application returns. The thread inherits its holder's thread-locals.
+   */
+  private static void startRequest(Runnable request) {
+    Threads.newDaemon(THREAD_NAME, request).start();
   }
 }
