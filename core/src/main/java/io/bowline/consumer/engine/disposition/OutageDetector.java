@@ -59,6 +59,7 @@ public final class OutageDetector {
   /** Numbers the failures, so that a call can be placed among them without a clock. */
   private volatile long lastFailureNumber;
 
+  private final FailureFrequency frequency = new FailureFrequency();
   private volatile boolean hasGivenUpSinceSuccess;
 
   /**
@@ -146,8 +147,11 @@ public final class OutageDetector {
     if (lastFailureNumber == 0) {
       return;
     }
-    if (hasGivenUpSinceSuccess && !call.handlerSkipped) {
-      hasGivenUpSinceSuccess = false;
+    if (!call.handlerSkipped) {
+      frequency.countSuccesses(call.size());
+      if (hasGivenUpSinceSuccess) {
+        hasGivenUpSinceSuccess = false;
+      }
     }
     for (InFlightMessage inFlight : call.messages()) {
       if (!inFlight.attempts.hasNoFailureOrDeferral() || inFlight.delivery.attempt() > 1) {
@@ -225,7 +229,7 @@ public final class OutageDetector {
     boolean counts =
         tally.counted == 0
             || othersSucceed
-            || (evidence.standsOut() && message.unavailable.counted == 0)
+            || (evidence.standsOut() && frequency.isLow() && message.unavailable.counted == 0)
             || (kind == FailureKind.BUG && !evidence.haveSeveralFailed());
     tally.counted += counts ? 1 : 0;
     boolean hasNoAttemptLeft = !retry.allowsAfter(tally.counted);
@@ -266,6 +270,7 @@ public final class OutageDetector {
       if (failingMessages.size() >= MAX_MESSAGES) {
         return null;
       }
+      frequency.countFailingMessage();
       message = new FailingMessage(type.addFailingMessage(failureNumber), nowNanos);
     }
     failingMessages.put(identity, message);

@@ -100,9 +100,13 @@ final class TypeEvidence {
 
   /**
    * A message of any type has succeeded after all, so those that failed before its last failure may
-   * have met the same outage. One that stands out already, and has another cause, still does.
+   * have met the same outage. One that stands out already, and has another cause, still does. A
+   * single failure shows no outage.
    */
   void recordRecovery(Failures recovered) {
+    if (recovered.firstNumber == recovered.lastNumber) {
+      return;
+    }
     for (Iterator<Failures> all = compared.iterator(); all.hasNext(); ) {
       Failures other = all.next();
       if (other.firstNumber < recovered.lastNumber

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -301,8 +302,9 @@ final class DefaultRetriesTest {
     assertTrue(result.lastLetterAt().compareTo(ofMinutes(4)) < 0, result::toString);
   }
 
-  @Test
-  void failuresThatPassDoNotHideTheBadOrdersOfABacklog() {
+  @ParameterizedTest
+  @EnumSource(names = {"OWN", "STATUS_503"})
+  void failuresThatPassDoNotHideTheBadOrdersOfABacklog(Failure passing) {
     Traffic traffic = new Traffic(BACKLOG + 200, BACKLOG, ofMillis(200), 5, 0);
     Set<Integer> failingOnce = new HashSet<>(drawBadOrders(2, BACKLOG, 3));
     Set<Integer> bad = drawBadOrders(1, BACKLOG, 4);
@@ -310,11 +312,29 @@ final class DefaultRetriesTest {
     Partner flaky =
         (order, _) -> {
           if (failingOnce.remove(order)) {
-            throw Failure.STATUS_503.create.get();
+            throw passing.create.get();
           }
         };
 
     assertNull(playWithBadOrders(1, traffic, Setup.DEFAULTS, Failure.OWN, bad, flaky).pagedAt());
+  }
+
+  /** Accepted: until enough have failed, the first orders of such an outage look bad. */
+  @ParameterizedTest
+  @CsvSource({"7, 0", "1000, 4"})
+  void anOutageForAThirdOfTheOrdersOfABacklogCostsOnlyAFew(int keys, int queues) {
+    Set<Integer> affected = drawBadOrders(1, BACKLOG, 33);
+    Partner partner =
+        (order, now) -> {
+          if (order > 100 && affected.contains(order) && now.toSeconds() < 90) {
+            throw Failure.OWN.create.get();
+          }
+        };
+    Result result =
+        new TrafficScenario(1, new Traffic(BACKLOG, BACKLOG, Duration.ZERO, keys, queues))
+            .play(Setup.DEFAULTS, partner);
+
+    assertTrue(result.deadLetters() <= 10, result::toString);
   }
 
   @Test
