@@ -61,7 +61,10 @@ final class ReleasedExample implements ReleasedService {
     try (var release =
         new URLClassLoader(libraries.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
       Object grants =
-          release.loadClass(JdbcSchema.class.getName()).getMethod("grants").invoke(null);
+          release
+              .loadClass(JdbcSchema.class.getName())
+              .getMethod("grants", String[].class)
+              .invoke(null, (Object) new String[0]);
       Method forService = grants.getClass().getMethod("forService", String.class);
       List<?> statements = (List<?>) forService.invoke(grants, "shop");
       return statements.stream().map(String::valueOf).collect(joining("\n"));
