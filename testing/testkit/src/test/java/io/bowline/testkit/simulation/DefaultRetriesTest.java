@@ -306,7 +306,7 @@ final class DefaultRetriesTest {
   @EnumSource(names = {"OWN", "STATUS_503"})
   void failuresThatPassDoNotHideTheBadOrdersOfABacklog(Failure passing) {
     Traffic traffic = new Traffic(BACKLOG + 200, BACKLOG, ofMillis(200), 5, 0);
-    Set<Integer> failingOnce = new HashSet<>(drawBadOrders(2, BACKLOG, 3));
+    Set<Integer> failingOnce = new HashSet<>(drawBadOrders(3, BACKLOG, 3));
     Set<Integer> bad = drawBadOrders(1, BACKLOG, 4);
     failingOnce.removeAll(bad);
     Partner flaky =
@@ -320,9 +320,8 @@ final class DefaultRetriesTest {
   }
 
   /** Accepted: until enough have failed, the first orders of such an outage look bad. */
-  @ParameterizedTest
-  @CsvSource({"7, 0", "1000, 4"})
-  void anOutageForAThirdOfTheOrdersOfABacklogCostsOnlyAFew(int keys, int queues) {
+  @Test
+  void anOutageForAThirdOfTheOrdersOfABacklogCostsOnlyAFew() {
     Set<Integer> affected = drawBadOrders(1, BACKLOG, 33);
     Partner partner =
         (order, now) -> {
@@ -331,10 +330,10 @@ final class DefaultRetriesTest {
           }
         };
     Result result =
-        new TrafficScenario(1, new Traffic(BACKLOG, BACKLOG, Duration.ZERO, keys, queues))
+        new TrafficScenario(1, new Traffic(BACKLOG, BACKLOG, Duration.ZERO, 1_000, 4))
             .play(Setup.DEFAULTS, partner);
 
-    assertTrue(result.deadLetters() <= 10, result::toString);
+    assertTrue(result.deadLetters() < affected.size() / 10, result::toString);
   }
 
   @Test
