@@ -204,6 +204,9 @@
                   <fileset dir="${tables}/mysql"/>
                 </copy>
 
+                <copy file="src/main/resources/bowline/vacuum-postgresql.sql" tofile="${flyway}/postgresql/afterMigrate__bowline.sql"/>
+                <copy file="${flyway}/postgresql/afterMigrate__bowline.sql" todir="${tables}/postgresql/__root"/>
+
                 <!-- Only what differs: a newer file makes a new jar, and its users would be compiled again. -->
                 <copy todir="${packaged}" overwrite="true">
                   <fileset dir="${generated}">

@@ -12,6 +12,14 @@
     <sqlFile path="bowline/scheduled-postgresql.sql" splitStatements="false"/>
     <rollback/>
   </changeSet>
+  <!-- Liquibase records no change set that fails, so the next start tries it again. -->
+  <changeSet id="vacuum-postgresql" author="bowline" dbms="postgresql" runOnChange="true" failOnError="false">
+    <sqlFile path="bowline/vacuum-postgresql.sql" splitStatements="false"/>
+    <rollback/>
+    <modifySql>
+      <replace replace="raise warning" with="raise exception"/>
+    </modifySql>
+  </changeSet>
   <changeSet id="tables-mysql" author="bowline" dbms="mariadb,mysql" runOnChange="true">
     <sqlFile path="bowline/schema-mysql.sql" stripComments="true"/>
     <sqlFile path="bowline/retry-mysql.sql" stripComments="true"/>

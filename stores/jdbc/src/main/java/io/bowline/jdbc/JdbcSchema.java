@@ -88,17 +88,20 @@ public final class JdbcSchema {
   }
 
   private static String ddl(Dialect dialect, List<String> features) {
-    return dialect.patchReleasedScript(
+    String tables =
         features.isEmpty()
             ? ddl(dialect)
             : features.stream()
                 .map(feature -> readResource(SchemaScript.resourceName(feature, dialect)))
-                .collect(Collectors.joining("\n")));
+                .collect(Collectors.joining("\n"));
+    return dialect.patchReleasedScript(tables)
+        + dialect.tuningScript().map(script -> "\n" + readResource(script)).orElse("");
   }
 
   /**
    * The statements that create the tables in this database. On MariaDB and MySQL they name the
-   * engine InnoDB, which the files leave to the server.
+   * engine InnoDB, which the files leave to the server. On PostgreSQL they end with {@code
+   * bowline/vacuum-postgresql.sql}.
    *
    * @throws JdbcStoreException if the database cannot be reached
    * @throws IllegalArgumentException if the database is not supported

@@ -189,6 +189,33 @@ final class FlywayLocationIT {
     assertEquals(List.of(), sql.queryForList(READ_TABLES));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"tables", "flyway"})
+  void aVacuumInTheWayPostponesItsSettingsToTheNextStart(String folder) throws SQLException {
+    DataSource database = createDatabase("postgresql");
+    JdbcTemplate sql = new JdbcTemplate(database);
+    String location = "classpath:bowline/%s/postgresql".formatted(folder);
+    String tuned =
+        "select relname from pg_class where concat(reloptions) like '%vacuum%' order by 1";
+    migrate(database, location);
+    sql.execute(
+        "alter table bowline_outbox reset (autovacuum_vacuum_scale_factor,"
+            + " autovacuum_vacuum_threshold)");
+
+    try (Connection vacuum = database.getConnection();
+        Statement statement = vacuum.createStatement()) {
+      vacuum.setAutoCommit(false);
+      statement.execute("lock table bowline_outbox in share update exclusive mode");
+      migrate(database, location);
+    }
+    assertEquals(List.of("bowline_outbox_scheduled"), sql.queryForList(tuned, String.class));
+
+    migrate(database, location);
+    assertEquals(
+        List.of("bowline_outbox", "bowline_outbox_scheduled"),
+        sql.queryForList(tuned, String.class));
+  }
+
   @Test
   void aLoginThatMayNotCreateTablesFailsWithTheCauseAndWorksAfterTheGrant() {
     String address = Databases.create("postgresql");

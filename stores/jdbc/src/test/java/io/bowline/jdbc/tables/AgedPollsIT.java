@@ -13,7 +13,6 @@ import io.bowline.jdbc.TestDatabases;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.retry.RetryFixture;
 import io.bowline.jdbc.scheduled.ScheduleFixture;
-import io.bowline.jdbc.scheduled.VacuumAdviceIT;
 import io.bowline.retrystore.RetryQueues.Leased;
 import io.bowline.testkit.Patience;
 import java.sql.SQLException;
@@ -47,9 +46,7 @@ final class AgedPollsIT {
   }
 
   @Test
-  void withTheAdvisedSettingsTenTimesTheScheduledMessagesCostAtMostHalfAsMuchAgain()
-      throws Exception {
-    session.run(VacuumAdviceIT.STATEMENT);
+  void tenTimesTheScheduledMessagesCostAtMostHalfAsMuchAgain() throws Exception {
     assertBounded(scheduledPages(0, SMALLER), scheduledPages(SMALLER, 10 * SMALLER));
   }
 

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.tables;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import io.bowline.jdbc.AllStores;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.SchemaCreationIT;
 import io.bowline.jdbc.TestDatabases;
+import io.bowline.jdbc.UrlDataSource;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.released.ReleasedTables;
@@ -17,6 +19,8 @@ import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import javax.sql.DataSource;
 import liquibase.Liquibase;
 import liquibase.Scope;
@@ -25,6 +29,7 @@ import liquibase.database.jvm.JdbcConnection;
 import liquibase.exception.LiquibaseException;
 import liquibase.resource.ClassLoaderResourceAccessor;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -95,7 +100,78 @@ final class LiquibaseIT {
       assertTimeoutPreemptively(Patience.limit(), () -> migrate(kind, database));
       open.commit();
     }
-    assertEquals(List.of("RERAN"), executionsOfChangeSets(database));
+    assertEquals(Set.of("RERAN"), Set.copyOf(executionsOfChangeSets(database)));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+  void aStartThatMissesItsLockFailsWithTheCauseAndTheNextOnesWork(TestDatabases kind)
+      throws Exception {
+    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.BEFORE_INBOX_COLUMNS);
+    try (Connection handler = database.getConnection()) {
+      handler.setAutoCommit(false);
+      JdbcCalls.execute(handler, "delete from bowline_inbox");
+      String error =
+          assertThrows(LiquibaseException.class, () -> migrate(kind, database)).toString();
+      assertTrue(error.matches("(?is).*lock (wait )?timeout.*"), error);
+      handler.rollback();
+    }
+
+    assertNextStartWorks(kind, database);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"POSTGRESQL", "MARIADB"})
+  void aLoginThatMayNotCreateTablesFailsWithTheCauseAndWorksAfterTheGrant(TestDatabases kind)
+      throws Exception {
+    UrlDataSource database = (UrlDataSource) kind.empty();
+    try (Liquibase liquibase = open(database.getConnection())) {
+      liquibase.tag("the service's own history");
+    }
+    JdbcTemplate owner = new JdbcTemplate(database);
+    boolean postgresql = kind == TestDatabases.POSTGRESQL;
+    String user = "u" + UUID.randomUUID().toString().replace("-", "").substring(0, 20);
+    String schema =
+        owner.queryForObject(
+            postgresql ? "select current_schema()" : "select database()", String.class);
+    String grant = postgresql ? "grant %s on schema %s to %s" : "grant %s on %s.* to %s";
+    owner.execute("create user " + user);
+    owner.execute(grant.formatted(postgresql ? "usage" : "select", schema, user));
+    owner.execute("grant all on DATABASECHANGELOG to " + user);
+    owner.execute("grant all on DATABASECHANGELOGLOCK to " + user);
+    DataSource limited = new UrlDataSource(database.url().replaceAll("user=[^&]*", "user=" + user));
+
+    String error = assertThrows(LiquibaseException.class, () -> migrate(kind, limited)).toString();
+    assertTrue(
+        error.matches("(?s).*(permission denied for schema|CREATE command denied).*"), error);
+
+    owner.execute(grant.formatted("all", schema, user));
+    assertNextStartWorks(kind, limited);
+  }
+
+  private static void assertNextStartWorks(TestDatabases kind, DataSource database)
+      throws Exception {
+    JdbcTemplate sql = new JdbcTemplate(database);
+    assertEquals(List.of(), sql.queryForList("select ID from DATABASECHANGELOGLOCK where LOCKED"));
+    migrate(kind, database);
+    assertEquals(
+        List.of(), sql.queryForList("select 1 from bowline_inbox where written_by is not null"));
+  }
+
+  @Test
+  void aVacuumInTheWayPostponesItsSettingsToTheNextStart() throws Exception {
+    TestDatabases kind = TestDatabases.POSTGRESQL;
+    DataSource database = ReleasedTables.unmigrated(kind, ReleasedTables.BEFORE_INBOX_COLUMNS);
+    try (Connection vacuum = VacuumSettingsIT.lockAsVacuum(database)) {
+      migrate(kind, database);
+      vacuum.rollback();
+    }
+    assertEquals("", VacuumSettingsIT.readSettings(database, "bowline_outbox"));
+
+    migrate(kind, database);
+
+    assertEquals(
+        VacuumSettingsIT.OF_OUTBOX, VacuumSettingsIT.readSettings(database, "bowline_outbox"));
   }
 
   private static List<String> executionsOfChangeSets(DataSource database) {

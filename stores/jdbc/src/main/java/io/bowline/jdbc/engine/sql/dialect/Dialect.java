@@ -85,6 +85,11 @@ public abstract class Dialect {
     return script;
   }
 
+  /** The resource with the script that tunes those of Bowline's tables that exist, if any. */
+  public Optional<String> tuningScript() {
+    return Optional.empty();
+  }
+
   /** An expression for the current time: milliseconds since 1970, in any time zone. */
   public abstract String nowMillisSql();
 
