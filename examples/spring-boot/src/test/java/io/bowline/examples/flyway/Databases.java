@@ -7,13 +7,13 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Empty databases on the tests' servers. */
-final class Databases {
+public final class Databases {
   private Databases() {}
 
   /**
    * Returns the address of a new one, for Flyway's vendor {@code postgresql} or {@code mariadb}.
    */
-  static String create(String vendor) {
+  public static String create(String vendor) {
     String name = "flyway_" + UUID.randomUUID().toString().replace("-", "");
     String server =
         (vendor.equals("postgresql") ? Servers.postgres() : Servers.mariaDb()).address();
