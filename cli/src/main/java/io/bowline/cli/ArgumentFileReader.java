@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.bowline.engine.TextDecoder;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.File;
@@ -25,7 +24,7 @@ final class ArgumentFileReader {
   private static final int END = -1;
   private static final char BYTE_ORDER_MARK = '\ufeff';
 
-  /** Stands for bytes that are not UTF-8, which do no harm in a comment. */
+  /** Stands for bytes that are not text, which do no harm in a comment. */
   private static final char NOT_TEXT = '\0';
 
   private static final String ESCAPE_LETTERS = "abfnrtv";
@@ -52,13 +51,13 @@ final class ArgumentFileReader {
   private int current;
   private int line;
 
-  private ArgumentFileReader(InputStream bytes) {
+  private ArgumentFileReader(byte[] bytes) {
     CharsetDecoder decoder =
-        UTF_8
+        TextDecoder.charsetOf(bytes)
             .newDecoder()
             .onMalformedInput(CodingErrorAction.REPLACE)
             .replaceWith(String.valueOf(NOT_TEXT));
-    text = new LineNumberReader(new InputStreamReader(bytes, decoder));
+    text = new LineNumberReader(new InputStreamReader(new ByteArrayInputStream(bytes), decoder));
   }
 
   /**
@@ -75,16 +74,7 @@ final class ArgumentFileReader {
       throw new IOException(
           "it is larger than " + MAX_MIB + " MiB. Split it among several commands");
     }
-    refuseUtf16(new ByteArrayInputStream(bytes));
-    return new ArgumentFileReader(new ByteArrayInputStream(bytes)).readTokens();
-  }
-
-  /** Looks for a byte order mark or a zero byte. */
-  private static void refuseUtf16(InputStream bytes) throws IOException {
-    int first = bytes.read();
-    if (first >= 0xfe || first == 0 || bytes.read() == 0) {
-      throw new IOException("it is binary, or saved as UTF-16. Save it as UTF-8");
-    }
+    return new ArgumentFileReader(bytes).readTokens();
   }
 
   private List<Token> readTokens() throws IOException {

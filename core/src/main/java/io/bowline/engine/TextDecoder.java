@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.CharConversionException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
 
 /** Turns the bytes of a file into text, without guessing an encoding. Thread-safe. */
 public final class TextDecoder {
@@ -21,12 +22,9 @@ public final class TextDecoder {
    * @throws CharConversionException for anything else; its message has the cause and the cure
    */
   public static String decode(byte[] bytes) throws CharConversionException {
-    // Neither byte of UTF-16's mark occurs in UTF-8.
-    boolean marked =
-        bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe && bytes[0] != bytes[1];
     String text;
     try {
-      text = (marked ? UTF_16 : UTF_8).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      text = charsetOf(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException malformed) {
       throw new CharConversionException(NO_TEXT);
     }
@@ -34,5 +32,13 @@ public final class TextDecoder {
       throw new CharConversionException(NO_TEXT);
     }
     return text.replaceAll("(?m)^\ufeff", "");
+  }
+
+  /** UTF-16 if the bytes begin with its byte order mark, and otherwise UTF-8. */
+  public static Charset charsetOf(byte[] bytes) {
+    // Neither byte of UTF-16's mark occurs in UTF-8.
+    boolean marked =
+        bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe && bytes[0] != bytes[1];
+    return marked ? UTF_16 : UTF_8;
   }
 }

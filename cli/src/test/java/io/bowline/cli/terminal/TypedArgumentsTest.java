@@ -122,11 +122,12 @@ final class TypedArgumentsTest {
   }
 
   @Test
-  void aListOfIdsInUtf16IsRefusedWithItsCause(@TempDir Path folder) throws IOException {
-    for (String mark : List.of("\ufeff", "")) {
-      Path ids = Files.writeString(folder.resolve("ids"), mark + "--id a\r\n", UTF_16LE);
-      assertSays("UTF-16", ExitStatus.WRONG_USAGE, letters("replay", "@" + ids));
-    }
+  void aListOfIdsInUtf16IsReadOnlyWithAByteOrderMark(@TempDir Path folder) throws IOException {
+    Path ids = Files.writeString(folder.resolve("ids"), "\ufeff# f\u00fcr\r\n--id a\r\n", UTF_16LE);
+    assertSays("\\u202e12", ExitStatus.OK, letters("list", "@" + ids));
+
+    Files.writeString(ids, "--id a\r\n", UTF_16LE);
+    assertSays("Save the file as UTF-8", ExitStatus.WRONG_USAGE, letters("replay", "@" + ids));
   }
 
   @Test
