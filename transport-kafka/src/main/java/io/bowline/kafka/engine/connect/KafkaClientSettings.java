@@ -3,6 +3,7 @@ package io.bowline.kafka.engine.connect;
 
 import io.bowline.engine.CauseChain;
 import io.bowline.engine.Durations;
+import io.bowline.engine.SettingTextCleaner;
 import io.bowline.kafka.engine.SuppliedLogin;
 import io.bowline.kafka.engine.TlsFiles;
 import io.bowline.transport.SubscriptionSpec;
@@ -131,6 +132,7 @@ public final class KafkaClientSettings {
     }
     Map<String, String> user = new TreeMap<>(config.address().query());
     user.putAll(config.properties());
+    user.replaceAll(KafkaClientSettings::cleanPlainValue);
     refuseUnsafe(config, user);
     try {
       user.putAll(ConnectionProperties.normalize(config.address(), user));
@@ -145,6 +147,17 @@ public final class KafkaClientSettings {
     }
     user.keySet().forEach(KafkaClientSettings::warnIfUnknown);
     return new KafkaClientSettings(config, Map.copyOf(user));
+  }
+
+  /**
+   * Removes the quotes that a properties file keeps. They may belong to a name or to the value of a
+   * plug-in, and {@link ConnectionProperties} cleans the settings of the login.
+   */
+  private static String cleanPlainValue(String name, String value) {
+    return isKafkaClientProperty(name)
+            && !name.matches("(security|sasl|ssl)\\..*|client\\.(id|rack)")
+        ? SettingTextCleaner.cleanValue(value)
+        : value;
   }
 
   /**

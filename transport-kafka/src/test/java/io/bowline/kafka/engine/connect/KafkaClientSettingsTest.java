@@ -117,6 +117,16 @@ final class KafkaClientSettingsTest {
     assertPassedOn(AdminClientConfig.configNames(), settings.forAdmin(), name, value);
   }
 
+  @Test
+  void quotesAroundAValueAreRemovedUnlessAPlugInMayNeedThem() {
+    Map<String, String> typed =
+        Map.of("acks", "\"all\"", "compression.type", "'lz4'", "plug.in", "\"x\"");
+    var producer = KafkaClientSettings.of(config("kafka://h").properties(typed)).forProducer();
+    assertEquals("all", producer.get("acks"));
+    assertEquals("lz4", producer.get("compression.type"));
+    assertEquals("\"x\"", producer.get("plug.in"));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "'',500",
