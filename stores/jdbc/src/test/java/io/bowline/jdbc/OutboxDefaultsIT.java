@@ -183,8 +183,8 @@ final class OutboxDefaultsIT {
     assertEquals(List.of("1", "3"), keptIds());
   }
 
-  /** Stores messages of 1,200 bytes, which count 2,000 each. Three share each millisecond. */
-  private void keep(int from, int to, long firstSentAt) {
+  /** Stores sent messages. Three share each millisecond. */
+  private void keep(int from, int to, long firstSentAt, int bytes) {
     String insert =
         "insert into bowline_outbox_sent (outbox, lane, line_key, key_number, topic, key_name,"
             + " message_id, message, appended_at, sent_at) values (?, 0, ?, 0, 'orders', '', ?, ?,"
@@ -193,23 +193,34 @@ final class OutboxDefaultsIT {
         t.executeBatch(
             insert,
             IntStream.range(from, to).boxed().toList(),
-            n -> List.of(name, new byte[16], "" + n, new byte[1_200], firstSentAt + n / 3)));
+            n -> List.of(name, new byte[16], "" + n, new byte[bytes], firstSentAt + n / 3)));
   }
 
   @Test
   void theOldestMessagesAreDeletedAboveTheLimitOnSizeAlsoAfterARestart() {
     long start = run(t -> t.queryNowMillis()) - 3_600_000;
     for (int sent = 1_200; sent <= 2_400; sent += 1_200) {
-      keep(sent - 1_200, sent, start);
+      keep(sent - 1_200, sent, start, 1_200); // each counts about 2,000
       try (PurgeScheduler purge =
           outbox.sent().startPurge(Duration.ofDays(3), 640_000L, Duration.ofMillis(20))) {
         Patience.until("at most 320 are kept", () -> keptIds().size() <= 320, purge::purgeLag);
       }
       List<String> kept = keptIds();
-      assertTrue(kept.size() > 280, () -> "kept " + kept.size());
+      assertTrue(kept.size() > 270, () -> "kept " + kept.size());
       assertEquals("" + (sent - 1), kept.get(kept.size() - 1));
       assertEquals(start + Long.parseLong(kept.get(0)) / 3, keptSince());
     }
+  }
+
+  @Test
+  void aMessageCountsWithTheWholePagesThatInnoDbGivesIt() {
+    assumeTrue(kind == TestDatabases.MARIADB);
+    keep(0, 200, run(t -> t.queryNowMillis()) - 3_600_000, 8_200);
+    try (PurgeScheduler purge =
+        outbox.sent().startPurge(Duration.ofDays(3), 100 * 16_384L, Duration.ofMillis(20))) {
+      Patience.until("at most 100 are kept", () -> keptIds().size() <= 100, purge::purgeLag);
+    }
+    assertTrue(keptIds().size() > 80, () -> "kept " + keptIds().size());
   }
 
   /** An account with all rights on the outbox's tables, except these on one of them. */

@@ -2,6 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.outbox.OutboxNoteRows.Note;
+import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.purge.ExpiredRowSweeper;
 import io.bowline.jdbc.engine.sql.purge.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
@@ -21,6 +22,9 @@ import java.util.List;
 public final class KeptSizeLimit implements PurgeScheduler.PurgeTask {
   /** What a message takes beyond its own bytes: other columns, its lane number, and indexes. */
   private static final int OVERHEAD_BYTES = 800;
+
+  /** The part of that which stands in the message's own row. */
+  private static final int OTHER_COLUMNS_BYTES = 150;
 
   /** Marks are about this fraction of the limit apart. */
   private static final int MARKS_PER_LIMIT = 64;
@@ -109,22 +113,27 @@ public final class KeptSizeLimit implements PurgeScheduler.PurgeTask {
     if (end.time() == row.sentAt || end.number() - before < bytesPerMark) {
       marks.remove(marks.size() - 1);
     }
-    marks.add(new Note(end.number() + row.bytes + OVERHEAD_BYTES, 0, row.sentAt));
+    marks.add(new Note(end.number() + row.bytes, 0, row.sentAt));
   }
 
   private List<RowSize> readSizes(Transaction transaction, long after, long until, int maxRows)
       throws SQLException {
+    Dialect dialect = transaction.dialect();
     String table =
-        transaction
-            .dialect()
-            .withIndexHint(OutboxTables.SENT_MESSAGES.name(), "bowline_outbox_sent_old");
+        dialect.withIndexHint(OutboxTables.SENT_MESSAGES.name(), "bowline_outbox_sent_old");
     return transaction.queryWithLimit(
         SELECT_SIZES.formatted(table),
-        row -> new RowSize(row.getLong(1), row.getLong(2)),
+        row -> new RowSize(row.getLong(1), estimateStoredBytes(dialect, row.getLong(2))),
         outboxName,
         after,
         until,
         maxRows);
+  }
+
+  private static long estimateStoredBytes(Dialect dialect, long messageBytes) {
+    return messageBytes
+        + OVERHEAD_BYTES
+        + dialect.unusedPageBytes(messageBytes + OTHER_COLUMNS_BYTES);
   }
 
   private static <T> T last(List<T> list) {

@@ -69,6 +69,11 @@ public abstract class Dialect {
   /** A query for the bytes of the table that its parameter names, with its indexes. */
   public abstract String tableBytesQuery();
 
+  /** The bytes that a row takes in its table beyond its own, if all rows have this size. */
+  public long unusedPageBytes(long rowBytes) {
+    return 0;
+  }
+
   /** An expression for a text that is equal only to the same characters, in any collation. */
   public String collationIndependentExpression(String text) {
     return text;
