@@ -376,6 +376,6 @@ public final class OutboxLedger {
                     table,
                     new KeptSizeLimit(
                         transactions, outboxName, maxBytes, List.of(messages, numbers)));
-    return purge.scheduleEvery(interval);
+    return purge.scheduleEvery(interval).runAllEarly();
   }
 }

@@ -223,6 +223,15 @@ final class OutboxDefaultsIT {
     assertTrue(keptIds().size() > 80, () -> "kept " + keptIds().size());
   }
 
+  @Test
+  void aShortJobPurgesWithoutWaitingForTheInterval() {
+    keep(0, 3, run(t -> t.queryNowMillis()) - Duration.ofDays(4).toMillis(), 1);
+    try (PurgeScheduler purge =
+        outbox.sent().startPurge(Duration.ofDays(3), 640_000L, Duration.ofDays(1))) {
+      Patience.until("none is kept", () -> keptIds().isEmpty(), purge::purgeLag);
+    }
+  }
+
   /** An account with all rights on the outbox's tables, except these on one of them. */
   private DataSource account(String narrowTable, String narrowRights) throws SQLException {
     assumeTrue(kind != TestDatabases.H2);

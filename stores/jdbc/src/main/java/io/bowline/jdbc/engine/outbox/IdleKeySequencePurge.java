@@ -96,7 +96,7 @@ public final class IdleKeySequencePurge implements PurgeScheduler.PurgeTask {
       Map<String, Duration> idleByTopic) {
     IdleKeySequencePurge keys =
         new IdleKeySequencePurge(transactions, outbox, counters, idleByTopic);
-    return new PurgeScheduler().addTask(TABLE, keys).scheduleEvery(keys.passInterval);
+    return new PurgeScheduler().addTask(TABLE, keys).scheduleEvery(keys.passInterval).runAllEarly();
   }
 
   @Override

@@ -13,7 +13,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the expired rows of one store in the background, on threads that all stores share. A pass
@@ -29,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * One that catches up, as after a downtime, does not.
  */
 public final class PurgeScheduler implements Purging, AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(PurgeScheduler.class);
 
   /** The time between two passes, unless the store has a setting for it: 1 min. */
   public static final Duration DEFAULT_INTERVAL = Duration.ofMinutes(1);
@@ -69,7 +74,7 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
       Threads.newTimer("bowline-purge", MAX_THREADS, Duration.ofSeconds(10));
 
   private final List<TrackedTask> trackedTasks = new CopyOnWriteArrayList<>();
-  private final ThrottledLog throttledLog = new ThrottledLog(PurgeScheduler.class);
+  private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final AtomicInteger storeUsesUntilFirstPass =
       new AtomicInteger(STORE_USES_BEFORE_FIRST_PASS);
   private volatile long nextPassNanos = System.nanoTime() + FIRST_PASS_DELAY.toNanos();
@@ -118,6 +123,23 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
     return this;
   }
 
+  /**
+   * Runs a task now instead of after the timer's first interval, which a short job never reaches.
+   * Does nothing without a timer. A failure is left to the next pass to report, since others report
+   * a database that is away at a start, and a job may close its pool meanwhile.
+   */
+  public synchronized void runEarly(PurgeTask task) {
+    if (timer != null) {
+      enqueue(job -> job.task == task, true);
+    }
+  }
+
+  /** As {@link #runEarly(PurgeTask)}, for all tasks. */
+  public synchronized PurgeScheduler runAllEarly() {
+    trackedTasks.forEach(job -> runEarly(job.task));
+    return this;
+  }
+
   /** Starts a pass if one is due. It never waits for the database. */
   public void startPassIfDue() {
     long now = System.nanoTime();
@@ -154,11 +176,20 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
     insertsAllowedWhileThrottled -= rowsToInsert;
   }
 
-  private synchronized void startPass() {
+  private void startPass() {
+    enqueue(job -> true, false);
+  }
+
+  private synchronized void enqueue(Predicate<TrackedTask> selection, boolean isEarly) {
     boolean idle = unfinishedTasks.isEmpty();
-    trackedTasks.stream()
-        .filter(job -> !unfinishedTasks.contains(job))
-        .forEach(unfinishedTasks::add);
+    for (TrackedTask job : trackedTasks) {
+      if (selection.test(job)) {
+        job.isEarly = isEarly;
+        if (!unfinishedTasks.contains(job)) {
+          unfinishedTasks.add(job);
+        }
+      }
+    }
     if (idle) {
       submitNextStep();
     }
@@ -215,6 +246,7 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
     private final String table;
     private final PurgeTask task;
     private volatile Duration lag = Duration.ZERO;
+    private volatile boolean isEarly;
 
     /** How much the lag has grown from step to step, less what it has shrunk since. */
     private Duration lagGrowth = Duration.ZERO;
@@ -244,6 +276,10 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
         lastStepFailed = false;
         return step;
       } catch (RuntimeException | Error failure) {
+        if (isEarly) {
+          log.debug("The early purge of table {} has failed", table, failure);
+          return StepResult.DONE;
+        }
         lag = Duration.ofNanos(lastStepFailed ? now - lastAttemptNanos : 0).plus(lag);
         lastStepFailed = true;
         betweenPasses = true;
