@@ -419,7 +419,7 @@ final class SeveralDatabasesTest {
       assertEquals(1, ofSouth.discard(Patience.limit()).discarded());
 
       String states = "select state from bowline_inbox_letter";
-      assertEquals(List.of("recorded"), tenants.north.jdbc.queryForList(states, String.class));
+      assertEquals(List.of("RECORDED"), tenants.north.jdbc.queryForList(states, String.class));
       assertEquals(List.of("discarded"), tenants.south.jdbc.queryForList(states, String.class));
     });
   }

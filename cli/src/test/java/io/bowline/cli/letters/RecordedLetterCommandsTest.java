@@ -75,7 +75,7 @@ final class RecordedLetterCommandsTest {
   void aDiscardNeedsTheStore() throws SQLException {
     Shell.Result refused = run("discard", "--all");
     assertTrue(refused.status() == 1 && refused.err().contains("--store"), refused::toString);
-    assertEquals("recorded", read("state"));
+    assertEquals("RECORDED", read("state"));
 
     assertEquals(0, run("discard", "--all", "--store", store).status());
     assertEquals("discarded", read("state"));

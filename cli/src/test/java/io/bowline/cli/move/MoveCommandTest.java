@@ -501,7 +501,7 @@ final class MoveCommandTest {
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement();
         ResultSet waiting =
-            statement.executeQuery("select 1 from bowline_inbox_letter where state = 'recorded'")) {
+            statement.executeQuery("select 1 from bowline_inbox_letter where state = 'RECORDED'")) {
       assertTrue(waiting.next());
     }
   }

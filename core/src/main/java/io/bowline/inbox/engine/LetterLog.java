@@ -3,6 +3,9 @@ package io.bowline.inbox.engine;
 
 import io.bowline.message.DeadLetterRecords;
 import io.bowline.message.Received;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Where an inbox records the messages that its group sets aside. It takes any letter that it is
@@ -19,6 +22,14 @@ public interface LetterLog extends DeadLetterRecords {
    * @throws RuntimeException if the database fails
    */
   String record(Received message, String inboxId, String letterTopic, boolean isShed);
+
+  /**
+   * Announces a consumer of a topic, and starts to end the records of that topic's letters.
+   *
+   * @param retentionOfLetterTopic the retention that the user has chosen for a dead-letter topic,
+   *     if any. It may wait for the broker, and does not throw
+   */
+  void followConsumer(String topic, Function<String, Optional<Duration>> retentionOfLetterTopic);
 
   /**
    * Checks its table and the rights on it, waiting briefly for an answer.

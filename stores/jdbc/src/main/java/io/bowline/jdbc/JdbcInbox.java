@@ -104,6 +104,13 @@ public final class JdbcInbox implements AutoCloseable {
                 settings.senderDatabases,
                 settings.reconcileInterval),
             () -> purge.addTask(FilteredNumberRows.TABLE.name(), filteredNumberSweeper));
+    this.letterPurges =
+        new RecordedLetterPurges(
+            settings.database,
+            settings.group,
+            new RecordedLetterPurge.Retention(
+                settings.letterRetention, retention, PURGE_MARGIN_FOR_SLOW_HANDLERS),
+            purge);
     this.stores =
         HandlerStores.inbox(
             retention,
@@ -114,14 +121,11 @@ public final class JdbcInbox implements AutoCloseable {
                 HandlerStores.ConsumerRegistry.of(this::registerConsumer, this::hasRows),
                 /* allowsRetryStore= */ true,
                 new JdbcInboxGapStore(settings.database, settings.group, ledger),
-                new InboxLetterLog(settings.database, settings.group, this::addTopicToPurge)));
-    this.letterPurges =
-        new RecordedLetterPurges(
-            settings.database,
-            settings.group,
-            new RecordedLetterPurge.Retention(
-                settings.letterRetention, retention, PURGE_MARGIN_FOR_SLOW_HANDLERS),
-            purge);
+                new InboxLetterLog(
+                    settings.database,
+                    settings.group,
+                    this::addTopicToPurge,
+                    letterPurges::followConsumer)));
     JdbcTransactionRunner purging = newTransactions(settings);
     this.expiredRowSweepers =
         rows.purgeableRows().stream()

@@ -53,8 +53,8 @@ public final class JdbcInboxBuilder {
 
   /**
    * Deletes the recorded copy of a dead letter after this time. The letter then counts as
-   * discarded, so its loss is no longer reported, and it cannot be resent. The default is no limit:
-   * a copy stays until its message has taken effect or is discarded.
+   * discarded, so its loss is no longer reported, and it cannot be resent. The default is the
+   * retention that you have set for the dead-letter topic, or else no limit.
    *
    * @throws IllegalArgumentException unless it is above 0
    */

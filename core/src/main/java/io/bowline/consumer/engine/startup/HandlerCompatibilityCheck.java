@@ -129,6 +129,9 @@ public final class HandlerCompatibilityCheck {
         database.consumers(),
         database.consumers().registerConsumer(settings.topic(), settings.group()));
     stores.addAll(List.of(database.store(), database.purge()));
+    if (database.letters() != null) {
+      database.letters().followConsumer(settings.topic(), retainedMessages::findLetterRetention);
+    }
     if (handler.isInbox()) {
       hasCalledInbox = true;
     }

@@ -7,6 +7,7 @@ import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.GroupStarting;
 import io.bowline.transport.engine.Connected;
+import io.bowline.transport.engine.LetterRetentionLookup;
 import io.bowline.transport.engine.Retentions;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the broker how long it can deliver a consumer's processed messages again, as it does after
- * it has lost the group's position. An answer is used for an hour. Thread-safe.
+ * it has lost the group's position. That answer is used for an hour. It also asks how long the
+ * broker keeps the consumer's dead letters. Thread-safe.
  */
 final class RetainedMessageProbe implements StoreRetention.Redeliveries {
   private static final Duration ANSWER_LIFETIME = Duration.ofHours(1);
@@ -150,6 +152,26 @@ final class RetainedMessageProbe implements StoreRetention.Redeliveries {
   private Optional<Duration> fetchConfiguredTime() {
     return Retentions.fetch(broker.transport().admin(), topic)
         .map(retention -> capAndAdd(retention, DELETION_DELAY.plus(MARGIN)));
+  }
+
+  /** The retention that the user has chosen for a dead-letter topic; empty in doubt. */
+  Optional<Duration> findLetterRetention(String letterTopic) {
+    try {
+      return broker.transport().admin() instanceof LetterRetentionLookup lookup
+          ? lookup.findChosenRetention(letterTopic, topic, group)
+          : Optional.empty();
+    } catch (RuntimeException failure) {
+      if (!hasConsumerEnded) {
+        throttledLog.warn(
+            "The broker did not say how long topic {} keeps dead letters, so their copies stay in"
+                + " the database of group {}. If that lasts, and they are meant to expire, set"
+                + " keepsLetters. Logged at most once a minute",
+            letterTopic,
+            group,
+            failure);
+      }
+      return Optional.empty();
+    }
   }
 
   private boolean keepsProcessedMessages() {

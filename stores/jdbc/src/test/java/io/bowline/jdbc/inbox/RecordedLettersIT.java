@@ -337,7 +337,7 @@ final class RecordedLettersIT {
         Received.of(
             new Received.Origin("orders", 0, "0", "a"), null, Map.of(), new byte[packet + 1]);
 
-    new InboxLetterLog(database, group, topic -> {}).record(large, "a", DEAD, false);
+    new InboxLetterLog(database, group, topic -> {}, (_, _) -> {}).record(large, "a", DEAD, false);
 
     assertEquals(Map.of("a", State.RECORDED), states());
     assertEquals(Optional.empty(), copyOf("a"));
@@ -456,6 +456,24 @@ final class RecordedLettersIT {
     assertEquals(Set.of("old", "young"), states().keySet());
     open(JdbcInbox.in(database, group).remembers(Duration.ofDays(2))).purge();
     assertEquals(Set.of("young"), states().keySet());
+  }
+
+  @Test
+  void aShortJobEndsOldCopiesAtItsStartButRemembersWhatMayComeAgain() {
+    try (var _ = member().start(inbox().handler(bill))) {
+      sendAndAwait(order("old", "bad"), order("billed", "good"));
+    }
+    JdbcTemplate jdbc = new JdbcTemplate(database);
+    jdbc.update("update bowline_inbox_letter set recorded_at = 1");
+    jdbc.update("update bowline_inbox set done_at = 1");
+
+    Duration day = Duration.ofDays(1);
+    member()
+        .start(open(JdbcInbox.in(database, group).keepsLetters(day).purgeEvery(day)).handler(bill));
+    Patience.until("the copy has ended", () -> copyOf("old").isEmpty());
+    billed.clear();
+    sendAndAwait(order("billed", "good"));
+    assertEquals(Set.of(), billed);
   }
 
   @Test

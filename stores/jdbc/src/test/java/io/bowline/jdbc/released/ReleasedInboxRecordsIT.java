@@ -53,7 +53,7 @@ final class ReleasedInboxRecordsIT {
     try (JdbcInbox inbox = JdbcInbox.in(database, GROUP).purgeByHand().open()) {
       inbox.handler((message, connection) -> {}).handle(received("applied"));
     }
-    InboxLetterLog letters = new InboxLetterLog(database, GROUP, topic -> {});
+    InboxLetterLog letters = new InboxLetterLog(database, GROUP, topic -> {}, (_, _) -> {});
     letters.record(received("failed"), "failed", "dead", false);
     letters.record(received("discarded"), "discarded", "dead", false);
     letters.record(received("shed"), "shed", "parking", true);

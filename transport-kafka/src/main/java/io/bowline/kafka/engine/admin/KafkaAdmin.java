@@ -29,6 +29,7 @@ import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.GroupIndependentRetention;
 import io.bowline.transport.engine.InheritedRetentionCheck;
+import io.bowline.transport.engine.LetterRetentionLookup;
 import io.bowline.transport.engine.LogInspection;
 import io.bowline.transport.engine.LogTrimming;
 import java.time.Duration;
@@ -58,7 +59,8 @@ public final class KafkaAdmin
         LogTrimming,
         LogInspection,
         GroupIndependentRetention,
-        InheritedRetentionCheck {
+        InheritedRetentionCheck,
+        LetterRetentionLookup {
   private final SharedAdminClient admin;
   private final BatchedAdminLookups foregroundLookups;
 
@@ -425,6 +427,14 @@ public final class KafkaAdmin
   @Override
   public Optional<Finding> findInheritedLimit(Finding.Check check, String topic) {
     return newAudit().findInheritedLimit(check, topic);
+  }
+
+  @Override
+  public Optional<Duration> findChosenRetention(String letterTopic, String topic, String group) {
+    return newAudit()
+        .readTopicSettings(letterTopic)
+        .value()
+        .flatMap(DeadLetterRetention::findChosenTime);
   }
 
   @Override

@@ -3,7 +3,9 @@ package io.bowline.kafka.engine.audit;
 
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Check;
+import io.bowline.audit.TopicAudit;
 import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -28,6 +30,14 @@ public final class DeadLetterRetention {
         || SETTINGS.stream()
             .allMatch(name ->
                 settings.isSetForTopic(name) && settings.number(name).orElse(0L) == NO_LIMIT);
+  }
+
+  /** The time after which messages are deleted, if it is set for the topic itself. */
+  public static Optional<Duration> findChosenTime(TopicOrBrokerConfig settings) {
+    return KafkaTopicChecks.retentionOf(settings)
+        .value()
+        .filter(time -> settings.isSetForTopic(TIME_SETTING))
+        .filter(time -> time.compareTo(TopicAudit.FOR_EVER) < 0);
   }
 
   static Optional<Finding> findInheritedLimit(

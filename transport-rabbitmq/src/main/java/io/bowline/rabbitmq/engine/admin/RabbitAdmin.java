@@ -16,6 +16,7 @@ import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
 import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner.ProvisionedQueues;
 import io.bowline.rabbitmq.engine.topology.QueueTraits;
+import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
 import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
 import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import io.bowline.rabbitmq.engine.topology.UserNamedQueue;
@@ -36,9 +37,11 @@ import io.bowline.transport.engine.BatchingAdmin;
 import io.bowline.transport.engine.ConcurrentTopicTasks;
 import io.bowline.transport.engine.EnsuredGroups;
 import io.bowline.transport.engine.GroupRoutingCheck;
+import io.bowline.transport.engine.LetterRetentionLookup;
 import io.bowline.transport.engine.QueueInspection;
 import io.bowline.transport.engine.TopicTask;
 import io.bowline.transport.engine.UnroutedMessageCheck;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -63,6 +66,7 @@ public final class RabbitAdmin
         BatchingAdmin,
         GroupRoutingCheck,
         UnroutedMessageCheck,
+        LetterRetentionLookup,
         QueueInspection {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
 
@@ -443,6 +447,21 @@ public final class RabbitAdmin
     return IntStream.range(0, topics.findTopic(topic).lanes())
         .mapToObj(lane -> RabbitNames.queue(topic, group, lane))
         .toList();
+  }
+
+  /** Only the management API reports a TTL. */
+  @Override
+  public Optional<Duration> findChosenRetention(String letterTopic, String topic, String group) {
+    RabbitAudit shared = audit.withSharedDocuments();
+    List<RabbitQueueInfo> ofLetters =
+        describeQueues(letterTopic, TopicSpec.replayGroup(group), shared);
+    return ChosenLetterTtl.find(ofLetters, describeQueues(topic, group, shared));
+  }
+
+  private List<RabbitQueueInfo> describeQueues(String topic, String group, RabbitAudit lister) {
+    List<RabbitQueueInfo> all = lister.queues(topic).value().orElse(List.of());
+    List<String> names = all.isEmpty() ? List.of() : queueNames(topic, group);
+    return all.stream().filter(queue -> names.contains(queue.name())).toList();
   }
 
   @Override

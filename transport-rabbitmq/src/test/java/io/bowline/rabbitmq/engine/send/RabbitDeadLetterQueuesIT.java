@@ -23,7 +23,9 @@ import io.bowline.transport.Loss;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.LetterRetentionLookup;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,6 +80,26 @@ final class RabbitDeadLetterQueuesIT {
     assertEquals(List.of(Gap.Cause.DELETION), lossesOfASummary());
     assertEquals(1, replay(bowline, "mail").losses().size());
     assertEquals(List.of(), lossesOfASummary());
+  }
+
+  @Test
+  void onlyATtlThatSparesTheGroupsOwnQueuesIsTheChosenRetentionOfItsLetters() {
+    ensure("mail");
+    LetterRetentionLookup lookup = (LetterRetentionLookup) bowline.admin();
+    assertEquals(Optional.empty(), lookup.findChosenRetention(dead, topic, "mail"));
+
+    env.management().policy(topic, "^" + dead, "{\"message-ttl\":864000000}");
+    Patience.until(
+        "the TTL of the letters counts",
+        () ->
+            lookup
+                .findChosenRetention(dead, topic, "mail")
+                .equals(Optional.of(Duration.ofDays(10))));
+
+    env.management().policy(topic, "^" + topic, "{\"message-ttl\":864000000}");
+    Patience.until(
+        "a TTL of all queues does not",
+        () -> lookup.findChosenRetention(dead, topic, "mail").isEmpty());
   }
 
   private List<Gap.Cause> lossesOfASummary() {

@@ -12,8 +12,12 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.engine.FormerIdSuffix;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -34,15 +38,28 @@ public final class InboxLetterLog extends RecordedLetterChanges implements Lette
   private final WritableTablesCheck startCheck;
   private final String group;
   private final Consumer<String> addTopicToPurge;
+  private final BiConsumer<String, Function<String, Optional<Duration>>> followConsumer;
   private final ThrottledLog throttledLog = new ThrottledLog(InboxLetterLog.class);
 
-  public InboxLetterLog(DataSource database, String group, Consumer<String> addTopicToPurge) {
-    this(new JdbcTransactionRunner(database, RecordedLetterRows.TABLE), group, addTopicToPurge);
+  public InboxLetterLog(
+      DataSource database,
+      String group,
+      Consumer<String> addTopicToPurge,
+      BiConsumer<String, Function<String, Optional<Duration>>> followConsumer) {
+    this(
+        new JdbcTransactionRunner(database, RecordedLetterRows.TABLE),
+        group,
+        addTopicToPurge,
+        followConsumer);
   }
 
   private InboxLetterLog(
-      JdbcTransactionRunner transactions, String group, Consumer<String> addTopicToPurge) {
+      JdbcTransactionRunner transactions,
+      String group,
+      Consumer<String> addTopicToPurge,
+      BiConsumer<String, Function<String, Optional<Duration>>> followConsumer) {
     super(transactions);
+    this.followConsumer = followConsumer;
     this.transactions = transactions;
     this.group = group;
     this.startCheck = new WritableTablesCheck(transactions.dataSource(), group, PART);
@@ -86,6 +103,12 @@ public final class InboxLetterLog extends RecordedLetterChanges implements Lette
           rows.record(transaction, new NewRecord(key, inboxId, message, letterTopic, state, copy));
           return key;
         });
+  }
+
+  @Override
+  public void followConsumer(
+      String topic, Function<String, Optional<Duration>> retentionOfLetterTopic) {
+    followConsumer.accept(topic, retentionOfLetterTopic);
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
+import io.bowline.engine.Durations;
 import io.bowline.engine.store.StoreRetention;
 import io.bowline.jdbc.engine.letters.RecordedLetter;
 import io.bowline.jdbc.engine.letters.RecordedLetter.State;
@@ -11,9 +12,13 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,12 +34,22 @@ public final class RecordedLetterPurge implements PurgeScheduler.PurgeTask {
 
   private static final Duration MAX_REST = Duration.ofMinutes(30);
 
+  /**
+   * A record ends before its letter by this part of the topic's retention, and at most by {@link
+   * #MAX_LEAD}. Otherwise the letter would seem lost from its deletion until the next pass.
+   */
+  private static final int LEADS_PER_RETENTION = 20;
+
+  private static final Duration MAX_LEAD = MAX_REST.multipliedBy(2);
+
   private final JdbcTransactionRunner transactions;
   private final String topic;
   private final String group;
   private final InboxRows inbox;
   private final RecordedLetterRows letters;
   private final Retention retention;
+  private volatile Function<String, Optional<Duration>> retentionOfLetterTopic =
+      _ -> Optional.empty();
 
   // Only runStep uses these.
   private @Nullable RecordedLetter position;
@@ -44,7 +59,7 @@ public final class RecordedLetterPurge implements PurgeScheduler.PurgeTask {
   /**
    * How long records stay.
    *
-   * @param ofLetters after this time a letter counts as discarded; null for never
+   * @param ofLetters after this time a letter counts as discarded; null to follow its topic
    * @param ofInbox a discard is remembered as an effect is, since a sender may have kept the
    *     message
    * @param margin how much longer than that it stays
@@ -61,6 +76,10 @@ public final class RecordedLetterPurge implements PurgeScheduler.PurgeTask {
     this.inbox = new InboxRows(group);
     this.letters = new RecordedLetterRows(topic, group);
     this.retention = retention;
+  }
+
+  void follow(Function<String, Optional<Duration>> retentionOfLetterTopic) {
+    this.retentionOfLetterTopic = retentionOfLetterTopic;
   }
 
   @Override
@@ -97,7 +116,8 @@ public final class RecordedLetterPurge implements PurgeScheduler.PurgeTask {
     }
     long now = transactions.run(operation, Transaction::queryNowMillis);
     long discardedUpTo = findEndOfExpiredDiscards(page, now);
-    int deleted = transactions.run(operation, t -> endRecords(t, page, now, discardedUpTo));
+    Set<RecordedLetter> expired = findExpiredLetters(page, now);
+    int deleted = transactions.run(operation, t -> endRecords(t, page, expired, discardedUpTo));
     return new Page(page.size() < PAGE_ROWS ? null : page.get(PAGE_ROWS - 1), deleted);
   }
 
@@ -114,8 +134,33 @@ public final class RecordedLetterPurge implements PurgeScheduler.PurgeTask {
         : now - expiry.age().plus(retention.margin).toMillis();
   }
 
+  /** It may ask the broker too, once for each dead-letter topic. */
+  private Set<RecordedLetter> findExpiredLetters(List<RecordedLetter> page, long now) {
+    Map<String, Optional<Duration>> maxAgeByTopic = new HashMap<>();
+    Set<RecordedLetter> expired = new HashSet<>();
+    for (RecordedLetter letter : page) {
+      Duration maxAge = retention.ofLetters;
+      if (maxAge == null && letter.expiresWithTopic()) {
+        maxAge = maxAgeByTopic.computeIfAbsent(letter.letterTopic(), this::findMaxAge).orElse(null);
+      }
+      if (maxAge != null && letter.recordedAt() <= now - maxAge.toMillis()) {
+        expired.add(letter);
+      }
+    }
+    return expired;
+  }
+
+  private Optional<Duration> findMaxAge(String letterTopic) {
+    return retentionOfLetterTopic
+        .apply(letterTopic)
+        .map(kept -> kept.minus(Durations.min(kept.dividedBy(LEADS_PER_RETENTION), MAX_LEAD)));
+  }
+
   private int endRecords(
-      Transaction transaction, List<RecordedLetter> page, long now, long discardedUpTo)
+      Transaction transaction,
+      List<RecordedLetter> page,
+      Set<RecordedLetter> expired,
+      long discardedUpTo)
       throws SQLException {
     transaction.forceIndexes();
     Set<String> applied =
@@ -130,9 +175,7 @@ public final class RecordedLetterPurge implements PurgeScheduler.PurgeTask {
       } else if (isDiscarded && letter.changedAt() <= discardedUpTo) {
         deleted += RecordedLetterRows.deleteIfUnchanged(transaction, letter);
         forgottenUpTo = Math.max(forgottenUpTo, letter.recordedAt());
-      } else if (!isDiscarded
-          && retention.ofLetters != null
-          && letter.recordedAt() <= now - retention.ofLetters.toMillis()) {
+      } else if (!isDiscarded && expired.contains(letter)) {
         RecordedLetterRows.discardIfUnchanged(transaction, letter);
       }
     }

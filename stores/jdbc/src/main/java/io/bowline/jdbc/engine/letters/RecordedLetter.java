@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param changedAt when it was last set aside or discarded
  * @param hasCopy whether {@link RecordedLetterRows#readCopy} has a copy. That may be corrected, so
  *     it is resent rather than a message that the sender has kept
+ * @param expiresWithTopic whether it follows a retention that the user has set for its topic. A
+ *     shed message does not, nor a letter that 2.0.0 has recorded, which promised to keep it
  * @param origin null unless an outbox kept the message; the copy has it too
  */
 public record RecordedLetter(
@@ -32,6 +34,7 @@ public record RecordedLetter(
     long recordedAt,
     long changedAt,
     boolean hasCopy,
+    boolean expiresWithTopic,
     @Nullable AppendOrigin origin) {
 
   /** What has become of the letter. */

@@ -67,6 +67,12 @@ public final class RecordedLetterRows {
   private static final String DELETE_UNCHANGED =
       "delete from bowline_inbox_letter where letter_key = ? and changed_at = ?";
 
+  /**
+   * The state of a letter that {@linkplain RecordedLetter#expiresWithTopic expires with its topic}.
+   * 2.0.0 writes states in lower case, and reads them in any case.
+   */
+  private static final String EXPIRING_STATE = "RECORDED";
+
   private static final String SERIALIZATION_FAILURE_SQL_STATE = "40001";
   private static final AppendOrigin NO_ORIGIN = new AppendOrigin("", 0);
   private static final HexFormat HEX = HexFormat.of();
@@ -171,6 +177,7 @@ public final class RecordedLetterRows {
         row.getLong(8),
         row.getLong(9),
         row.getInt(10) == 1,
+        row.getString(5).equals(EXPIRING_STATE),
         toOrigin(row, 11));
   }
 
@@ -192,7 +199,10 @@ public final class RecordedLetterRows {
     String now = transaction.dialect().nowMillisSql();
     byte[] key = HEX.parseHex(letter.key);
     String letterTopic = RowKey.truncateName(letter.letterTopic);
-    String state = letter.state.name().toLowerCase(Locale.ROOT);
+    String state =
+        letter.state == State.RECORDED
+            ? EXPIRING_STATE
+            : letter.state.name().toLowerCase(Locale.ROOT);
     AppendOrigin origin = AppendOrigin.of(letter.message).orElse(NO_ORIGIN);
     String source = RowKey.truncateName(origin.source());
     long appendedAt = origin.appendedAtMillis();
