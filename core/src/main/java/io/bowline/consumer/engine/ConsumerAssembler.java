@@ -204,10 +204,8 @@ public final class ConsumerAssembler {
                     retryStoreAssembler == null
                         ? 0
                         : retryStoreAssembler.countMessagesBehindFirst(),
-                    // A group's last message holds up nothing. An unknown backlog is NaN.
-                    id ->
-                        healthMonitor.isBlockingItsLane(id)
-                            && backlogMonitor.backlogMessages() != 1)));
+                    healthMonitor::isBlockingItsLane,
+                    backlogMonitor::backlogMessages)));
     registerReplayGauges(meters, backlogMonitor);
     meters.registerStoreUnreachableGauge(() -> outageDetector.healthReason().isPresent());
     meters.registerStoreUnreachableGauge(healthMonitor::isBlockedByStore);

@@ -4,6 +4,7 @@ package io.bowline.consumer.engine.disposition;
 import io.bowline.consumer.engine.disposition.OutageDetector.WaitingMessage;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -25,10 +26,14 @@ public final class OutageAlarm {
    * How many of the messages count for the paging alert.
    *
    * @param storedBehind how many messages wait behind others in the group's retry store
-   * @param holdsUpOtherKeys whether the message with an id does that
+   * @param isBlockingItsLane whether the message with an id does that
+   * @param backlog the messages that the group has not processed; NaN if unknown
    */
   public static int countPagingMessages(
-      List<WaitingMessage> waiting, long storedBehind, Predicate<String> holdsUpOtherKeys) {
+      List<WaitingMessage> waiting,
+      long storedBehind,
+      Predicate<String> isBlockingItsLane,
+      DoubleSupplier backlog) {
     if (waiting.size() != 1) {
       return waiting.size();
     }
@@ -36,7 +41,8 @@ public final class OutageAlarm {
     boolean pages =
         (!single.isPassedByOthers() && (single.isUnavailable() || single.followsOtherFailure()))
             || single.messagesBehind() + storedBehind > MAX_MESSAGES_BEHIND
-            || holdsUpOtherKeys.test(single.id());
+            // A group's last message holds up nothing.
+            || (isBlockingItsLane.test(single.id()) && backlog.getAsDouble() != 1);
     return pages ? 1 : 0;
   }
 

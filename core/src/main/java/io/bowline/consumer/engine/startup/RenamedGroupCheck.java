@@ -127,8 +127,9 @@ public final class RenamedGroupCheck implements NewGroupHold {
       return Verdict.MAY_START;
     }
     // Without its queues, the group would miss what is sent while it waits.
-    findQueueCreator().ifPresent(queues -> queues.keepMessagesFor(settings.subscription()));
-    if (new UnusedTopicCheck(broker, settings).isUnusedBy(absentGroups)) {
+    Optional<GroupStarting> queueCreator = findQueueCreator();
+    queueCreator.ifPresent(queues -> queues.keepMessagesFor(settings.subscription()));
+    if (new UnusedTopicCheck(broker, settings, queueCreator.isPresent()).isUnusedBy(absentGroups)) {
       return Verdict.MAY_START;
     }
     return isStartChosen ? Verdict.START_IS_OVERRIDDEN : Verdict.NEEDS_START_POSITION;

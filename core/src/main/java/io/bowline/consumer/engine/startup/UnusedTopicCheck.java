@@ -5,7 +5,6 @@ import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.gap.GapStore;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
-import io.bowline.transport.GroupStarting;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.Connected;
@@ -25,11 +24,14 @@ final class UnusedTopicCheck {
   private final Connected broker;
   private final ConsumerSettings settings;
   private final String topic;
+  private final boolean keepsMessagesOnlyInQueuesOfGroups;
 
-  UnusedTopicCheck(Connected broker, ConsumerSettings settings) {
+  UnusedTopicCheck(
+      Connected broker, ConsumerSettings settings, boolean keepsMessagesOnlyInQueuesOfGroups) {
     this.broker = broker;
     this.settings = settings;
     this.topic = settings.topic();
+    this.keepsMessagesOnlyInQueuesOfGroups = keepsMessagesOnlyInQueuesOfGroups;
   }
 
   /**
@@ -51,7 +53,7 @@ final class UnusedTopicCheck {
   private boolean mayHaveMessagesAtBroker(String otherGroup) {
     BrokerAdmin admin = broker.transport().admin();
     try {
-      if (keepsMessagesOnlyInQueuesOfGroups()) {
+      if (keepsMessagesOnlyInQueuesOfGroups) {
         return admin.backlog(topic, otherGroup).messages() > 0
             || admin.backlog(topic, settings.group()).messages() > 0;
       }
@@ -67,14 +69,6 @@ final class UnusedTopicCheck {
       log.debug("The broker does not show group {} of {}", otherGroup, topic, failure);
       return true;
     }
-  }
-
-  private boolean keepsMessagesOnlyInQueuesOfGroups() {
-    return broker
-        .transport()
-        .capability(GroupStarting.class)
-        .filter(starting -> !starting.keepsEarlierMessages())
-        .isPresent();
   }
 
   private static boolean retainsMessages(BacklogCursor opened) {

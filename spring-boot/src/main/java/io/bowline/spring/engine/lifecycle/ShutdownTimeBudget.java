@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.lifecycle;
 
+import io.bowline.engine.Durations;
 import io.bowline.engine.Threads;
 import java.time.Duration;
 import java.util.Collections;
@@ -107,7 +108,7 @@ public final class ShutdownTimeBudget {
   }
 
   private Duration componentTimeout() {
-    return Collections.min(List.of(remainingTime().dividedBy(2), MAX_COMPONENT_CLOSE_TIMEOUT));
+    return Durations.min(remainingTime().dividedBy(2), MAX_COMPONENT_CLOSE_TIMEOUT);
   }
 
   private void closeComponent(String componentName, Duration limit, Runnable close) {

@@ -349,8 +349,11 @@ public final class KafkaAdmin
 
   @Override
   public Set<String> allReaders(String topic) {
-    Set<String> readers = new TreeSet<>(trimming().listGroupsWithMembersOn(topic));
-    readers.addAll(groups(topic));
+    KafkaGroupLister lister =
+        new KafkaGroupLister(
+            admin.get(), requestTimeout, KafkaTrimRequests.describeTrimming(topic));
+    Set<String> readers = new TreeSet<>(trimming().listGroupsWithMembersOn(topic, lister));
+    readers.addAll(groupsByTopic(List.of(topic), lister).getOrDefault(topic, List.of()));
     return readers;
   }
 
@@ -375,9 +378,14 @@ public final class KafkaAdmin
 
   @Override
   public Map<String, List<String>> groupsByTopic(List<String> topics) {
-    String tried = "Listing the groups of topic " + LogSafeText.formatList(topics) + " on Kafka";
+    return groupsByTopic(
+        topics, new KafkaGroupLister(admin.get(), requestTimeout, describeListing(topics)));
+  }
+
+  private Map<String, List<String>> groupsByTopic(List<String> topics, KafkaGroupLister lister) {
+    String tried = describeListing(topics);
     Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
-    new KafkaGroupLister(admin.get(), requestTimeout, tried)
+    lister
         .listCommittingGroups()
         .forEach(group -> all.put(group, new ListConsumerGroupOffsetsSpec()));
     topics.forEach(topic -> all.remove(KafkaTopicGrowth.growthRecordGroupOf(topic)));
@@ -393,6 +401,10 @@ public final class KafkaAdmin
     Map<String, List<String>> groups = new HashMap<>();
     topics.forEach(topic -> groups.put(topic, List.copyOf(readers.getOrDefault(topic, Set.of()))));
     return groups;
+  }
+
+  private static String describeListing(List<String> topics) {
+    return "Listing the groups of topic " + LogSafeText.formatList(topics) + " on Kafka";
   }
 
   /** Whether the group exists, which on Kafka means that it has members or committed offsets. */

@@ -6,22 +6,37 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.common.KafkaFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lists the groups of each type: Kafka's list of consumer groups leaves out streams groups and
- * share groups. Thread-safe.
- *
- * @param tried what the caller is doing, for errors
+ * share groups. It asks for the list once, so it serves one operation. Confined to one thread.
  */
-record KafkaGroupLister(Admin admin, Duration requestTimeout, String tried) {
+final class KafkaGroupLister {
   /** Clients before 4.1 see only consumer groups. */
   private static final boolean CLIENT_SEES_ALL_TYPES =
       Arrays.stream(Admin.class.getMethods())
           .anyMatch(method -> method.getName().equals("describeStreamsGroups"));
+
+  private final Admin admin;
+  private final Duration requestTimeout;
+  private final String tried;
+  private @Nullable Map<String, String> protocolsByGroup;
+
+  /**
+   * @param tried what the caller is doing, for errors
+   */
+  KafkaGroupLister(Admin admin, Duration requestTimeout, String tried) {
+    this.admin = admin;
+    this.requestTimeout = requestTimeout;
+    this.tried = tried;
+  }
 
   /** Whether the cluster allows types of groups that this client cannot see. */
   boolean mayOverlookGroups() {
@@ -34,18 +49,14 @@ record KafkaGroupLister(Admin admin, Duration requestTimeout, String tried) {
 
   /** The groups that may have committed offsets. */
   List<String> listCommittingGroups() {
-    if (!CLIENT_SEES_ALL_TYPES) {
-      return listConsumerGroups();
-    }
-    return await(admin.listGroups().all()).stream()
-        .filter(group -> !group.protocol().equals("share"))
-        .map(group -> group.groupId())
-        .toList();
+    return listGroups(protocol -> !protocol.equals("share"));
   }
 
   /** The consumer groups whose members have partitions of the topic. */
   List<String> listConsumerGroupsOn(String topic) {
-    return await(admin.describeConsumerGroups(listConsumerGroups()).all()).values().stream()
+    // A group that only commits has no protocol.
+    List<String> groups = listGroups(List.of("consumer", "")::contains);
+    return await(admin.describeConsumerGroups(groups).all()).values().stream()
         .filter(group ->
             group.members().stream()
                 .flatMap(member -> member.assignment().topicPartitions().stream())
@@ -56,7 +67,7 @@ record KafkaGroupLister(Admin admin, Duration requestTimeout, String tried) {
 
   /** The streams groups whose topology reads the topic. */
   List<String> listStreamsGroupsOn(String topic) {
-    List<String> groups = listGroupsOfProtocol("streams");
+    List<String> groups = listGroups("streams"::equals);
     if (groups.isEmpty()) {
       return groups;
     }
@@ -71,7 +82,7 @@ record KafkaGroupLister(Admin admin, Duration requestTimeout, String tried) {
    * The share groups that have a position in the topic, which they get with its first assignment.
    */
   List<String> listShareGroupsOn(String topic) {
-    List<String> groups = listGroupsOfProtocol("share");
+    List<String> groups = listGroups("share"::equals);
     if (groups.isEmpty()) {
       return groups;
     }
@@ -84,20 +95,28 @@ record KafkaGroupLister(Admin admin, Duration requestTimeout, String tried) {
         .toList();
   }
 
-  @SuppressWarnings({"deprecation", "removal"}) // older clients have no listGroups
-  private List<String> listConsumerGroups() {
-    return await(admin.listConsumerGroups().all()).stream().map(group -> group.groupId()).toList();
+  /** Filters here, since older brokers refuse a filter by type. */
+  private List<String> listGroups(Predicate<String> hasProtocol) {
+    if (protocolsByGroup == null) {
+      protocolsByGroup = fetchProtocolsByGroup();
+    }
+    return protocolsByGroup.entrySet().stream()
+        .filter(group -> hasProtocol.test(group.getValue()))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
-  /** Filters here, since older brokers refuse a filter by type. */
-  private List<String> listGroupsOfProtocol(String protocol) {
-    if (!CLIENT_SEES_ALL_TYPES) {
-      return List.of();
+  @SuppressWarnings({"deprecation", "removal"}) // older clients have no listGroups
+  private Map<String, String> fetchProtocolsByGroup() {
+    Map<String, String> protocols = new TreeMap<>();
+    if (CLIENT_SEES_ALL_TYPES) {
+      await(admin.listGroups().all())
+          .forEach(group -> protocols.put(group.groupId(), group.protocol()));
+    } else {
+      await(admin.listConsumerGroups().all())
+          .forEach(group -> protocols.put(group.groupId(), "consumer"));
     }
-    return await(admin.listGroups().all()).stream()
-        .filter(group -> group.protocol().equals(protocol))
-        .map(group -> group.groupId())
-        .toList();
+    return protocols;
   }
 
   private <T> T await(KafkaFuture<T> answer) {

@@ -37,7 +37,7 @@ record KafkaTrimRequests(Admin admin, Duration requestTimeout) {
    *     groups out of its list otherwise. Also REFUSED if the topic may have a reader whose
    *     position no commit shows
    */
-  List<String> listGroupsWithMembersOn(String topic) {
+  List<String> listGroupsWithMembersOn(String topic, KafkaGroupLister groups) {
     DescribeClusterOptions options = new DescribeClusterOptions().includeAuthorizedOperations(true);
     if (!allows(
         await(admin.describeCluster(options).authorizedOperations(), topic),
@@ -47,7 +47,6 @@ record KafkaTrimRequests(Admin admin, Duration requestTimeout) {
           "Kafka may hide groups that still need the records of topic %s. Grant the login DESCRIBE on the cluster and on all groups"
               .formatted(topic));
     }
-    KafkaGroupLister groups = new KafkaGroupLister(admin, requestTimeout, describeTrimming(topic));
     if (groups.mayOverlookGroups()) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -81,7 +80,7 @@ record KafkaTrimRequests(Admin admin, Duration requestTimeout) {
     return KafkaAdminCalls.await(answer, requestTimeout, describeTrimming(topic));
   }
 
-  private static String describeTrimming(String topic) {
+  static String describeTrimming(String topic) {
     return "Trimming topic " + topic + " on Kafka";
   }
 }
