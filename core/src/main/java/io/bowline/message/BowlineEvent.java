@@ -56,4 +56,11 @@ public @interface BowlineEvent {
    * clients send. The default is none.
    */
   String[] formerTypes() default {};
+
+  /**
+   * The {@linkplain Message#tag(String) tag} of the event's messages, which is their routing key on
+   * an existing exchange of RabbitMQ. It has no placeholders or expressions, and a tag that the
+   * sender sets replaces it. The default is that of a supertype, or else no tag.
+   */
+  String tag() default "";
 }

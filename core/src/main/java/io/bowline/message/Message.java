@@ -315,7 +315,8 @@ public final class Message {
   /**
    * Sets the body to this value, {@linkplain Codec#write written} by the codec, and the codec's
    * headers: usually {@value Codec#CONTENT_TYPE}. A value with {@link BowlineEvent} also sets the
-   * {@linkplain #type type}, which a later call may replace.
+   * {@linkplain #type type}, which a later call may replace, and its {@linkplain BowlineEvent#tag
+   * tag} unless the caller has set one.
    *
    * <p>It does not set the {@linkplain BowlineEvent#key key} that the event declares, and a message
    * without a key has no order. Call {@link #key(String)} as well, or use {@link #of}, which sets
@@ -328,12 +329,20 @@ public final class Message {
     Message written = codec.write(value, this);
     return Optional.ofNullable(value) // a codec may write null, as a tombstone
         .flatMap(DeclaredEvent::ofValue)
-        .map(declared -> written.type(declared.typeName()))
+        .map(written::withTypeAndTagOf)
         .orElse(written);
   }
 
+  private Message withTypeAndTagOf(DeclaredEvent declared) {
+    // The tag that a copy has from its original describes another event.
+    boolean isInherited =
+        raw != null && (raw.tag().isPresent() || !raw.rest(headers).containsKey(TAG));
+    Message typed = type(declared.typeName());
+    return tag().isPresent() && !isInherited ? typed : declared.tag().map(typed::tag).orElse(typed);
+  }
+
   /**
-   * A message for an event, with the topic, the key and the type that its {@link BowlineEvent}
+   * A message for an event, with the topic, key, type and tag that its {@link BowlineEvent}
    * declares.
    *
    * @throws IllegalArgumentException if its class has no such declaration or a wrong one, its key

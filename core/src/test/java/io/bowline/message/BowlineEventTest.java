@@ -13,6 +13,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.time.DayOfWeek;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -73,6 +74,41 @@ final class BowlineEventTest {
     assertEquals("orders 17 order.shipped", shown(new Shipped(17)));
     assertEquals("days MONDAY bean", shown(new Bean()));
     assertEquals("pings - ping", shown(new Ping()));
+  }
+
+  @BowlineEvent(topic = "shop", tag = "orders.any")
+  interface Routed {}
+
+  @BowlineEvent(type = "paid")
+  record Paid() implements Routed {}
+
+  @BowlineEvent(type = "new", tag = "orders.new")
+  record New() implements Routed {}
+
+  @Test
+  void aMessageGetsTheNearestDeclaredTag() {
+    assertEquals(Optional.of("orders.new"), Message.of(new New(), EMPTY).tag());
+    assertEquals(Optional.of("orders.any"), Message.of(new Paid(), EMPTY).tag());
+    assertEquals(Optional.empty(), Message.of(new Ping(), EMPTY).tag());
+  }
+
+  @Test
+  void theCallersTagWinsOverTheDeclaredOneButThatOfACopiedMessageDoesNot() {
+    Received.Origin origin = new Received.Origin("orders", 0, "0", "id");
+    Message copy =
+        Message.copyOf(Received.of(origin, null, Map.of(Message.TAG, "old"), new byte[0]), "shop");
+
+    assertEquals(Optional.of("own"), Message.to("shop").tag("own").body(new New(), EMPTY).tag());
+    assertEquals(Optional.of("own"), copy.tag("own").body(new New(), EMPTY).tag());
+    assertEquals(Optional.of("orders.new"), copy.body(new New(), EMPTY).tag());
+  }
+
+  @BowlineEvent(topic = "shop", type = "a", tag = "#{#this.region()}")
+  record ComputedTag() {}
+
+  @Test
+  void aTagWithAnExpressionIsRefused() {
+    assertRefused("'#{#this.region()}' is no name", () -> shown(new ComputedTag()));
   }
 
   @Test

@@ -48,6 +48,7 @@ public final class DeclaredEvent {
   private final Class<?> eventClass;
   private final String topic;
   private final String declaredTypeName;
+  private final Optional<String> tag;
   private final @Nullable EventKeyReader keyReader;
   private final Map<String, Class<?>> classesByTypeName = new TreeMap<>();
 
@@ -56,6 +57,10 @@ public final class DeclaredEvent {
     BowlineEvent own = eventClass.getDeclaredAnnotation(BowlineEvent.class);
     this.declaredTypeName = own == null ? "" : own.type();
     this.topic = requireSingleTopic(nearestFirst);
+    this.tag =
+        distinctAttributeValues(nearestFirst, BowlineEvent::tag)
+            .findFirst()
+            .map(this::requireLiteral);
     boolean isAbstract = Modifier.isAbstract(eventClass.getModifiers()) && !eventClass.isEnum();
     List<String> names = ownTypeNames(own, isAbstract);
     this.keyReader =
@@ -324,6 +329,11 @@ public final class DeclaredEvent {
   /** The type name that is written; empty for an abstract type. */
   public String typeName() {
     return declaredTypeName;
+  }
+
+  /** The tag that is written, unless the sender sets one. */
+  public Optional<String> tag() {
+    return tag;
   }
 
   /** The class for each accepted type name: this class, or a subclass if this one is sealed. */
