@@ -379,6 +379,30 @@ class RabbitDeliveriesIT {
     assertEquals(List.of("DELIVERY_LIMIT 0 1"), lossesAtLastOf(3));
   }
 
+  /** From RabbitMQ 4.3 on, a message that is returned by a nack has used no delivery. */
+  @Test
+  void theLastDeliveryAndItsDropAreRecognisedAfterAnotherClientsNack() throws IOException {
+    declare(Map.of("x-queue-type", "quorum", "x-delivery-limit", 2));
+    send(0, 1, i -> "k");
+    Channel other = env.plainChannel();
+    other.basicNack(other.basicGet(queue(0), false).getEnvelope().getDeliveryTag(), false, true);
+    Patience.until("it is back", () -> backlog() == 1);
+
+    Diary diary = new Diary();
+    for (boolean isLast = false; !isLast; ) {
+      assertEquals(List.of(), losses(diary));
+      try (Subscription member = env.subscribe(diary)) {
+        isLast = RabbitEnvironment.next(member).isLastDelivery();
+      }
+    }
+
+    assertEquals(List.of("DELIVERY_LIMIT 0 1"), losses(diary));
+    send(0, 1, i -> "k");
+    try (Subscription member = env.subscribe(diary)) {
+      assertEquals(1, RabbitEnvironment.next(member).attempt(), "the dropped one came back");
+    }
+  }
+
   @Test
   @Tag("long")
   void dropsByTheDefaultLimitOfRabbitMq4AreReported() throws IOException {

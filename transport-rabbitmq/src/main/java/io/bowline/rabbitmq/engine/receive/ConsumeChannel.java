@@ -18,6 +18,7 @@ import io.bowline.rabbitmq.engine.receive.DeliveryLimitLossReporter.RequeuedMess
 import io.bowline.rabbitmq.engine.receive.LaneConsumer.ConsumedQueue;
 import io.bowline.rabbitmq.engine.receive.PrefetchSpillFiles.SpilledMessage;
 import io.bowline.rabbitmq.engine.receive.RabbitDelivery.MessageContent;
+import io.bowline.rabbitmq.engine.receive.RabbitDelivery.ReturnCounts;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
 import io.bowline.rabbitmq.engine.topology.QueueTraits;
 import io.bowline.rabbitmq.engine.topology.QueueTraits.ConsumerReplacementRule;
@@ -251,7 +252,11 @@ public final class ConsumeChannel {
     int returns =
         RabbitMessageConverter.readRequeueCount(
             properties, message.getEnvelope().isRedeliver(), counter);
-    return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
+    return new RabbitDelivery(
+        name,
+        message.getEnvelope().getDeliveryTag(),
+        content,
+        new ReturnCounts(returns, RabbitMessageConverter.readFailureCount(properties, returns)));
   }
 
   private final class ChannelDeadLetter implements RabbitDelivery.DeadLetterAction {
@@ -507,7 +512,7 @@ public final class ConsumeChannel {
         all.add(
             new RequeuedMessages(
                 lane,
-                consumer.window().unsettledByRequeueCount(),
+                consumer.window().unsettledByFailureCount(),
                 kind.deliveryLimit(serverVersion)));
       }
     });

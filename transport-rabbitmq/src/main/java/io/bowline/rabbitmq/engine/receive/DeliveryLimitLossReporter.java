@@ -43,13 +43,13 @@ final class DeliveryLimitLossReporter {
   /**
    * The unsettled messages of a lane at the end of its channel.
    *
-   * @param messagesByRequeueCount their number for each count of earlier returns
+   * @param messagesByFailureCount their number for each count of failed deliveries
    * @param declaredLimit the delivery limit without policies; negative for none
    */
   record RequeuedMessages(
-      int lane, Map<Integer, Integer> messagesByRequeueCount, long declaredLimit) {
+      int lane, Map<Integer, Integer> messagesByFailureCount, long declaredLimit) {
     long messageCount() {
-      return messagesByRequeueCount.values().stream().mapToLong(Integer::longValue).sum();
+      return messagesByFailureCount.values().stream().mapToLong(Integer::longValue).sum();
     }
 
     /**
@@ -58,9 +58,9 @@ final class DeliveryLimitLossReporter {
      */
     long countDroppedBy(long limit) {
       boolean applies =
-          limit >= 0 && messagesByRequeueCount.keySet().stream().allMatch(count -> count <= limit);
+          limit >= 0 && messagesByFailureCount.keySet().stream().allMatch(count -> count <= limit);
       return applies && limit <= Integer.MAX_VALUE
-          ? messagesByRequeueCount.getOrDefault((int) limit, 0)
+          ? messagesByFailureCount.getOrDefault((int) limit, 0)
           : 0;
     }
   }
@@ -84,7 +84,7 @@ final class DeliveryLimitLossReporter {
       long counted = Math.min(lane.messageCount(), missingCountsByLane.getOrDefault(lane.lane, 0L));
       if (counted > 0) {
         reportLoss(lane.lane, counted, "they are missing in the queue");
-      } else if (lane.messagesByRequeueCount.keySet().stream().anyMatch(count -> count > 0)
+      } else if (lane.messagesByFailureCount.keySet().stream().anyMatch(count -> count > 0)
           && requeuesAwaitingLimits.size() < MAX_REQUEUES_AWAITING_LIMITS) {
         fetchLimitsInBackground();
         requeuesAwaitingLimits.add(lane);

@@ -33,7 +33,7 @@ final class LanePrefetchWindow {
   private final List<RabbitDelivery> collectedRedeliveries = new ArrayList<>();
 
   /** The number of unsettled messages for each count of earlier deliveries. */
-  private final Map<Integer, Integer> unsettledByRequeueCount = new HashMap<>();
+  private final Map<Integer, Integer> redeliveriesByFailureCount = new HashMap<>();
 
   private long lastDeliveryTag;
   private int unsettledCount;
@@ -142,7 +142,7 @@ final class LanePrefetchWindow {
     spilledCount += delivery.isSpilledToDisk() ? 1 : 0;
     hasDroppedContent |= delivery.isContentDropped();
     if (delivery.requeueCount() > 0) {
-      unsettledByRequeueCount.merge(delivery.requeueCount(), 1, Integer::sum);
+      redeliveriesByFailureCount.merge(delivery.failureCount(), 1, Integer::sum);
     }
     if (sortsRedeliveries && delivery.requeueCount() > 0) {
       collectedRedeliveries.add(delivery);
@@ -212,8 +212,8 @@ final class LanePrefetchWindow {
     receiver.pendingAcks++;
     unsettledCount--;
     if (delivery.requeueCount() > 0) {
-      unsettledByRequeueCount.computeIfPresent(
-          delivery.requeueCount(), (returns, n) -> n > 1 ? n - 1 : null);
+      redeliveriesByFailureCount.computeIfPresent(
+          delivery.failureCount(), (failures, n) -> n > 1 ? n - 1 : null);
     }
   }
 
@@ -246,19 +246,19 @@ final class LanePrefetchWindow {
   }
 
   boolean holdsRedeliveries() {
-    return !unsettledByRequeueCount.isEmpty();
+    return !redeliveriesByFailureCount.isEmpty();
   }
 
   int unsettledOfEarlierConsumers() {
     return unsettledCount - amqpConsumers.getLast().unsettledCount;
   }
 
-  /** The number of unsettled messages for each count of earlier deliveries, including 0. */
-  Map<Integer, Integer> unsettledByRequeueCount() {
-    Map<Integer, Integer> all = new HashMap<>(unsettledByRequeueCount);
+  /** The number of unsettled messages for each count of failed deliveries, including 0. */
+  Map<Integer, Integer> unsettledByFailureCount() {
+    Map<Integer, Integer> all = new HashMap<>(redeliveriesByFailureCount);
     int fresh = unsettledCount - all.values().stream().mapToInt(Integer::intValue).sum();
     if (fresh > 0) {
-      all.put(0, fresh);
+      all.merge(0, fresh, Integer::sum);
     }
     return all;
   }

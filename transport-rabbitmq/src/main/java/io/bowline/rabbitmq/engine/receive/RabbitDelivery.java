@@ -19,7 +19,7 @@ final class RabbitDelivery implements Delivery {
   private final String channelName;
   private final long deliveryTag;
   private final MessageContent content;
-  private final int requeueCount;
+  private final ReturnCounts returns;
   private final int sizeBytes;
   private boolean settled;
   private boolean rejected;
@@ -59,12 +59,15 @@ final class RabbitDelivery implements Delivery {
   }
 
   /**
-   * @param requeueCount how often the message was returned to its queue, as far as the broker
-   *     counts
+   * How often a message was returned to its queue, as far as the broker counts.
+   *
+   * @param failures those returns that count towards the delivery limit
    */
-  RabbitDelivery(String channelName, long deliveryTag, MessageContent content, int requeueCount) {
+  record ReturnCounts(int all, int failures) {}
 
-    this.requeueCount = requeueCount;
+  RabbitDelivery(
+      String channelName, long deliveryTag, MessageContent content, ReturnCounts returns) {
+    this.returns = returns;
     this.channelName = channelName;
     this.deliveryTag = deliveryTag;
     this.content = content;
@@ -91,7 +94,7 @@ final class RabbitDelivery implements Delivery {
         deliveryTag,
         new MessageContent(
             content.topic, content.lane, null, Map.of(), sentinelBody, null, null, none),
-        requeueCount);
+        returns);
   }
 
   @SuppressWarnings("ReferenceEquality") // the very same object is meant
@@ -136,7 +139,11 @@ final class RabbitDelivery implements Delivery {
   }
 
   int requeueCount() {
-    return requeueCount;
+    return returns.all;
+  }
+
+  int failureCount() {
+    return returns.failures;
   }
 
   @Override
@@ -178,7 +185,7 @@ final class RabbitDelivery implements Delivery {
   public boolean isLastDelivery() {
     // A message that was returned more often shows that the limit does not apply.
     return content.deadLetterAction != null
-        && content.deadLetterAction.deliveryLimit() == requeueCount;
+        && content.deadLetterAction.deliveryLimit() == returns.failures;
   }
 
   @Override
@@ -195,7 +202,7 @@ final class RabbitDelivery implements Delivery {
 
   @Override
   public int attempt() {
-    return requeueCount + 1;
+    return returns.all + 1;
   }
 
   /** The position includes the name of the channel, because tags start at 1 on each one. */

@@ -62,6 +62,9 @@ public final class RabbitMessageConverter {
   /** The prefix of headers with properties of an original. */
   private static final String PROPERTY_HEADER_PREFIX = "bowline-property:";
 
+  /** The header from which readers take the sender's routing key, in place of the delivery's. */
+  public static final String SENDERS_ROUTING_KEY_HEADER = PROPERTY_HEADER_PREFIX + "routing-key";
+
   static final int PERSISTENT_DELIVERY_MODE = 2;
   private static final int REPLACEMENT_CHARACTER = 0xfffd;
 
@@ -324,6 +327,20 @@ public final class RabbitMessageConverter {
     Object count = countHeader == null ? null : headersOrEmpty(properties).get(countHeader);
     long counted = count instanceof Number number ? number.longValue() : 1;
     return (int) Math.max(1, Math.min(counted, GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT));
+  }
+
+  /**
+   * How many returns of a message count towards its queue's delivery limit. From RabbitMQ 4.3 on,
+   * those by a nack or a consumer's timeout do not, and leave the header absent.
+   */
+  public static int readFailureCount(AMQP.BasicProperties properties, int requeueCount) {
+    Map<String, Object> headers = headersOrEmpty(properties);
+    if (!headers.containsKey(ACQUIRED_COUNT_HEADER)) {
+      return requeueCount;
+    }
+    return headers.get(DELIVERY_COUNT_HEADER) instanceof Number failures
+        ? Math.clamp(failures.longValue(), 0, requeueCount)
+        : 0;
   }
 
   private static Map<String, Object> headersOrEmpty(AMQP.BasicProperties properties) {

@@ -3,6 +3,7 @@ package io.bowline.rabbitmq.engine.receive;
 
 import io.bowline.message.RawMessage;
 import io.bowline.rabbitmq.engine.receive.RabbitDelivery.MessageContent;
+import io.bowline.rabbitmq.engine.receive.RabbitDelivery.ReturnCounts;
 import java.util.Map;
 
 /** Deliveries to try things with. */
@@ -23,6 +24,7 @@ final class Deliveries {
             sample.id,
             null,
             () -> RawMessage.ofText(null, Map.of()));
-    return new RabbitDelivery("channel", sample.tag, content, sample.attempt - 1);
+    int returns = sample.attempt - 1;
+    return new RabbitDelivery("channel", sample.tag, content, new ReturnCounts(returns, returns));
   }
 }
