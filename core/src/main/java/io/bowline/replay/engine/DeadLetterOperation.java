@@ -5,7 +5,7 @@ import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Durations;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Received;
-import io.bowline.message.engine.LookRuns;
+import io.bowline.message.engine.ReplayRuns;
 import io.bowline.replay.DeadLetterSummary;
 import io.bowline.replay.DiscardReport;
 import io.bowline.replay.ReplayProgress;
@@ -248,7 +248,7 @@ public final class DeadLetterOperation {
     ReplayResultCollector tally = new ReplayResultCollector(request, entry -> {});
     DeadLetterPassResult pass =
         writeBackAll(
-            LookRuns.markAsLook(UuidV7Ids.system().next()),
+            ReplayRuns.markAsLook(UuidV7Ids.system().next()),
             countdown,
             letter -> wantsMore.set(wantsMore.get() && visitor.test(letter)),
             tally);

@@ -54,14 +54,15 @@ final class ReplayRoutePreparer {
   Optional<TransportException> prepareRoute(Received letter) {
     // A message that goes to all groups of its first topic needs no route to the group that failed
     // on its dead letter.
+    boolean namesGroup = letter.headers().containsKey(DeadLetterHeaders.GROUP);
     boolean readsTarget =
-        letter.headers().containsKey(DeadLetterHeaders.GROUP)
-            && (request.isOnlyForGroup(letter)
-                || EarlierLetterHeaders.namesTopicOfFailure(letter.headers()));
+        request.isOnlyForGroup(letter)
+            || (namesGroup && EarlierLetterHeaders.namesTopicOfFailure(letter.headers()));
     return request
         .targetTopic(letter)
         .filter(topic -> readsTarget)
-        .flatMap(topic -> refusalsByTopic.computeIfAbsent(topic, this::createRouteOrRefusal));
+        .flatMap(topic -> refusalsByTopic.computeIfAbsent(topic, this::createRouteOrRefusal))
+        .filter(refusal -> namesGroup); // any other letter may be that of a plain client
   }
 
   /** Whether the listeners of the dead-letter topic need no copy that a replay writes back. */

@@ -14,6 +14,7 @@ import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -27,33 +28,56 @@ import org.jspecify.annotations.Nullable;
  *     queues of groups that are not bound by the tag
  * @param byTag whether the key is the tag
  * @param toQueue whether the key names a queue, for the default exchange
- * @param verifiedReplayOwner the value of {@link
- *     RabbitDeadLetterQueues#VERIFIED_REPLAY_QUEUE_HEADER}, if it leads to a verified replay queue
+ * @param furtherHeaders what the route adds to the message besides {@code BCC}
  */
 record PublishRoute(
     String key,
     List<String> bccKeys,
     boolean byTag,
     boolean toQueue,
-    @Nullable String verifiedReplayOwner) {
+    Map<String, Object> furtherHeaders) {
 
   PublishRoute(String key, List<String> bccKeys, boolean byTag) {
-    this(key, bccKeys, byTag, false, null);
+    this(key, bccKeys, byTag, false, Map.of());
   }
 
   static PublishRoute toQueue(String queue) {
-    return new PublishRoute(queue, List.of(), false, true, null);
+    return new PublishRoute(queue, List.of(), false, true, Map.of());
+  }
+
+  /**
+   * The route to a queue that is bound by its {@linkplain RabbitNames#replayRoutingKey own key}. It
+   * spares every other queue whose bindings do not match all keys.
+   */
+  static PublishRoute byOwnKey(Outgoing message, TopicLayout topic, String queue) {
+    String ownKey = RabbitNames.replayRoutingKey(queue);
+    String sendersKey =
+        message
+            .raw()
+            .map(raw -> raw.properties().get(RabbitMessageConverter.ROUTING_KEY))
+            .orElse(message.tag());
+    // The queue's key is hidden, because readers would take it for the tag. But the binding "*"
+    // matches the number in its place, so it is shown where a header can name the sender's key.
+    return topic.createdByBowline() || sendersKey == null
+        ? new PublishRoute(RabbitNames.unboundRoutingKey(message.tag()), List.of(ownKey), false)
+        : new PublishRoute(
+            ownKey,
+            List.of(),
+            false,
+            false,
+            Map.of(RabbitMessageConverter.SENDERS_ROUTING_KEY_HEADER, sendersKey));
   }
 
   /** Returns a copy of this route with a further routing key for the {@code BCC} header. */
   PublishRoute withBccKey(String routingKey) {
     List<String> more = new ArrayList<>(bccKeys);
     more.add(routingKey);
-    return new PublishRoute(key, more, byTag, toQueue, verifiedReplayOwner);
+    return new PublishRoute(key, more, byTag, toQueue, furtherHeaders);
   }
 
   PublishRoute withVerifiedReplayOwner(String owner) {
-    return new PublishRoute(key, bccKeys, byTag, toQueue, owner);
+    Map<String, Object> header = Map.of(RabbitDeadLetterQueues.VERIFIED_REPLAY_QUEUE_HEADER, owner);
+    return new PublishRoute(key, bccKeys, byTag, toQueue, header);
   }
 
   boolean hasKey(String routingKey) {
@@ -62,16 +86,12 @@ record PublishRoute(
 
   /** The headers that this route adds to the message. */
   Map<String, Object> headers() {
-    if (verifiedReplayOwner == null) {
-      return bccKeys.isEmpty() ? Map.of() : Map.of("BCC", bccKeys);
+    if (bccKeys.isEmpty()) {
+      return furtherHeaders;
     }
-    return bccKeys.isEmpty()
-        ? Map.of(RabbitDeadLetterQueues.VERIFIED_REPLAY_QUEUE_HEADER, verifiedReplayOwner)
-        : Map.of(
-            RabbitDeadLetterQueues.VERIFIED_REPLAY_QUEUE_HEADER,
-            verifiedReplayOwner,
-            "BCC",
-            bccKeys);
+    Map<String, Object> all = new HashMap<>(furtherHeaders);
+    all.put("BCC", bccKeys);
+    return all;
   }
 
   String exchange(Outgoing message) {

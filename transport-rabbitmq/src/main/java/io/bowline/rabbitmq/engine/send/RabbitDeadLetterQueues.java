@@ -188,7 +188,7 @@ public final class RabbitDeadLetterQueues implements LetterQueues {
    * special routing of a replay. Does not wait.
    */
   PublishRoute chooseRoute(Outgoing message, TopicLayout topic, @Nullable ExchangeType type) {
-    PublishRoute writeBack = writeBackRouter.findRoute(message);
+    PublishRoute writeBack = writeBackRouter.findRoute(message, topic);
     if (writeBack != null) {
       return writeBack;
     }

@@ -3,6 +3,7 @@ package io.bowline.rabbitmq.engine.send;
 
 import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.engine.ReplayRuns;
 import io.bowline.message.engine.ResentCopies;
 import io.bowline.message.engine.StampCodec;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
@@ -28,7 +29,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Routes a replay so that its confirm proves that it has reached its group. The original's routing
  * key does not: the original may have come through another exchange, or by a binding that was
- * removed since, and any other queue or an alternate exchange would then confirm. Thread-safe.
+ * removed since, and any other queue or an alternate exchange would then confirm. A replay or a
+ * resend for one group gets no key that leads to another queue. Thread-safe.
  */
 final class ReplayRouter {
   private static final Logger log = LoggerFactory.getLogger(ReplayRouter.class);
@@ -41,9 +43,12 @@ final class ReplayRouter {
   private final Map<TopicAndGroup, ReplayTarget> targetsByReplayGroup = new ConcurrentHashMap<>();
 
   private enum RoutingStrategy {
-    /** The replay is routed by its lane number, for which Bowline's own exchange has a binding. */
+    /**
+     * The replay is routed by its lane number, for which Bowline's own exchange has a binding. That
+     * is for a user who may not bind queues.
+     */
     LANE,
-    /** The replay gets an additional routing key by which only the target queue is bound. */
+    /** The replay gets a routing key by which only the target queue is bound. */
     OWN_KEY,
     /**
      * The replay is sent through the default exchange, which needs a permission and reaches no
@@ -84,7 +89,7 @@ final class ReplayRouter {
     try {
       requireQueues(group, topic.lanes());
       return topic.createdByBowline()
-          ? RoutingStrategy.LANE
+          ? bindReplayKeyIfAllowed(group, topic.lanes())
           : bindReplayKeyIfSafe(group, topic.lanes());
     } catch (TransportException failure) {
       if (!RabbitErrorClassifier.isForbidden(failure)) {
@@ -123,6 +128,27 @@ final class ReplayRouter {
     if (type != ExchangeType.TOPIC && type != ExchangeType.DIRECT) {
       return RoutingStrategy.QUEUE;
     }
+    return bindReplayKey(group, lanes);
+  }
+
+  private RoutingStrategy bindReplayKeyIfAllowed(TopicAndGroup group, int lanes) {
+    try {
+      return bindReplayKey(group, lanes);
+    } catch (TransportException failure) {
+      if (!RabbitErrorClassifier.isForbidden(failure)) {
+        throw failure;
+      }
+      log.info(
+          "The replay for group {} of {} reaches every queue that is bound by a lane's number,"
+              + " since this user may not bind the group's queues: {}",
+          group.group(),
+          group.topic(),
+          failure.getMessage());
+      return RoutingStrategy.LANE;
+    }
+  }
+
+  private RoutingStrategy bindReplayKey(TopicAndGroup group, int lanes) {
     for (int lane = 0; lane < lanes; lane++) {
       String queue = group.queue(lane);
       topics.runRequest(
@@ -139,13 +165,17 @@ final class ReplayRouter {
       return usual;
     }
     String queue = target.queueOfLane.apply(message.lane());
+    if (target.strategy == RoutingStrategy.OWN_KEY
+        && ReplayRuns.isForOneGroupAlone(message.headers())) {
+      return PublishRoute.byOwnKey(message, topic, queue);
+    }
     boolean byLane = usual.hasKey(RabbitNames.routingKey(message.lane()));
     return switch (target.strategy) {
       case LANE -> byLane ? usual : PublishRoute.toQueue(queue);
       // A routing key that another client chose may lead to another lane, which would get a
       // second copy, so such a replay goes directly to the queue.
       case OWN_KEY ->
-          byLane || topic.lanes() == 1
+          byLane || (topic.lanes() == 1 && !topic.createdByBowline())
               ? usual.withBccKey(RabbitNames.replayRoutingKey(queue))
               : PublishRoute.toQueue(queue);
       case QUEUE -> PublishRoute.toQueue(queue);

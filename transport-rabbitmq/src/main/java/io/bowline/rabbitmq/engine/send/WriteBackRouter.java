@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.send;
 
-import io.bowline.message.engine.LookRuns;
+import io.bowline.message.engine.ReplayRuns;
 import io.bowline.message.engine.StampCodec;
 import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
@@ -11,7 +11,6 @@ import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -73,17 +72,14 @@ final class WriteBackRouter {
   }
 
   /** The route of a letter that a look writes back; null for any other message. */
-  @Nullable PublishRoute findRoute(Outgoing message) {
-    if (boundReplayGroups.isEmpty() || !LookRuns.isFromLook(message.headers())) {
+  @Nullable PublishRoute findRoute(Outgoing message, TopicLayout topic) {
+    if (boundReplayGroups.isEmpty() || !ReplayRuns.isFromLook(message.headers())) {
       return null;
     }
     return StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))
         .map(stamp -> new TopicAndGroup(message.topic(), stamp.source()))
         .filter(boundReplayGroups::contains)
-        .map(group -> RabbitNames.replayRoutingKey(group.queue(message.lane())))
-        // The queue's key is hidden, because readers would take it for the letter's tag.
-        .map(key ->
-            new PublishRoute(RabbitNames.unboundRoutingKey(message.tag()), List.of(key), false))
+        .map(group -> PublishRoute.byOwnKey(message, topic, group.queue(message.lane())))
         .orElse(null);
   }
 }
