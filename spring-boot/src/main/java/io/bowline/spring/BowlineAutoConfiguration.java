@@ -5,7 +5,6 @@ import io.bowline.Bowline;
 import io.bowline.audit.AuditMode;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.spring.engine.access.BrokerAccessSettings;
-import io.bowline.spring.engine.access.SpringProject;
 import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
 import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
@@ -71,12 +70,14 @@ public final class BowlineAutoConfiguration {
   ServiceTopicCreator bowlineServiceTopics(
       BowlineProperties settings,
       TopicProperties properties,
+      SpringAmqpDeclarer springAmqp,
       ObjectProvider<BrokerAccessHolder> access) {
     Optional<BrokerAccessSettings> found =
         access.stream().flatMap(one -> one.brokerAccess.stream()).findAny();
     return new ServiceTopicCreator(
         settings,
         properties,
+        springAmqp,
         found.filter(one -> one.brokerKind().equals("memory")).isPresent(),
         found.filter(one -> !one.queueProperties().isEmpty()).isPresent());
   }
@@ -88,7 +89,7 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
-  SpringAmqpDeclarer bowlineAmqpDeclarations(BeanFactory beans) {
+  SpringAmqpDeclarer bowlineAmqpDeclarations(ConfigurableListableBeanFactory beans) {
     return new SpringAmqpDeclarer(beans);
   }
 
@@ -245,10 +246,6 @@ public final class BowlineAutoConfiguration {
         builder.connectLazily(
             beans.getBean(ServiceTopicCreator.class)::createAndAuditConfiguredTopics);
     SpringAmqpDeclarer declarations = beans.getBean(SpringAmqpDeclarer.class);
-    boolean declares =
-        access.brokerKind().equals("rabbitmq")
-            && (SpringProject.isPortedFromSpringMessaging(beans.getEnvironment())
-                || !access.queueProperties().isEmpty());
     Runnable restoreLogging =
         access.brokerKind().equals("kafka")
                 && ClassUtils.isPresent(
@@ -260,7 +257,7 @@ public final class BowlineAutoConfiguration {
         () -> broker,
         access.brokerKind(),
         () -> {
-          if (declares) {
+          if (access.brokerKind().equals("rabbitmq")) {
             declarations.declareOnceBeansExist();
           }
           broker.admin();

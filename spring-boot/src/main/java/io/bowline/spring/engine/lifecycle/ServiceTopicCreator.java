@@ -41,6 +41,7 @@ public final class ServiceTopicCreator {
   private final BowlineProperties settings;
   private final TopicProperties properties;
   private final ServiceTopicAuditor auditor;
+  private final SpringAmqpDeclarer springAmqp;
   private final boolean brokerIsInMemory;
   private final boolean usesExistingRabbitQueues;
   private final Set<String> listenerTopics = ConcurrentHashMap.newKeySet();
@@ -54,12 +55,14 @@ public final class ServiceTopicCreator {
   public ServiceTopicCreator(
       BowlineProperties settings,
       TopicProperties properties,
+      SpringAmqpDeclarer springAmqp,
       boolean brokerIsInMemory,
       boolean usesExistingRabbitQueues) {
     this.settings = settings;
     this.properties = properties;
     this.auditor =
         new ServiceTopicAuditor(Objects.requireNonNullElse(settings.audit(), AuditMode.OFF));
+    this.springAmqp = springAmqp;
     this.brokerIsInMemory = brokerIsInMemory;
     this.usesExistingRabbitQueues = usesExistingRabbitQueues;
     settings
@@ -173,6 +176,7 @@ public final class ServiceTopicCreator {
     List<TopicSpec> specs = settings.topics().stream().map(this::withListenerGroups).toList();
     List<Audited> uses = specs.stream().map(ServiceTopicCreator::toUse).toList();
     if (!specs.isEmpty()) {
+      springAmqp.declareExchangesOf(topicsOf(specs.stream()), broker);
       BatchingAdmin.runTasksWith(
           broker.admin(), uses, specs.stream().map(this::toConfiguredTopicTask).toList());
     }
@@ -285,6 +289,7 @@ public final class ServiceTopicCreator {
       if (pending.isEmpty()) {
         return;
       }
+      springAmqp.declareExchangesOf(topicsOf(pending.stream().map(TopicRequirement::spec)), broker);
       Map<String, List<TopicRequirement>> byTopic =
           pending.stream()
               .collect(
