@@ -45,6 +45,7 @@
     <module>benchmarks/spring</module>
     <module>checks/conventions</module>
     <module>checks/compatibility</module>
+    <module>checks/modulith</module>
     <module>checks/linkage</module>
     <module>checks/linkage/newest</module>
   </modules>

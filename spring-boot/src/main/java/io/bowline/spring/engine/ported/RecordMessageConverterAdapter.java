@@ -2,14 +2,19 @@
 package io.bowline.spring.engine.ported;
 
 import io.bowline.engine.CauseChain;
+import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.springframework.messaging.Message;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.springframework.kafka.support.converter.RecordMessageConverter;
+import org.springframework.messaging.support.GenericMessage;
 import org.springframework.util.ReflectionUtils;
 
 /** Calls a RecordMessageConverter, whose signature differs among versions of Spring Kafka. */
@@ -30,6 +35,21 @@ final class RecordMessageConverterAdapter {
     ReflectionUtils.makeAccessible(toMessageMethod);
   }
 
+  /** Writes a value and its headers, such as its class; empty if the converter makes no bytes. */
+  Optional<Message> write(Object value, Message message) {
+    ProducerRecord<?, ?> record =
+        ((RecordMessageConverter) converter)
+            .fromMessage(new GenericMessage<>(value), message.topic());
+    if (!(record.value() instanceof byte[] bytes)) {
+      return Optional.empty();
+    }
+    Message written = message.body(bytes);
+    for (Header header : record.headers()) {
+      written = written.binaryHeader(header.key(), header.value());
+    }
+    return Optional.of(written);
+  }
+
   Object convert(Received message, Object value, Type type) {
     ConsumerRecord<?, ?> record =
         new ConsumerRecord<>(
@@ -41,7 +61,8 @@ final class RecordMessageConverterAdapter {
     try {
       Object converted =
           ReflectionUtils.invokeMethod(toMessageMethod, converter, record, null, null, type);
-      return ((Message<?>) Objects.requireNonNull(converted)).getPayload();
+      return ((org.springframework.messaging.Message<?>) Objects.requireNonNull(converted))
+          .getPayload();
     } catch (RuntimeException failure) {
       if (!failure.getClass().getSimpleName().equals("ConversionException")) {
         throw failure;

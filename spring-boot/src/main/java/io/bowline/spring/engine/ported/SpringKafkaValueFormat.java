@@ -29,6 +29,9 @@ final class SpringKafkaValueFormat implements LegacyValueFormat {
   private final @Nullable Codec<Object> reader;
   private final Supplier<Optional<RecordMessageConverterAdapter>> converter;
 
+  /** Whether the serializer is Kafka's for bytes, so that only a converter can write an object. */
+  private final boolean writesBytes;
+
   /** Whether the deserializer is Kafka's for bytes. */
   private final boolean readsBytes;
 
@@ -47,6 +50,7 @@ final class SpringKafkaValueFormat implements LegacyValueFormat {
     this.failuresArePermanent = unwrapErrorHandlingDeserializer(consumer);
     this.writer = createCodec(producer, "producer", "serializer", beans);
     this.reader = createCodec(consumer, "consumer", "deserializer", beans);
+    this.writesBytes = producer.getOrDefault("value.serializer", "").contains("ByteArray");
     this.readsBytes = consumer.getOrDefault("value.deserializer", "").contains("ByteArray");
     this.converter =
         SingletonSupplier.of(() ->
@@ -130,7 +134,12 @@ final class SpringKafkaValueFormat implements LegacyValueFormat {
     if (value instanceof String text) {
       return Optional.of(message.text(text));
     }
-    return value instanceof byte[] bytes ? Optional.of(message.body(bytes)) : Optional.empty();
+    if (value instanceof byte[] bytes) {
+      return Optional.of(message.body(bytes));
+    }
+    return writesBytes
+        ? converter.get().flatMap(one -> one.write(value, message))
+        : Optional.empty();
   }
 
   @Override

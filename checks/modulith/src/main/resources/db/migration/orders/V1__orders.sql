@@ -1,0 +1,1 @@
+create table orders (id int primary key, customer text not null, mails int not null default 0);
