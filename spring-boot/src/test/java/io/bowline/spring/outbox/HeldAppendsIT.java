@@ -38,6 +38,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -554,6 +555,51 @@ final class HeldAppendsIT {
           });
       assertOrders(service, 1);
     });
+  }
+
+  @Test
+  void aPoolWithoutAutoCommitDoesNotHideACaughtDeadlock() {
+    assumeTrue(isOn("mariadb"), "the rule does not depend on the driver");
+    shop.property("spring.datasource.hikari.auto-commit", "false");
+    AppendingService.run(
+        shop,
+        service -> {
+          String stock = "insert into stock (id, version, reserved) values (1, 0, 0), (2, 0, 0)";
+          commit(service.jdbcBean, () -> service.jdbc.update(stock));
+          for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
+            Runnable continuing =
+                () -> {
+                  service.insert(nextId);
+                  loseDeadlock(service);
+                  service.append(KEY, nextId++);
+                };
+            assertThatThrownBy(() -> commit(manager, continuing))
+                .hasMessageContaining("caught the exception");
+          }
+          assertOrders(service, 0);
+        });
+  }
+
+  @Test
+  void oneLargeBodyAddsFewRoundTripsToTheCommitOfMany() {
+    assumeTrue(isOn("mariadb"), "there, the commit copies the rows");
+    run(service -> {
+      int ofSmall = countRoundTripsOfManyAppends(service, 50);
+      assertThat(countRoundTripsOfManyAppends(service, 900_000)).isLessThan(2 * ofSmall);
+    });
+  }
+
+  private static int countRoundTripsOfManyAppends(AppendingService service, int firstBodyBytes) {
+    List<Message> messages =
+        IntStream.range(0, 600)
+            .mapToObj(n ->
+                Message.to(Shop.TOPIC)
+                    .key("item-" + n)
+                    .body(new byte[n == 0 ? firstBodyBytes : 50]))
+            .toList();
+    int before = CountedSockets.roundTrips();
+    commit(service.jdbcBean, () -> service.outbox.append(messages));
+    return CountedSockets.roundTrips() - before;
   }
 
   private static String reserve(int article) {

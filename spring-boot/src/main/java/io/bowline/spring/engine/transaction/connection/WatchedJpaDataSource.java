@@ -26,7 +26,7 @@ public final class WatchedJpaDataSource extends DelegatingDataSource
 
   /** The properties by which an application gives Hibernate connections of its own choice. */
   private static final Pattern OWN_CONNECTIONS =
-      Pattern.compile("(?i)datasource|connection[._]provider|\\.url$");
+      Pattern.compile("(?i)datasource|connection[._]provider(?!_disables)|\\.url$");
 
   private final LocalContainerEntityManagerFactoryBean factory;
   private final BooleanSupplier hasOutbox;

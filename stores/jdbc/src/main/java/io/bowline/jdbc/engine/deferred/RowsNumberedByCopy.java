@@ -30,19 +30,20 @@ final class RowsNumberedByCopy implements UnnumberedRows {
   private final String outboxName;
   private final KeyCounters counters;
   private final List<Row> rows = new ArrayList<>();
-  private int largestBodyBytes;
 
   /** What the commit needs of an appended row. It is small, since a job may append very many. */
   private static final class Row {
     private final long id;
     private final SequenceKey key;
     private final int messageIdHash;
+    private final int bodyBytes;
     private boolean numbered;
 
     Row(long id, Message message) {
       this.id = id;
       key = UnnumberedRows.keyOf(message);
       messageIdHash = message.id().orElseThrow().hashCode();
+      bodyBytes = message.body().length;
     }
 
     boolean mayHold(String messageId) {
@@ -85,20 +86,31 @@ final class RowsNumberedByCopy implements UnnumberedRows {
             messages,
             "",
             row -> inserted.add(new Row(row.getLong(1), messages.get(inserted.size()))));
-    for (Message message : messages) {
-      largestBodyBytes = Math.max(largestBodyBytes, message.body().length);
-    }
     return inserted.size() == messages.size() && rows.addAll(inserted);
   }
 
   @Override
   public void number(Transaction transaction) throws SQLException {
-    int rowsPerStep = Math.min(MAX_ROWS_PER_STEP, 1 + MAX_BYTES_PER_STEP / (1 + largestBodyBytes));
-    for (List<Row> step :
-        KeySequenceRows.partitionInLockOrder(
-            counters.source(), rows, row -> row.key, rowsPerStep)) {
-      copyWithNumbers(transaction, step);
+    boolean fitsOneStep =
+        rows.size() <= MAX_ROWS_PER_STEP
+            && rows.stream().mapToLong(row -> row.bodyBytes).sum() <= MAX_BYTES_PER_STEP;
+    List<Row> ordered = // a step sorts its own counters
+        fitsOneStep
+            ? rows
+            : KeySequenceRows.sortInLockOrder(counters.source(), rows, row -> row.key);
+    List<Row> step = new ArrayList<>();
+    long bytes = 0;
+    for (Row row : ordered) {
+      if (step.size() == MAX_ROWS_PER_STEP
+          || (!step.isEmpty() && bytes + row.bodyBytes > MAX_BYTES_PER_STEP)) {
+        copyWithNumbers(transaction, step);
+        step.clear();
+        bytes = 0;
+      }
+      step.add(row);
+      bytes += row.bodyBytes;
     }
+    copyWithNumbers(transaction, step);
   }
 
   /** Deletes only what it has read, since InnoDB would lock the gap of a missing row. */

@@ -112,13 +112,17 @@ public final class KeySequenceRows {
     if (items.size() <= partSize) {
       return List.of(items); // each assignment sorts its own counters
     }
-    return SqlInClause.partition(
-        items.stream()
-            .map(item -> Map.entry(new KeyNumberRequest(source, keyOf.apply(item)).rowKey, item))
-            .sorted(Map.Entry.comparingByKey(Arrays::compare))
-            .map(Map.Entry::getValue)
-            .toList(),
-        partSize);
+    return SqlInClause.partition(sortInLockOrder(source, items, keyOf), partSize);
+  }
+
+  /** Sorts items as their counters are locked. The items of a key keep their order. */
+  public static <T> List<T> sortInLockOrder(
+      String source, List<T> items, Function<T, SequenceKey> keyOf) {
+    return items.stream()
+        .map(item -> Map.entry(new KeyNumberRequest(source, keyOf.apply(item)).rowKey, item))
+        .sorted(Map.Entry.comparingByKey(Arrays::compare))
+        .map(Map.Entry::getValue)
+        .toList();
   }
 
   /** Locks the row of a key until the transaction ends, and creates it if it is missing. */
