@@ -13,6 +13,7 @@ import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import java.net.URI;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.amqp.core.AmqpAdmin;
@@ -93,6 +94,23 @@ final class ExchangeBeansIT {
   @Test
   void theBeansAreDeclaredThoughNothingOpensSpringsConnection() {
     service(Topology.class).run(this::assertWarehouseGetsAnOrder);
+  }
+
+  static class SwitchedOff {
+    @Bean
+    @Nullable Declarables noTopology() {
+      return null;
+    }
+
+    @Bean
+    @Nullable TopicExchange noExchange() {
+      return null;
+    }
+  }
+
+  @Test
+  void aBeanMethodMayReturnNull() {
+    service(SwitchedOff.class, Topology.class).run(this::assertWarehouseGetsAnOrder);
   }
 
   @Test

@@ -139,13 +139,14 @@ public final class SpringAmqpDeclarer implements SmartInitializingSingleton {
     Set<String> findExchangeNames() {
       Set<String> names = new HashSet<>();
       for (String bean : beans.getBeanNamesForType(Exchange.class, false, false)) {
-        names.add(beans.getBean(bean, Exchange.class).getName());
+        if (beans.getBean(bean) instanceof Exchange exchange) { // its method may return null
+          names.add(exchange.getName());
+        }
       }
       for (String bean : beans.getBeanNamesForType(Declarables.class, false, false)) {
-        beans
-            .getBean(bean, Declarables.class)
-            .getDeclarablesByType(Exchange.class)
-            .forEach(exchange -> names.add(exchange.getName()));
+        if (beans.getBean(bean) instanceof Declarables all) {
+          all.getDeclarablesByType(Exchange.class).forEach(one -> names.add(one.getName()));
+        }
       }
       return names;
     }

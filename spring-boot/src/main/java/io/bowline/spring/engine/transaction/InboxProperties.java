@@ -14,8 +14,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param remembers How long the ids of processed messages are kept. By default that is 15 days, or
  *     longer while the topic keeps the message.
  * @param keepsLetters How long the recorded copy of a dead letter is kept in a SQL database. After
- *     that the letter counts as discarded. By default a copy follows a retention that you have
- *     set for the dead-letter topic, or else has no limit.
+ *     that the letter counts as discarded. By default a copy follows a retention that you have set
+ *     for the dead-letter topic, or else has no limit.
  * @param timeout Longest time for a statement of a listener and, except on H2, between two of them.
  *     A listener that exceeds it fails. On MongoDB it limits the whole transaction, by default to
  *     60 s.

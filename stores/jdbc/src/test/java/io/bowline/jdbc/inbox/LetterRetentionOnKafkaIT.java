@@ -87,6 +87,15 @@ final class LetterRetentionOnKafkaIT {
   }
 
   @Test
+  void theRetentionThatBowlineMayHaveCopiedFromTheOriginalTopicEndsNoCopy() {
+    Duration month = Duration.ofDays(30);
+    bowline
+        .admin()
+        .ensure(spec, TopicStorage.defaults().retention(month).deadLetterRetention(month));
+    assertEquals(List.of("old"), copiesAfterPurge(Map.of("old", 400)));
+  }
+
+  @Test
   void aTimeThatIsSetForTheInboxComesFirst() {
     ensureWithRetentionOfThirtyDays();
     settings.keepsLetters(Duration.ofDays(90));

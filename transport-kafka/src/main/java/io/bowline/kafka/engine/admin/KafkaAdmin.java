@@ -443,10 +443,15 @@ public final class KafkaAdmin
 
   @Override
   public Optional<Duration> findChosenRetention(String letterTopic, String topic, String group) {
-    return newAudit()
+    var audit = newAudit();
+    return audit
         .readTopicSettings(letterTopic)
         .value()
-        .flatMap(DeadLetterRetention::findChosenTime);
+        .flatMap(ofLetters ->
+            audit
+                .readTopicSettings(topic)
+                .value()
+                .flatMap(ofOriginal -> DeadLetterRetention.findChosenTime(ofLetters, ofOriginal)));
   }
 
   @Override

@@ -32,11 +32,16 @@ public final class DeadLetterRetention {
                 settings.isSetForTopic(name) && settings.number(name).orElse(0L) == NO_LIMIT);
   }
 
-  /** The time after which messages are deleted, if it is set for the topic itself. */
-  public static Optional<Duration> findChosenTime(TopicOrBrokerConfig settings) {
+  /**
+   * The time after which messages are deleted, if it is set for the topic itself. That of the
+   * original topic does not count, since Bowline copies it where a cluster allows no longer one.
+   */
+  public static Optional<Duration> findChosenTime(
+      TopicOrBrokerConfig settings, TopicOrBrokerConfig ofOriginal) {
     return KafkaTopicChecks.retentionOf(settings)
         .value()
         .filter(time -> settings.isSetForTopic(TIME_SETTING))
+        .filter(time -> !settings.number(TIME_SETTING).equals(ofOriginal.number(TIME_SETTING)))
         .filter(time -> time.compareTo(TopicAudit.FOR_EVER) < 0);
   }
 

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Decides whether the user lets dead letters expire. A TTL that the group's own queues get by a
- * policy too is a default of the broker, and one with a dead-letter exchange deletes nothing. Pure.
+ * Decides whether the user lets dead letters expire. A policy's TTL may be a default of the broker,
+ * unless the group's own queues have no policy, which could hide that default. A TTL with a
+ * dead-letter exchange deletes nothing. Pure.
  */
 final class ChosenLetterTtl {
   private static final String TTL_SETTING = "message-ttl";
@@ -34,8 +35,7 @@ final class ChosenLetterTtl {
     return Stream.concat(
             Stream.ofNullable(queue.arguments().get("x-" + TTL_SETTING)),
             Stream.ofNullable(queue.policy().get(TTL_SETTING))
-                .filter(ttl ->
-                    ofGroup.stream().noneMatch(own -> ttl.equals(own.policy().get(TTL_SETTING)))))
+                .filter(ttl -> ofGroup.stream().allMatch(own -> own.policy().isEmpty())))
         .filter(Number.class::isInstance)
         .map(millis -> Duration.ofMillis(((Number) millis).longValue()))
         .min(Comparator.naturalOrder());

@@ -96,9 +96,10 @@ final class RabbitDeadLetterQueuesIT {
                 .findChosenRetention(dead, topic, "mail")
                 .equals(Optional.of(Duration.ofDays(10))));
 
-    env.management().policy(topic, "^" + topic, "{\"message-ttl\":864000000}");
+    String otherQueues = "^(?!" + dead + ")" + topic;
+    env.management().policy(topic + "-work", otherQueues, "{\"max-length\":1000}");
     Patience.until(
-        "a TTL of all queues does not",
+        "it does not if another policy could hide it from the group's queues",
         () -> lookup.findChosenRetention(dead, topic, "mail").isEmpty());
   }
 
