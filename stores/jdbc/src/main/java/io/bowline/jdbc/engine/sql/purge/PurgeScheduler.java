@@ -130,7 +130,7 @@ public final class PurgeScheduler implements Purging, AutoCloseable {
    */
   public synchronized void runEarly(PurgeTask task) {
     if (timer != null) {
-      enqueue(job -> job.task == task, true);
+      enqueue(job -> job.task.equals(task), true);
     }
   }
 
