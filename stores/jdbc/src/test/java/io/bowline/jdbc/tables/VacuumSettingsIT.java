@@ -40,7 +40,7 @@ final class VacuumSettingsIT {
     return String.valueOf(new JdbcTemplate(database).queryForObject(query, String.class, table));
   }
 
-  /** Returns a connection that holds the outbox as a vacuum does that gives way to nobody. */
+  /** Returns a connection that locks the outbox like a vacuum that cannot be cancelled. */
   static Connection lockAsVacuum(DataSource database) throws SQLException {
     Connection vacuum = database.getConnection();
     vacuum.setAutoCommit(false);
