@@ -153,6 +153,30 @@
   <build>
     <plugins>
       <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.6.4</version>
+        <executions>
+          <execution>
+            <id>forwarders</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>src/build/Forwarders.java</argument>
+                <argument>${project.build.directory}/generated-sources/forwarders</argument>
+                <argument>${maven.compiler.release}</argument>
+              </arguments>
+              <sourceRoot>${project.build.directory}/generated-sources/forwarders</sourceRoot>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- The locations for Flyway. bowline/flyway must have exactly its two migrations, which are in
              users' histories: Flyway refuses to start if a migration was applied that it does not have.
              bowline/tables has a callback instead. That is in __root, since Spring Modulith looks only

@@ -29,13 +29,17 @@ public interface ReliableProducer extends AutoCloseable {
    * created again, its sends in flight keep their order only with the client property {@code
    * max.in.flight.requests.per.connection=1}.
    *
+   * <p>In a transaction of an inbox or an outbox, or a writable one of the Spring starter's
+   * application, the message is held, and a rollback drops it. It leaves just before the commit,
+   * which waits at most 10 s for the confirm, and fails without it. The future completes at once,
+   * with a receipt that {@linkplain Receipt#awaitsCommit awaits the commit}. If the send throws,
+   * the transaction cannot commit. {@link OutsideTransaction} sends at once.
+   *
    * @return the receipt once the broker has stored the message; otherwise fails with a {@link
    *     SendException}, which is {@link Outcome#REJECTED} or {@link Outcome#UNKNOWN}
    * @throws IllegalArgumentException if a handler sends its message to its own topic under the same
    *     id, which its inbox or dedupe store would skip
-   * @throws IllegalStateException in a transaction of an inbox or an outbox, or a writable one of
-   *     the Spring starter's application, since no rollback takes a send back. Use an outbox, or
-   *     {@link OutsideTransaction}
+   * @throws IllegalStateException if its transaction holds 1,000 messages or 16 MiB already
    */
   CompletableFuture<Receipt> send(Message message);
 

@@ -34,6 +34,7 @@ import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.append.JdbcOutboxWriter;
+import io.bowline.spring.engine.transaction.append.SendsThroughOutbox;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import java.util.Optional;
@@ -355,6 +356,16 @@ public final class BowlineJdbcAutoConfiguration {
       requireOneDatabase(routing, factory.database(), outbox);
       required.add(factory.requiredTables());
       return outbox;
+    }
+
+    /**
+     * An outbox that the application declares may have another broker, or no relay. The store is
+     * not injected, since a bean that depends on it counts as one that may start its relay.
+     */
+    @Bean
+    @ConditionalOnBean(name = "bowlineOutbox")
+    SendsThroughOutbox bowlineSendsThroughOutbox(BeanFactory beans, DataSource database) {
+      return new SendsThroughOutbox(beans.getBean("bowlineOutbox", JdbcOutbox.class), database);
     }
 
     @Bean

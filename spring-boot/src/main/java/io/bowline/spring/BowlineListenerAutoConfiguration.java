@@ -6,6 +6,7 @@ import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.outbox.OutboxStore;
+import io.bowline.producer.ProducerBuilder;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.engine.access.TestContextStoreIsolation;
@@ -46,7 +47,9 @@ import io.bowline.spring.engine.listener.ListenerValueDecoderFactory;
 import io.bowline.spring.engine.listener.SpringHeaderDeriver;
 import io.bowline.spring.engine.ported.PortedServiceCodecs;
 import io.bowline.spring.engine.ported.SpringPropertyTranslation;
+import io.bowline.spring.engine.transaction.append.SendsThroughOutbox;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -255,7 +258,22 @@ public final class BowlineListenerAutoConfiguration {
         builder -> producer.applyToSender(builder, beans.getBeanProvider(SentLog.class)),
         beans.getBeanProvider(MessageInterceptor.class),
         () -> settings.source(environment) + (outbox ? ".direct" : ""),
-        () -> beans.getDependentBeans(SENDER_BEAN_NAME).length > 0);
+        () -> isSenderInjected(beans),
+        SingletonSupplier.of(() -> findOutboxOfSender(producer, beans)),
+        Objects.requireNonNullElse(producer.maxBlock(), ProducerBuilder.DEFAULT_MAX_BLOCK));
+  }
+
+  /** A relay keeps only the order of keys, and of several stores one may have no relay. */
+  private static Optional<SendsThroughOutbox> findOutboxOfSender(
+      ProducerProperties producer, ListableBeanFactory beans) {
+    return producer.orderPerLane()
+            || beans.getBeanNamesForType(OutboxStore.class, true, false).length > 1
+        ? Optional.empty()
+        : Optional.ofNullable(beans.getBeanProvider(SendsThroughOutbox.class).getIfAvailable());
+  }
+
+  static boolean isSenderInjected(ConfigurableListableBeanFactory beans) {
+    return beans.getDependentBeans(SENDER_BEAN_NAME).length > 0;
   }
 
   private static boolean hasOutbox(ListableBeanFactory beans) {

@@ -4,6 +4,7 @@ package io.bowline.spring;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
+import io.bowline.producer.engine.caller.HeldSends;
 import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
 import io.bowline.transport.Receipt;
@@ -11,19 +12,22 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bean that sends values and messages at once, with the current trace context.
+ * The bean that sends values and messages, with the current trace context.
  *
  * <pre>{@code
  * sender.send(new OrderPlaced(order.id(), order.customer())).join();   // with @BowlineEvent
  * sender.send("audit", order.customer(), "placed " + order.id()).join();
  * }</pre>
  *
- * <p>No rollback takes its message back, so it refuses to send in a writable transaction. For a
- * message that announces a change in the database, use the {@link TransactionalOutbox}, and for any
- * other {@link io.bowline.producer.OutsideTransaction}. Order, retries and limits are those of
- * {@link ReliableProducer#send}. Each future completes when the broker has stored the message, or
- * else fails with a {@link SendException}, which is also logged. Its dependent stages must not
- * block. Thread-safe.
+ * <p>Order, retries and limits are those of {@link ReliableProducer#send}. Each future completes
+ * when the broker has stored the message, or else fails with a {@link SendException}, which is also
+ * logged. Its dependent stages must not block. Thread-safe.
+ *
+ * <p>In a writable transaction, a send joins it: a rollback drops the message, and the future
+ * completes at once with a receipt that {@linkplain Receipt#awaitsCommit awaits the commit}. If the
+ * starter's one SQL outbox is in the transaction's database, the message is appended to it.
+ * Otherwise it leaves just before the commit, as {@link ReliableProducer#send} describes. {@link
+ * io.bowline.producer.OutsideTransaction} sends at once.
  *
  * <p>Not final only so that it can be injected with {@code @Lazy}.
  */
@@ -53,7 +57,10 @@ public class BowlineSender {
    * @throws IllegalArgumentException as that method does
    */
   public Message message(Object event) {
-    return messageConverter.toEventMessageAwaitingTopic(event);
+    return HeldSends.runOrForbidCommit(() ->
+        producer.wouldAppend()
+            ? messageConverter.toEventMessage(event)
+            : messageConverter.toEventMessageAwaitingTopic(event));
   }
 
   /**
@@ -78,7 +85,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException if the key cannot be written
    */
   public Message message(String topic, @Nullable Object key) {
-    return messageConverter.newKeyedMessage(topic, key);
+    return HeldSends.runOrForbidCommit(() -> messageConverter.newKeyedMessage(topic, key));
   }
 
   /**
@@ -89,14 +96,14 @@ public class BowlineSender {
    * @throws IllegalArgumentException if the value cannot be written, or is itself a message
    */
   public CompletableFuture<Receipt> send(Message message, Object value) {
-    return send(messageConverter.withSerializedBody(message, value));
+    return send(
+        HeldSends.runOrForbidCommit(() -> messageConverter.withSerializedBody(message, value)));
   }
 
   /**
    * Sends a message as it is.
    *
-   * @throws IllegalStateException in a writable transaction, or if the application has no broker or
-   *     no name as a sender
+   * @throws IllegalStateException if the application has no broker or no name as a sender
    */
   public CompletableFuture<Receipt> send(Message message) {
     return producer.send(message);

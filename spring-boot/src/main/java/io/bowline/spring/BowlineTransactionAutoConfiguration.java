@@ -2,6 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.spring.engine.transaction.append.TransactionTracker;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -15,11 +16,13 @@ import org.springframework.transaction.PlatformTransactionManager;
 final class BowlineTransactionAutoConfiguration {
 
   @Bean
-  static TransactionTracker bowlineTransactionEnds(Environment environment) {
+  static TransactionTracker bowlineTransactionEnds(
+      Environment environment, ConfigurableListableBeanFactory beans) {
     return new TransactionTracker(
         Binder.get(environment)
             .bind("bowline.outbox.immediate-appends", Boolean.class)
             .orElseGet(() -> false),
-        TransactionalOutbox.class);
+        TransactionalOutbox.class,
+        () -> BowlineListenerAutoConfiguration.isSenderInjected(beans));
   }
 }

@@ -6,6 +6,7 @@ import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.Purging;
 import io.bowline.engine.machine.Machine;
 import io.bowline.engine.machine.SteadyClock;
+import io.bowline.engine.store.UnitOfWork;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Message;
 import io.bowline.message.engine.MessageInterceptorChain;
@@ -14,9 +15,9 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendContext;
 import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
-import io.bowline.producer.engine.caller.DirectSendGuard;
 import io.bowline.producer.engine.caller.ExitFlush;
 import io.bowline.producer.engine.caller.HandlerSends;
+import io.bowline.producer.engine.caller.HeldSends;
 import io.bowline.producer.engine.lane.KeyStateMemoryLimiter;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.lane.ProducerTopicRegistry;
@@ -157,20 +158,35 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   @Override
   public CompletableFuture<Receipt> send(Message message) {
-    requireNoTransaction(message);
-    Message intercepted = interceptors.apply(message);
-    rejectIdOfMessageBeingHandled(intercepted);
-    LaneSend send = factory.create(intercepted);
+    Optional<UnitOfWork> transaction = findTransaction();
+    if (transaction.isPresent()) {
+      return CompletableFuture.completedFuture(
+          holdForCommit(transaction.get(), List.of(message)).getFirst());
+    }
+    LaneSend send = factory.create(interceptAndCheck(message));
     if (!send.hasFailed()) {
       submitter.admitOrReject(send);
     }
     return settings.belongsToApplication() ? HandlerSends.track(send.future()) : send.future();
   }
 
-  private void requireNoTransaction(Message message) {
-    if (settings.belongsToApplication()) {
-      DirectSendGuard.requireNoTransaction(message.topic());
-    }
+  private Message interceptAndCheck(Message message) {
+    Message intercepted = interceptors.apply(message);
+    rejectIdOfMessageBeingHandled(intercepted);
+    return intercepted;
+  }
+
+  private Optional<UnitOfWork> findTransaction() {
+    return settings.belongsToApplication() ? HeldSends.findTransaction() : Optional.empty();
+  }
+
+  private List<Receipt> holdForCommit(UnitOfWork transaction, List<Message> messages) {
+    return HeldSends.hold(
+        transaction,
+        new HeldMessageSender(factory, submitter, clock, settings.maxBlock()),
+        messages,
+        this::interceptAndCheck,
+        () -> settings.ids().next(settings.maxBlock()));
   }
 
   @Override
@@ -205,8 +221,11 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   @Override
   public CompletableFuture<BatchResult> sendAll(List<Message> messages) {
-    if (!messages.isEmpty()) {
-      requireNoTransaction(messages.get(0));
+    Optional<UnitOfWork> transaction = findTransaction();
+    if (transaction.isPresent()) {
+      List<Receipt> held = holdForCommit(transaction.get(), messages);
+      return CompletableFuture.completedFuture(
+          new BatchResult(held.stream().map(SendResult::of).toList()));
     }
     long start = clock.nanos();
     List<Message> all = interceptors.apply(List.copyOf(messages));

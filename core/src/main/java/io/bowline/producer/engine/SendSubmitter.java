@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
+import io.bowline.producer.SendException;
 import io.bowline.producer.engine.SendBackPressure.Refusal;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.lane.PeriodicSendCheck;
@@ -32,6 +33,7 @@ final class SendSubmitter {
   private static final Refusal INTERRUPTED_REFUSAL =
       new Refusal("its thread was interrupted before the message was handed over", false);
   private static final String LOOKUP_FAILED_REASON = "its topic could not be looked up";
+  private static final String OTHER_TOPIC_REASON = "another message of its transaction has failed";
   private static final String CLOSED_REASON = "the producer was closed meanwhile";
 
   private final ProducerTopicRegistry topics;
@@ -58,19 +60,14 @@ final class SendSubmitter {
 
   /** Passes a message to its lane, or rejects it; returns whether it reached its lane. */
   boolean admitOrReject(LaneSend send) {
-    try {
-      if (!assignLaneOrReject(send, send.startNanos)
-          || enterWindowOrReject(send, send.startNanos) != null) {
-        return false;
-      }
-    } catch (TransportException unreachable) {
-      outcomes.rejectBeforeAdmission(send, LOOKUP_FAILED_REASON, unreachable);
+    if (!lookUpOrReject(send, send.startNanos)
+        || enterWindowOrReject(send, send.startNanos) != null) {
       return false;
     }
     outcomes.registerInFlight(send);
     periodicChecks.start();
     if (isAbandoningSends) {
-      abandonSend(send);
+      abandonAtClose(send);
       return false;
     }
     if (keyNumberAssigner != null && send.key != null) {
@@ -84,6 +81,31 @@ final class SendSubmitter {
   /** Passes the messages of a batch to their lanes, or rejects them. */
   void admitOrReject(List<LaneSend> sends, long startNanos) {
     new BatchSubmission(startNanos).admitOrReject(sends);
+  }
+
+  /** As that, but rejects all if one of their topics cannot be looked up. */
+  void admitIfAllTopicsExist(List<LaneSend> sends, long startNanos) {
+    Map<String, LaneSend> firstByTopic = new LinkedHashMap<>();
+    sends.forEach(send -> firstByTopic.putIfAbsent(send.message.topic(), send));
+    for (LaneSend first : firstByTopic.size() == 1 ? List.<LaneSend>of() : firstByTopic.values()) {
+      if (!lookUpOrReject(first, startNanos)) {
+        SendException cause = first.result().failure().orElse(null);
+        sends.stream()
+            .filter(send -> !send.hasFailed())
+            .forEach(send -> outcomes.rejectBeforeAdmission(send, OTHER_TOPIC_REASON, cause));
+        return;
+      }
+    }
+    admitOrReject(sends, startNanos);
+  }
+
+  private boolean lookUpOrReject(LaneSend send, long startNanos) {
+    try {
+      return assignLaneOrReject(send, startNanos);
+    } catch (TransportException unreachable) {
+      outcomes.rejectBeforeAdmission(send, LOOKUP_FAILED_REASON, unreachable);
+      return false;
+    }
   }
 
   /**
@@ -299,7 +321,7 @@ final class SendSubmitter {
     }
     periodicChecks.start();
     if (isAbandoningSends) {
-      sends.forEach(this::abandonSend);
+      sends.forEach(this::abandonAtClose);
       return false;
     }
     return true;
@@ -325,16 +347,20 @@ final class SendSubmitter {
   List<LaneSend> abandonAll() {
     isAbandoningSends = true; // before listing the open sends: any that enters later sees this
     List<LaneSend> open = outcomes.unresolvedSends();
-    open.forEach(this::abandonSend);
+    open.forEach(this::abandonAtClose);
     return open;
   }
 
+  private void abandonAtClose(LaneSend send) {
+    abandonSend(send, CLOSED_REASON);
+  }
+
   /**
-   * Fails a send because the producer closes. The send is ended before its lane is asked whether it
-   * may be stored, so that the lane cannot pass it to the transport in between.
+   * Fails a send. It is ended before its lane is asked whether it may be stored, so that the lane
+   * cannot pass it to the transport in between.
    */
-  private void abandonSend(LaneSend send) {
+  void abandonSend(LaneSend send, String reason) {
     outcomes.endAsFailed(
-        send, () -> send.createFailure(send.lane().outcomeAtClose(send), CLOSED_REASON, null));
+        send, () -> send.createFailure(send.lane().outcomeAtClose(send), reason, null));
   }
 }

@@ -10,8 +10,8 @@ import java.sql.SQLException;
 import java.util.List;
 
 /** Jakarta transactions as Quarkus has them: by Narayana, with Agroal's connection pool. */
-final class Narayana {
-  static final TransactionManager MANAGER = start();
+public final class Narayana {
+  public static final TransactionManager MANAGER = start();
 
   private Narayana() {}
 
@@ -35,7 +35,7 @@ final class Narayana {
    *
    * @param provider the class of a driver or of an XA data source
    */
-  static AgroalDataSource pool(String address, String provider) throws SQLException {
+  public static AgroalDataSource pool(String address, String provider) throws SQLException {
     return pool(address, provider, true);
   }
 

@@ -32,8 +32,11 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -43,13 +46,17 @@ import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.context.annotation.Bean;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.PessimisticLockingFailureException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionSystemException;
@@ -557,10 +564,27 @@ final class HeldAppendsIT {
     });
   }
 
-  @Test
-  void aPoolWithoutAutoCommitDoesNotHideACaughtDeadlock() {
+  static class LazyPool {
+    @Bean
+    static BeanPostProcessor wrapPool() {
+      return new BeanPostProcessor() {
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+          return bean instanceof DataSource pool ? new LazyConnectionDataSourceProxy(pool) : bean;
+        }
+      };
+    }
+  }
+
+  @ParameterizedTest(name = "lazy: {0}")
+  @ValueSource(booleans = {false, true})
+  void neitherALazyPoolNorOneWithoutAutoCommitHidesACaughtDeadlock(boolean isLazy) {
     assumeTrue(isOn("mariadb"), "the rule does not depend on the driver");
-    shop.property("spring.datasource.hikari.auto-commit", "false");
+    if (isLazy) {
+      shop.with(LazyPool.class);
+    } else {
+      shop.property("spring.datasource.hikari.auto-commit", "false");
+    }
     AppendingService.run(
         shop,
         service -> {
@@ -600,6 +624,58 @@ final class HeldAppendsIT {
     int before = CountedSockets.roundTrips();
     commit(service.jdbcBean, () -> service.outbox.append(messages));
     return CountedSockets.roundTrips() - before;
+  }
+
+  /** Starts an order on a virtual thread, and returns when its commit waits for its key. */
+  private Future<?> startOrderThatWaitsForItsKey(AppendingService service, Connection holder)
+      throws SQLException {
+    holder.setAutoCommit(false);
+    service.context.getBean(JdbcOutbox.class).append(holder, AppendingService.message(KEY, 0));
+    FutureTask<?> order =
+        new FutureTask<>(() -> commit(service.jdbcBean, () -> order(service)), true);
+    Thread.startVirtualThread(order);
+    Patience.until(
+        "it has waited for over a second", () -> countStatementsOlderThan(service, 1_200) == 1);
+    return order;
+  }
+
+  private int countStatementsOlderThan(AppendingService service, int millis) {
+    String query =
+        isOn("postgresql")
+            ? "select count(*) from pg_locks l, pg_stat_activity a where l.pid = a.pid"
+                + " and l.relation = to_regclass('bowline_key_sequence') and a.state = 'active'"
+                + " and a.query_start < now() - ? * interval '1 millisecond'"
+            : "select count(*) from information_schema.processlist where db = database()"
+                + " and command = 'Query' and time_ms > ?";
+    return Objects.requireNonNull(service.jdbc.queryForObject(query, Integer.class, millis));
+  }
+
+  @ParameterizedTest(name = "cancelled: {0}")
+  @ValueSource(booleans = {false, true})
+  void aCommitThatHasWaitedForAKeyHappensOnlyIfItsCallerIsStillThere(boolean isCancelled) {
+    assumeFalse(isOn("mysql"), "that driver sends no scripts");
+    run(service ->
+        assertDoesNotThrow(() -> {
+          try (Connection holder = poolOf(service).getConnection()) {
+            Future<?> order = startOrderThatWaitsForItsKey(service, holder);
+            if (isCancelled) {
+              order.cancel(true); // closes the socket
+              Patience.until(
+                  "the server has ended it, or will not before its lock timeout",
+                  () ->
+                      isOn("mariadb")
+                          || countStatementsOlderThan(service, 1_200) == 0
+                          || countStatementsOlderThan(service, 10_000) == 1);
+            }
+            holder.rollback();
+            if (!isCancelled) {
+              order.get();
+            }
+          }
+          commit(service.jdbcBean, () -> service.append(KEY, 0)); // follows that transaction
+          assertThat(service.stored()).hasSize(isCancelled ? 0 : 1);
+          assertThat(numbers(service)).hasSize(isCancelled ? 1 : 2);
+        }));
   }
 
   private static String reserve(int article) {

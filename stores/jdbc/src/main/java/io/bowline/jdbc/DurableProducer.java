@@ -3,13 +3,12 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.LateStart;
 import io.bowline.jdbc.engine.durable.DurableRelayConnection;
+import io.bowline.jdbc.engine.durable.DurableSender;
 import io.bowline.jdbc.engine.durable.DurableWriter;
 import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Pending;
-import io.bowline.outbox.engine.store.AppendObservations;
-import io.bowline.producer.engine.caller.DirectSendGuard;
 import io.bowline.telemetry.Telemetry;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +48,7 @@ public final class DurableProducer implements AutoCloseable {
   private final JdbcOutbox outbox;
   private final DurableRelayConnection relayConnection;
   private final DurableWriter writer;
-  private final Telemetry telemetry;
+  private final DurableSender sender;
 
   DurableProducer(
       H2FileDataSource file,
@@ -57,11 +56,11 @@ public final class DurableProducer implements AutoCloseable {
       DurableRelayConnection relayConnection,
       boolean syncsToDisk,
       Telemetry telemetry) {
-    this.telemetry = telemetry;
     this.file = file;
     this.outbox = outbox;
     this.relayConnection = relayConnection;
     this.writer = new DurableWriter(file, outbox, syncsToDisk);
+    this.sender = new DurableSender(outbox.name(), writer, telemetry);
   }
 
   /**
@@ -77,11 +76,11 @@ public final class DurableProducer implements AutoCloseable {
   }
 
   /**
-   * Stores a message, and returns when it is written. Does not wait for the broker.
+   * Stores a message, and returns when it is written. Does not wait for the broker. In a
+   * transaction, as {@link io.bowline.producer.ReliableProducer#send} describes it, the message is
+   * written just before the commit, which fails if that does.
    *
    * @return its id, a new one if it has none
-   * @throws IllegalStateException in a transaction, as {@link
-   *     io.bowline.producer.ReliableProducer#send} does
    * @throws OutboxFull if too many messages wait; it is not stored
    * @throws JdbcStoreException if it could not be written, for example on a full disk. If {@link
    *     JdbcStoreException#unknown()}, it may be stored all the same: send it again under the same
@@ -97,11 +96,7 @@ public final class DurableProducer implements AutoCloseable {
    * @return their ids
    */
   public List<String> send(List<Message> messages) {
-    if (!messages.isEmpty()) {
-      DirectSendGuard.requireNoTransaction(messages.get(0).topic());
-    }
-    return AppendObservations.observeAppend(
-        telemetry, List.copyOf(messages), writer::storeAndAwaitWrite);
+    return sender.storeOrHold(messages);
   }
 
   /** How many messages wait, and for how long. */

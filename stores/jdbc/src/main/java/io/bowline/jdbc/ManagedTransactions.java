@@ -47,8 +47,9 @@ public interface ManagedTransactions {
   }
 
   /**
-   * Called by work, with a check that the transaction is still intact. A manager that runs
-   * callbacks before its commit should run the check after them, and roll back if it throws. By
+   * Called by work, with a check that the transaction is still intact, which also sends its held
+   * messages. A manager that runs callbacks before its commit, or has joined a transaction of the
+   * caller, should run the check just before the real commit, and roll back if it throws. By
    * default it is run at once.
    *
    * @param connection that of the transaction

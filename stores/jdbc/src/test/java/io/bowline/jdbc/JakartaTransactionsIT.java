@@ -14,8 +14,10 @@ import io.bowline.consumer.Handler;
 import io.bowline.jdbc.inbox.InboxFixture;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.ManagedTransactionsConformance;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import jakarta.transaction.RollbackException;
 import jakarta.transaction.Status;
@@ -89,6 +91,39 @@ final class JakartaTransactionsIT {
 
       assertEquals(2, calls.get());
       assertEquals(1, fixture.effects("m1"));
+    }
+
+    @Test
+    void aCaughtRefusalOnAnyConnectionOfThePoolFailsTheCommit() throws Exception {
+      beginOrder();
+      try (Connection connection = pool.getConnection()) {
+        Message unstorable = message.key("half \ud83d");
+        assertThrows(IllegalArgumentException.class, () -> outbox.append(connection, unstorable));
+      }
+
+      assertThrows(RollbackException.class, MANAGER::commit);
+      assertOrdersAndMessages(0);
+    }
+
+    @Test
+    void aSendJoinsTheTransactionThatTheThreadIsIn() throws Exception {
+      InMemoryBroker broker = InMemoryBroker.named("jakarta-" + UUID.randomUUID());
+      try (Bowline bowline = Bowline.connect(broker.address())) {
+        bowline.admin().ensure(TopicSpec.of("orders"));
+        ReliableProducer producer = bowline.producer("shop").open();
+        MANAGER.begin();
+        outbox.inTransaction(_ -> {
+          var outer = MANAGER.suspend();
+          MANAGER.begin();
+          producer.send(message).join();
+          MANAGER.rollback();
+          MANAGER.resume(outer);
+          return producer.send(message).join();
+        });
+        assertEquals(0, broker.stored("orders").size());
+        MANAGER.commit();
+        assertEquals(1, broker.stored("orders").size());
+      }
     }
 
     @Test

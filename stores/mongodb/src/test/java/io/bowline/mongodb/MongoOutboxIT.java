@@ -80,6 +80,28 @@ final class MongoOutboxIT {
     bowline.close();
   }
 
+  @Test
+  void aDirectSendLeavesOnlyWithItsCommit() throws Exception {
+    var producer = bowline.producer("shop").open();
+    assertThrows(
+        IllegalStateException.class,
+        () ->
+            outbox.inTransaction(session -> {
+              producer.send(message("anna", "aborted")).join();
+              throw new IllegalStateException("planned");
+            }));
+    assertThrows(
+        MongoException.class,
+        () ->
+            outbox.inTransaction(session -> {
+              List<Document> twice = Collections.nCopies(2, new Document("_id", 1));
+              assertThrows(MongoException.class, () -> orders.insertMany(session, twice));
+              return producer.send(message("anna", "after a caught failure")).join();
+            }));
+    outbox.inTransaction(session -> producer.send(message("anna", "committed")).join());
+    assertEquals(1, broker.stored("orders").size());
+  }
+
   private static Message message(String key, String id) {
     return Message.to("orders").key(key).id(id).text(id);
   }

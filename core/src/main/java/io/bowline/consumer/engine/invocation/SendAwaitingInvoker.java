@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.invocation;
 
-import io.bowline.consumer.Postponed;
 import io.bowline.consumer.engine.failure.HandlerFailureUnwrapper;
 import io.bowline.consumer.engine.framework.FailedInBatch;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
@@ -48,9 +47,7 @@ public final class SendAwaitingInvoker implements HandlerAdapter.Invoker {
     } finally {
       HandlerSends.set(null);
     }
-    return stage != null && (sends.hasSent() || sends.refusal() != null)
-        ? followedBySends(stage, sends)
-        : stage;
+    return stage != null && sends.hasSent() ? followedBySends(stage, sends) : stage;
   }
 
   private static Exception awaitAfterFailure(HandlerSends sends, Exception failure) {
@@ -62,8 +59,7 @@ public final class SendAwaitingInvoker implements HandlerAdapter.Invoker {
         return unconfirmed;
       }
     }
-    Postponed postponed = postponementAfterRefusal(sends);
-    return postponed == null ? failure : postponed;
+    return failure;
   }
 
   private static CompletionStage<?> followedBySends(CompletionStage<?> stage, HandlerSends sends) {
@@ -73,28 +69,17 @@ public final class SendAwaitingInvoker implements HandlerAdapter.Invoker {
       var _ =
           sends
               .outcome()
-              .whenComplete((ended, unconfirmed) ->
-                  complete(call, sends, failure == null ? unconfirmed : failure));
+              .whenComplete(
+                  (ended, unconfirmed) -> complete(call, failure == null ? unconfirmed : failure));
     });
     return call;
   }
 
-  private static void complete(
-      CompletableFuture<Void> call, HandlerSends sends, @Nullable Throwable failure) {
+  private static void complete(CompletableFuture<Void> call, @Nullable Throwable failure) {
     if (failure == null) {
       call.complete(null);
     } else {
-      Postponed postponed = postponementAfterRefusal(sends);
-      call.completeExceptionally(postponed == null ? failure : postponed);
+      call.completeExceptionally(failure);
     }
-  }
-
-  /** A refused send is a fault of the program, whatever the handler has made of the exception. */
-  private static @Nullable Postponed postponementAfterRefusal(HandlerSends sends) {
-    RuntimeException refusal = sends.refusal();
-    return refusal == null
-        ? null
-        : new Postponed(
-            "The message waits until its handler is corrected. " + refusal.getMessage(), refusal);
   }
 }

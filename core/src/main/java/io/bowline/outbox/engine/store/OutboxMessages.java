@@ -34,7 +34,7 @@ public final class OutboxMessages {
   public static Message prepareForStorage(
       String outboxName, MessageInterceptorChain interceptors, Message given) {
     Message message = interceptors.apply(given);
-    String id = message.id().orElseGet(() -> ID_GENERATOR.next(ID_GENERATION_TIMEOUT));
+    String id = message.id().orElseGet(OutboxMessages::generateId);
     requireStorable(outboxName, message);
     if (HandlerCallContext.wouldSkipAsDuplicate(
         message.topic(), id, message.headers(), message.tag().orElse(null))) {
@@ -46,6 +46,10 @@ public final class OutboxMessages {
                   LogSafeText.formatName(message.topic())));
     }
     return message.id().isPresent() ? message : message.id(id);
+  }
+
+  public static String generateId() {
+    return ID_GENERATOR.next(ID_GENERATION_TIMEOUT);
   }
 
   /** Throws an {@link IllegalArgumentException} if the id or key cannot be stored unchanged. */

@@ -24,7 +24,6 @@ public final class HandlerSends {
   private @Nullable CompletableFuture<Void> allEnded;
 
   private volatile boolean hasSent;
-  private volatile @Nullable RuntimeException refusal;
 
   /** One send or batch. */
   private final class Send {
@@ -150,29 +149,11 @@ public final class HandlerSends {
   /**
    * Waits for the sends of the thread's call. An inbox does so before its commit, after which it
    * would skip the retry.
-   *
-   * @throws IllegalStateException if a send was refused, even if the handler has caught that
    */
   public static void awaitCurrent() throws Exception {
     HandlerSends call = CURRENT.get();
     if (call != null) {
       call.await();
-      RuntimeException refused = call.refusal;
-      if (refused != null) {
-        throw refused;
-      }
     }
-  }
-
-  static void recordRefusal(RuntimeException refused) {
-    HandlerSends call = CURRENT.get();
-    if (call != null) {
-      call.refusal = refused;
-    }
-  }
-
-  /** Why a send of this call was refused for its transaction; null if none was. */
-  public @Nullable RuntimeException refusal() {
-    return refusal;
   }
 }

@@ -7,15 +7,19 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.producer.engine.caller.DirectSendGuard;
 import io.bowline.producer.engine.caller.HandlerSends;
+import io.bowline.producer.engine.caller.HeldSends;
 import io.bowline.producer.engine.warnings.FailedSendLog;
 import io.bowline.spring.BowlineSender;
+import io.bowline.spring.engine.transaction.append.SendsThroughOutbox;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -34,6 +38,12 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   private final Supplier<String> source;
   private final BooleanSupplier senderIsInjected;
 
+  private final Supplier<Optional<SendsThroughOutbox>> outbox;
+  private final Duration maxBlock;
+
+  /** Null until a message was appended. */
+  private volatile @Nullable SendsThroughOutbox usedOutbox;
+
   /** For the sends that reach no producer, which logs the others. */
   private final FailedSendLog failureLog = new FailedSendLog();
 
@@ -47,23 +57,69 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
    *
    * @param source throws if the application has no name
    * @param senderIsInjected whether a bean has the sender, so that missing settings end the start
+   * @param outbox takes the sends in transactions of its database
    */
   public SharedProducer(
       ApplicationBrokerRegistry brokers,
       Consumer<ProducerBuilder> applySettings,
       ObjectProvider<MessageInterceptor> interceptors,
       Supplier<String> source,
-      BooleanSupplier senderIsInjected) {
+      BooleanSupplier senderIsInjected,
+      Supplier<Optional<SendsThroughOutbox>> outbox,
+      Duration maxBlock) {
     super(LifecyclePhases.PRODUCER);
     this.brokers = brokers;
     this.applySettings = applySettings;
     this.interceptors = interceptors;
     this.source = source;
     this.senderIsInjected = senderIsInjected;
+    this.outbox = outbox;
+    this.maxBlock = maxBlock;
   }
 
   public CompletableFuture<Receipt> send(Message message) {
-    DirectSendGuard.requireNoTransaction(message.topic()); // also while the broker is away
+    return HeldSends.runOrForbidCommit(() -> {
+      SendsThroughOutbox joined = findOutboxOfTransaction().orElse(null);
+      if (joined == null) {
+        return sendAfterAppendedMessages(message);
+      }
+      usedOutbox = joined;
+      return CompletableFuture.completedFuture(joined.append(message));
+    });
+  }
+
+  /** Whether a send of this thread would be an append. */
+  public boolean wouldAppend() {
+    return findOutboxOfTransaction().isPresent();
+  }
+
+  private Optional<SendsThroughOutbox> findOutboxOfTransaction() {
+    return HeldSends.findTransaction().flatMap(_ -> outbox.get()).filter(one -> one.canAppend());
+  }
+
+  private CompletableFuture<Receipt> sendAfterAppendedMessages(Message message) {
+    SendsThroughOutbox earlier = usedOutbox;
+    if (earlier != null && earlier.mustAppendAfterEnd(message)) {
+      return CompletableFuture.completedFuture(earlier.append(message));
+    }
+    String overtakes = "it could overtake a message of its key that was sent in a transaction";
+    try {
+      if (earlier != null) {
+        earlier.awaitEarlierMessages(message, maxBlock);
+      }
+    } catch (TimeoutException late) {
+      String advice = ", and is still in the outbox after %s. Check the health of its relay";
+      return rejectSend(message, overtakes + advice.formatted(maxBlock), null);
+    } catch (ExecutionException failed) {
+      return rejectSend(message, overtakes + ", and the outbox cannot be read", failed.getCause());
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return rejectSend(message, "its thread was interrupted", null);
+    }
+    return openProducerAndSend(message);
+  }
+
+  private CompletableFuture<Receipt> openProducerAndSend(Message message) {
     CompletableFuture<ReliableProducer> known = currentProducer;
     CompletableFuture<ReliableProducer> producer = known == null ? openProducer() : known;
     if (producer == null) {
@@ -117,6 +173,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
     SendException failure =
         new SendException(Outcome.REJECTED, message.id().orElse(""), 0, reason, cause);
     failureLog.logFailure(message.topic(), failure);
+    HeldSends.findTransaction().ifPresent(unit -> unit.forbidCommit(failure));
     return HandlerSends.track(CompletableFuture.failedFuture(failure));
   }
 

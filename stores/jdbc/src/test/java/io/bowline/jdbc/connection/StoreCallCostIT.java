@@ -137,8 +137,11 @@ final class StoreCallCostIT {
             () -> outbox.inTransaction(c -> outbox.schedule(c, messageOfEachKey(), LATER)));
     List<Message> refused =
         List.of(Message.to("orders").id("free"), Message.to("orders").id("taken"));
-    outbox.inTransaction(c ->
-        assertThrows(IllegalArgumentException.class, () -> outbox.schedule(c, refused, LATER)));
+    try (Connection own = database.getConnection()) {
+      own.setAutoCommit(false);
+      assertThrows(IllegalArgumentException.class, () -> outbox.schedule(own, refused, LATER));
+      own.commit();
+    }
 
     assertEquals(MANY, Set.copyOf(ids).size());
     assertEquals(MANY + 1, queryLong("select count(*) from bowline_outbox_scheduled"));

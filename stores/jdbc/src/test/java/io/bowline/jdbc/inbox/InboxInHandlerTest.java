@@ -106,11 +106,13 @@ class InboxInHandlerTest {
         (message, connection) -> {
           if (message.id().equals("first")) {
             Message copy = Message.copyOf(message, "orders");
+            var beforeRefusal = connection.setSavepoint();
             var refused =
                 assertThrows(
                     IllegalArgumentException.class,
                     () -> outbox.schedule(connection, copy, Instant.EPOCH));
             assertTrue(refused.toString().contains("Give it a new id"));
+            connection.rollback(beforeRefusal);
             outbox.append(connection, Message.copyOf(message, "audit"));
             outbox.schedule(connection, copy.id("second"), Instant.EPOCH);
           }

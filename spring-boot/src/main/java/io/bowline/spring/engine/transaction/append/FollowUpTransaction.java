@@ -6,6 +6,7 @@ import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -27,16 +28,16 @@ final class FollowUpTransaction {
    * @throws IllegalStateException if that commit could be wrong for other changes
    */
   static <T> T run(String outbox, DataSource database, Work<T> work) throws SQLException {
-    if (SpringTransactionConnections.HAS_JPA
-        && TrackedTransaction.hasCurrentCommitted()
-        && JpaSessions.hasChangesAfterTheEnd()) {
+    if (hasEntitiesThatAreNeverSaved()) {
       throw new IllegalStateException(
           "Nothing was written to outbox %s, since entities were changed after the commit, and will never be saved. Do both in a @TransactionalEventListener(phase = BEFORE_COMMIT), or with REQUIRES_NEW"
               .formatted(outbox));
     }
     LocalTransaction ended = TrackedTransaction.findEndedIn(database);
     if (ended != null) {
-      return runAndCommit(ended.connection(), work);
+      return TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+          ? runAfterRead(ended.connection(), database, work)
+          : runAndCommit(ended.connection(), work);
     }
     if (SpringTransactionConnections.hasLocalTransaction(database)) {
       // Its connection may have uncommitted changes of an enclosing transaction.
@@ -49,6 +50,40 @@ final class FollowUpTransaction {
       return runAndCommit(connection, work);
     } finally {
       DataSourceUtils.releaseConnection(connection, database);
+    }
+  }
+
+  static boolean hasEntitiesThatAreNeverSaved() {
+    return SpringTransactionConnections.HAS_JPA
+        && TrackedTransaction.hasCurrentCommitted()
+        && JpaSessions.hasChangesAfterTheEnd();
+  }
+
+  /**
+   * The connection of a read may be a replica's. If it refuses the work, the data source is asked
+   * for one that writes. A failed commit is not repeated, since it may have stored the work.
+   */
+  private static <T> T runAfterRead(Connection ofRead, DataSource database, Work<T> work)
+      throws SQLException {
+    AtomicBoolean isWritten = new AtomicBoolean();
+    try {
+      return runAndCommit(
+          ofRead,
+          connection -> {
+            T result = work.in(connection);
+            isWritten.set(true);
+            return result;
+          });
+    } catch (SQLException | RuntimeException refusal) {
+      if (isWritten.get()) {
+        throw refusal;
+      }
+      TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
+      try (Connection writable = database.getConnection()) {
+        return runAndCommit(writable, work);
+      } finally {
+        TransactionSynchronizationManager.setCurrentTransactionReadOnly(true);
+      }
     }
   }
 

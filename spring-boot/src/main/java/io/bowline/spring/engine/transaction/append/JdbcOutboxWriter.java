@@ -2,17 +2,12 @@
 package io.bowline.spring.engine.transaction.append;
 
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.OutboxFull;
 import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
-import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Message;
-import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.Connection;
-import java.sql.SQLDataException;
 import java.sql.SQLException;
-import java.sql.SQLTransactionRollbackException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,8 +22,6 @@ public final class JdbcOutboxWriter implements OutboxWriter {
       " ended in a deadlock, since it locks its key at once. Append after your changes, or remove"
           + " the cause, such as bowline.outbox.immediate-appends=true, as"
           + " docs/reference/appends.md describes";
-  private static final String FULL_OUTBOX_ADVICE =
-      ", or have a full outbox accept messages with bowline.outbox.warn-when-full=true";
 
   private final String name;
   private final OutboxFinder outboxes;
@@ -83,13 +76,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     return changeInTransaction(
         "Appending to",
         (outbox, connection) -> {
-          List<String> ids =
-              KeyCountScope.run(
-                  connection,
-                  TrackedTransaction.hasCurrentEnded()
-                      ? new AppendedKeyCounter()
-                      : TrackedTransaction.current().appendedKeys(),
-                  () -> outbox.append(connection, messages));
+          List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
             recordWrites(
                 outbox, new OutboxWrites(connection, messages.get(0).id(ids.get(0)), Map.of()));
@@ -190,17 +177,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     }
   }
 
-  private void forbidCommit(Exception cause) {
-    SQLException caught =
-        new SQLTransactionRollbackException(
-            "An append or a change of a scheduled message failed, but the exception was caught, so"
-                + " the change would be committed without its message. Let the exception propagate"
-                + (cause instanceof OutboxFull ? FULL_OUTBOX_ADVICE : ""),
-            "40000",
-            cause instanceof SQLException ? cause : new SQLDataException("It was refused", cause));
-    TrackedTransaction.current()
-        .forbidCommit(
-            SpringTransactionConnections.translateException(
-                "Committing messages of outbox " + name, caught));
+  private static void forbidCommit(Exception cause) {
+    TrackedTransaction.current().unit().forbidCommit(cause);
   }
 }

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.append;
 
+import io.bowline.engine.Durations;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
-import io.bowline.outbox.engine.store.AppendedKeyCounter;
+import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.spring.engine.transaction.connection.JpaConnectionTakeoverGuard;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
+import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -29,8 +33,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
- * All that Bowline knows about one transaction of Spring: what it has appended, why it must not
- * commit, and whether it is suspended or has ended. {@link #prepareCommit} is its last step.
+ * All that Bowline knows about one transaction of Spring: what it has appended, its {@link
+ * UnitOfWork}, and whether it is suspended or has ended. {@link #prepareCommit} is its last step.
  *
  * <p>The transactions of managers that are beans are tracked from their start, and form a stack.
  * Any other is tracked from its first write, and only among its own callbacks. For the thread of
@@ -56,37 +60,35 @@ public final class TrackedTransaction implements TransactionSynchronization {
   /** Null unless the manager is a bean, and commits a connection of its own. */
   private final @Nullable LocalTransaction local;
 
-  private final IdentityHashMap<Object, UndoableState> stateAtSavepoints = new IdentityHashMap<>(0);
+  private final UnitOfWork unit = new UnitOfWork();
+
+  private final IdentityHashMap<Object, Map<JdbcOutbox, OutboxWrites>> writesAtSavepoints =
+      new IdentityHashMap<>(0);
 
   private final IdentityHashMap<Object, Long> eventCountAtSavepoints = new IdentityHashMap<>(0);
 
   /** The callbacks of JDBC transactions that have joined this one, and wait for its end. */
   private final List<TransactionSynchronization> postponedCallbacks = new ArrayList<>();
 
-  private UndoableState state = UndoableState.INITIAL;
+  private Map<JdbcOutbox, OutboxWrites> writesByOutbox = Map.of();
   private @Nullable DeferredAppends deferredAppends;
   private @Nullable JpaConnectionTakeoverGuard guard;
   private @Nullable TransactionStatus statusOfInbox;
   private @Nullable Runnable inboxCheck;
   private @Nullable Runnable commitObserver;
   private @Nullable AppendedEvents events;
-  private @Nullable AppendedKeyCounter appendedKeys;
   private @Nullable String sharingTopic;
 
   /** What {@link #prepareCommit} has thrown, which Hibernate wraps in types of its own. */
   private @Nullable RuntimeException commitFailure;
 
+  private @Nullable RuntimeException preparationFailure;
   private boolean isPreparationDue;
+  private boolean isPreparationAfterSends;
   private boolean suspended;
   private boolean ended;
   private boolean isCommitted;
   private boolean isInDoubt;
-
-  /** What a rollback to a savepoint of Spring resets. */
-  private record UndoableState(
-      Map<JdbcOutbox, OutboxWrites> writes, @Nullable RuntimeException refusal) {
-    static final UndoableState INITIAL = new UndoableState(Map.of(), null);
-  }
 
   private TrackedTransaction(
       @Nullable TransactionExecution execution, @Nullable LocalTransaction local) {
@@ -184,6 +186,23 @@ public final class TrackedTransaction implements TransactionSynchronization {
     return Optional.empty();
   }
 
+  /** The open transaction to which a connection belongs, even if it is suspended. */
+  static Optional<UnitOfWork> findUnit(Connection connection) throws SQLException {
+    for (TrackedTransaction one = findInnermost(); one != null; one = one.enclosing) {
+      if (!one.ended
+          && one.local != null
+          && SpringTransactionConnections.isSameSession(
+              one.local.connection(), false, connection)) {
+        return Optional.of(one.unit);
+      }
+    }
+    return TransactionSynchronizationManager.isActualTransactionActive()
+            && !hasCurrentEnded()
+            && SpringTransactionConnections.isBoundToThread(connection)
+        ? Optional.of(current().unit)
+        : Optional.empty();
+  }
+
   /**
    * Reports a write to an outbox or an inbox to the guard of a JPA transaction, if there is one.
    *
@@ -213,31 +232,25 @@ public final class TrackedTransaction implements TransactionSynchronization {
   /** Takes over from a JDBC transaction that has joined. Returns whether its callback must wait. */
   private boolean adoptCallback(TransactionSynchronization callback) {
     if (callback instanceof TrackedTransaction joined) {
-      joined.state.writes.forEach(this::recordWrites);
+      joined.writesByOutbox.forEach(this::recordWrites);
+      unit.adopt(joined.unit);
       return false;
     }
     return postponedCallbacks.add(callback);
   }
 
   void recordWrites(JdbcOutbox outbox, OutboxWrites writes) {
-    Map<JdbcOutbox, OutboxWrites> all = new HashMap<>(state.writes);
+    Map<JdbcOutbox, OutboxWrites> all = new HashMap<>(writesByOutbox);
     all.merge(outbox, writes, OutboxWrites::followedBy);
-    state = new UndoableState(all, state.refusal);
+    writesByOutbox = all;
   }
 
-  /** The keys that appends have locked at once. The commit counts the others. */
-  AppendedKeyCounter appendedKeys() {
-    appendedKeys = Objects.requireNonNullElseGet(appendedKeys, AppendedKeyCounter::new);
-    return appendedKeys;
+  UnitOfWork unit() {
+    return unit;
   }
 
   public boolean hasOutboxWrites() {
-    return !state.writes.isEmpty();
-  }
-
-  /** Has the commit throw this exception, unless it has an earlier reason to fail. */
-  void forbidCommit(RuntimeException refusal) {
-    state = new UndoableState(state.writes, Objects.requireNonNullElse(state.refusal, refusal));
+    return !writesByOutbox.isEmpty();
   }
 
   /**
@@ -248,6 +261,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
         && TransactionSynchronizationManager.isSynchronizationActive()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       current()
+          .unit
           .forbidCommit(
               new InvalidDataAccessApiUsageException(
                   "An event was refused, but the exception was caught, so the change would be"
@@ -353,7 +367,9 @@ public final class TrackedTransaction implements TransactionSynchronization {
   void finishBeforeCommit() {
     if (local != null && local.jpa() != null) {
       boolean needsFlush =
-          inboxCheck != null || (deferredAppends != null && !deferredAppends.isEmpty());
+          inboxCheck != null
+              || unit.hasHeldWork()
+              || (deferredAppends != null && !deferredAppends.isEmpty());
       if (deferredAppends != null) {
         deferredAppends.beginLastFlush();
       }
@@ -367,9 +383,16 @@ public final class TrackedTransaction implements TransactionSynchronization {
     }
     refuseIfForbidden();
     if (isPreparationDue) {
-      throw new IllegalStateException(
-          "The commit is refused, since the numbering of its messages ended with an error, which"
-              + " Spring has logged");
+      throw Objects.requireNonNullElseGet(
+          preparationFailure,
+          () ->
+              new IllegalStateException(
+                  "The commit is refused, since the numbering of its messages ended with an error,"
+                      + " which Spring has logged"));
+    }
+    sendHeldMessages();
+    if (isPreparationAfterSends) {
+      prepareCommit();
     }
     runInboxCheck();
   }
@@ -382,6 +405,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
 
   private void finishInCommitOfJpa() {
     try {
+      sendHeldMessages();
       prepareCommit();
       runInboxCheck();
     } catch (RuntimeException failure) {
@@ -398,13 +422,47 @@ public final class TrackedTransaction implements TransactionSynchronization {
         deferredAppends.numberRows(local::connection, this::recordRefusedCommit);
       }
       if (statusOfInbox == null) {
-        for (var writes : state.writes.entrySet()) {
+        for (var writes : writesByOutbox.entrySet()) {
           writes.getValue().verify(writes.getKey());
         }
       }
     } catch (SQLException failure) {
       throw translateCommitFailure(failure);
     }
+  }
+
+  /** Only for the moment after which no callback can ask for a rollback. */
+  private void sendHeldMessages() {
+    refuseIfForbidden();
+    if (!unit.hasHeldWork()
+        || (execution != null && execution.isRollbackOnly())
+        || (local == null
+            && TransactionTracker.HAS_JDBC
+            && JpaConnectionTakeoverGuard.isInJoinedJdbcTransaction())) {
+      return;
+    }
+    try {
+      unit.prepareCommit(verifyConnectionsAndFindTimeLeft());
+    } catch (RuntimeException failure) {
+      throw failure;
+    } catch (Exception failure) {
+      throw failure instanceof SQLException sql
+          ? translateCommitFailure(sql)
+          : new UndeclaredThrowableException(failure);
+    }
+  }
+
+  private Duration verifyConnectionsAndFindTimeLeft() throws SQLException {
+    Duration timeLeft = UnitOfWork.NO_TIMEOUT;
+    if (TransactionTracker.HAS_JDBC) {
+      for (Connection connection :
+          local == null ? SpringTransactionConnections.listBound() : List.of(local.connection())) {
+        TransactionIntegrityCheck.verifyNoFailureWasCaught(connection);
+        Optional<Duration> ofConnection = SpringTransactionConnections.findTimeLeft(connection);
+        timeLeft = Durations.min(timeLeft, ofConnection.orElse(timeLeft));
+      }
+    }
+    return timeLeft;
   }
 
   private static RuntimeException translateCommitFailure(SQLException failure) {
@@ -424,8 +482,9 @@ public final class TrackedTransaction implements TransactionSynchronization {
     if (guard != null) {
       guard.requireNoRefusal();
     }
-    if (state.refusal != null) {
-      throw state.refusal;
+    Exception refusal = unit.findRefusal().orElse(null);
+    if (refusal != null) {
+      throw CaughtRefusals.toCommitFailure(refusal);
     }
   }
 
@@ -447,8 +506,9 @@ public final class TrackedTransaction implements TransactionSynchronization {
 
   @Override
   public void savepoint(Object savepoint) {
-    if (!state.equals(UndoableState.INITIAL)) {
-      stateAtSavepoints.put(savepoint, state);
+    unit.recordSavepoint(savepoint);
+    if (!writesByOutbox.isEmpty()) {
+      writesAtSavepoints.put(savepoint, writesByOutbox);
     }
     if (events != null) {
       eventCountAtSavepoints.put(savepoint, events.storedCount());
@@ -457,7 +517,8 @@ public final class TrackedTransaction implements TransactionSynchronization {
 
   @Override
   public void savepointRollback(Object savepoint) {
-    state = stateAtSavepoints.getOrDefault(savepoint, UndoableState.INITIAL);
+    unit.rollBackTo(savepoint);
+    writesByOutbox = writesAtSavepoints.getOrDefault(savepoint, Map.of());
     if (events != null) {
       events.forgetSince(eventCountAtSavepoints.getOrDefault(savepoint, 0L));
     }
@@ -468,9 +529,29 @@ public final class TrackedTransaction implements TransactionSynchronization {
   public void beforeCommit(boolean readOnly) {
     if (local == null) {
       prepareCommit();
+      if (execution == null) {
+        sendHeldMessages();
+      } else {
+        isPreparationDue = true;
+      }
     } else {
       refuseIfForbidden();
       isPreparationDue = local.jpa() == null;
+    }
+  }
+
+  /** JTA releases its sessions and connections before the held messages leave. */
+  private void flushAndVerifyConnections() {
+    if (!unit.hasHeldWork()) {
+      return;
+    }
+    if (execution instanceof TransactionStatus status) {
+      status.flush();
+    }
+    try {
+      var _ = verifyConnectionsAndFindTimeLeft();
+    } catch (SQLException failure) {
+      throw translateCommitFailure(failure);
     }
   }
 
@@ -482,10 +563,17 @@ public final class TrackedTransaction implements TransactionSynchronization {
   public void beforeCompletion() {
     if (isPreparationDue) {
       try {
-        prepareCommit();
+        if (local == null) {
+          flushAndVerifyConnections();
+        } else if (unit.hasHeldWork()) {
+          isPreparationAfterSends =
+              true; // no key may be locked while the commit waits for a broker
+        } else {
+          prepareCommit();
+        }
         isPreparationDue = false;
       } catch (RuntimeException failure) {
-        forbidCommit(failure);
+        preparationFailure = failure;
       }
     }
   }
@@ -498,7 +586,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   @Override
   public void afterCommit() {
     markEnded(true);
-    for (JdbcOutbox outbox : state.writes.keySet()) {
+    for (JdbcOutbox outbox : writesByOutbox.keySet()) {
       outbox.wake();
     }
     if (commitObserver != null) {
@@ -517,6 +605,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private void markEnded(boolean committed) {
     ended = true;
     isCommitted = committed;
+    unit.end(committed);
     if (!committed && events != null) {
       events.forgetSince(0);
     }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.append;
 
+import io.bowline.engine.store.UnitOfWork;
+import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.CallerTransactions;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
-import io.bowline.producer.engine.caller.DirectSendGuard;
+import io.bowline.jdbc.engine.sql.transaction.UnitOfWorkFinder;
+import io.bowline.producer.ReliableProducer;
 import io.bowline.spring.engine.transaction.connection.ConnectionWatcher;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
@@ -15,7 +18,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -27,34 +32,44 @@ import org.springframework.util.ClassUtils;
 /**
  * Gives each transaction of a manager that is a bean its {@link TrackedTransaction}. Thread-safe.
  */
-public final class TransactionTracker implements BeanPostProcessor {
-  private static final boolean HAS_JDBC =
+public final class TransactionTracker implements BeanPostProcessor, SmartInitializingSingleton {
+  static final boolean HAS_JDBC =
       ClassUtils.isPresent(
           "org.springframework.jdbc.datasource.ConnectionHolder",
           TransactionTracker.class.getClassLoader());
 
   private final boolean immediateAppends;
   private final Class<?> outboxType;
-  private volatile boolean hasOutbox;
+  private final BooleanSupplier isSenderInjected;
+
+  /** Whether a transaction may append or send. */
+  private volatile boolean needsWatch;
 
   /**
    * Creates the tracker of one context.
    *
    * @param outboxType with {@link JdbcOutbox}, the type of the beans that show that it appends
    */
-  public TransactionTracker(boolean immediateAppends, Class<?> outboxType) {
+  public TransactionTracker(
+      boolean immediateAppends, Class<?> outboxType, BooleanSupplier isSenderInjected) {
+    this.isSenderInjected = isSenderInjected;
     this.outboxType = outboxType;
     this.immediateAppends = immediateAppends;
-    DirectSendGuard.setFrameworkCheck(WritableTransactionCheck::isInWritableTransaction);
+    UnitOfWork.setFrameworkLookup(() ->
+        WritableTransactionCheck.isInWritableTransaction()
+            ? TrackedTransaction.current().unit()
+            : null);
   }
 
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
-    if (outboxType.isInstance(bean) || (HAS_JDBC && bean instanceof JdbcOutbox)) {
-      hasOutbox = true;
+    if (outboxType.isInstance(bean)
+        || bean instanceof ReliableProducer
+        || (HAS_JDBC && (bean instanceof JdbcOutbox || bean instanceof DurableProducer))) {
+      needsWatch = true;
     }
     if (HAS_JDBC && SpringTransactionConnections.HAS_JPA) {
-      WatchedJpaDataSource.offerTo(bean, () -> hasOutbox);
+      WatchedJpaDataSource.offerTo(bean, () -> needsWatch);
     }
     if (bean instanceof PlatformTransactionManager
         && bean instanceof ConfigurableTransactionManager manager) {
@@ -77,8 +92,15 @@ public final class TransactionTracker implements BeanPostProcessor {
     return bean;
   }
 
+  @Override
+  public void afterSingletonsInstantiated() {
+    if (isSenderInjected.getAsBoolean()) {
+      needsWatch = true;
+    }
+  }
+
   private boolean mayUseStores(TransactionExecution transaction) {
-    return hasOutbox
+    return needsWatch
         || TrackedTransaction.INBOX_TRANSACTION_NAME.equals(transaction.getTransactionName());
   }
 
@@ -115,6 +137,7 @@ public final class TransactionTracker implements BeanPostProcessor {
   private static final class SpringCallerTransactions implements CallerTransactions {
     static void install() {
       INSTALLED.set(new SpringCallerTransactions());
+      UnitOfWorkFinder.setFrameworkLookup(TrackedTransaction::findUnit);
     }
 
     @Override

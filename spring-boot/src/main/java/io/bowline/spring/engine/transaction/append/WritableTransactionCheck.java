@@ -10,7 +10,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Finds out whether a direct send would escape a transaction of Spring. Thread-safe. */
+/** Finds out whether a direct send joins a transaction of Spring. Thread-safe. */
 final class WritableTransactionCheck {
   private static final String TEST_TRANSACTION_CLASS =
       "org.springframework.test.context.transaction.TestTransaction";
@@ -47,7 +47,7 @@ final class WritableTransactionCheck {
                         .equals(TransactionSynchronizationUtils.class.getName())));
   }
 
-  /** A method that has joined a test's transaction is refused, as it will be in production. */
+  /** The send of a method that has joined a test's transaction joins too, as in production. */
   private static boolean onlyWrapsTest() {
     return IS_TEST_TRANSACTION_ACTIVE != null
         && Boolean.TRUE.equals(ReflectionUtils.invokeMethod(IS_TEST_TRANSACTION_ACTIVE, null))

@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.jdbc.engine.sql.runner.ScriptProbe;
+import io.bowline.jdbc.engine.sql.transaction.UnitOfWorkFinder;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.sql.Connection;
 import java.util.Date;
@@ -15,6 +16,7 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SmartDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -59,9 +61,20 @@ public final class ConnectionWatcher implements TransactionExecutionListener {
     return Optional.ofNullable(BEGINNING.get()).map(Beginning::needsWatch);
   }
 
-  /** Other code may hold a connection that is shared, and Spring looks behind its own proxies. */
+  /**
+   * Other code may hold a connection that is shared, and Spring looks behind its own proxies. A
+   * lazy proxy is the only way to its connection.
+   */
   static boolean canWatch(DataSource database, Connection connection) {
-    return !(database instanceof SmartDataSource) && !(connection instanceof ConnectionProxy);
+    return !(database instanceof SmartDataSource)
+        && (database instanceof LazyConnectionDataSourceProxy
+            || !(connection instanceof ConnectionProxy));
+  }
+
+  static ConnectionWatch watch(Connection connection, ScriptProbe probe) {
+    ConnectionWatch watch = new ConnectionWatch(connection, probe);
+    watch.reportSavepointsTo(UnitOfWorkFinder::findOfFramework);
+    return watch;
   }
 
   /** A connection that is bound already is not the manager's alone. */
@@ -96,7 +109,7 @@ public final class ConnectionWatcher implements TransactionExecutionListener {
     if (!canWatch(database, original.getConnection())) {
       return;
     }
-    ConnectionWatch watch = new ConnectionWatch(original.getConnection(), probeOf(database));
+    ConnectionWatch watch = watch(original.getConnection(), probeOf(database));
     ConnectionHolder watched = new ConnectionHolder(watch.connection(), true);
     watched.setSynchronizedWithTransaction(true);
     Date deadline = original.getDeadline();

@@ -172,6 +172,17 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     return isTransactionActive() && !phase.mustJdbcJoin();
   }
 
+  /** Whether the thread is in a JDBC transaction whose commit is left to JPA. */
+  public static boolean isInJoinedJdbcTransaction() {
+    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+      if (resource instanceof JpaConnectionTakeoverGuard guard && guard.isTransactionActive()) {
+        guard.noticeNewEntities();
+        return guard.phase.mustJdbcJoin();
+      }
+    }
+    return false;
+  }
+
   private static boolean hasEntities() {
     return !SpringTransactionConnections.HAS_JPA || JpaSessions.hasEntities();
   }

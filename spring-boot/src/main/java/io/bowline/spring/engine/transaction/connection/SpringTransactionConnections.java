@@ -4,7 +4,6 @@ package io.bowline.spring.engine.transaction.connection;
 import io.bowline.jdbc.engine.jta.JtaEnlistmentCheck;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
-import io.bowline.jdbc.engine.sql.driver.JdbcGuard;
 import io.bowline.jdbc.engine.sql.runner.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
@@ -14,12 +13,16 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.datasource.ConnectionHandle;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -154,14 +157,15 @@ public final class SpringTransactionConnections {
    */
   public static boolean isSameSession(Connection ofTransaction, boolean isInUse, Connection given)
       throws SQLException {
-    Connection other = JdbcGuard.withoutGuard(given);
-    if (JdbcGuard.withoutGuard(ofTransaction).equals(other)) {
+    Connection other = ConnectionWatch.targetOf(given);
+    Connection own = ConnectionWatch.targetOf(ofTransaction);
+    if (own.equals(other)) {
       return true;
     }
     if (other instanceof ConnectionProxy proxy) {
       return isSameSession(ofTransaction, isInUse, proxy.getTargetConnection());
     }
-    return (isInUse || !(ofTransaction instanceof ConnectionProxy))
+    return (isInUse || !(own instanceof ConnectionProxy))
         && !ofTransaction.isClosed()
         && sessionOf(ofTransaction).equals(sessionOf(other));
   }
@@ -169,21 +173,43 @@ public final class SpringTransactionConnections {
   /** The connection that the metadata names, behind any watch. */
   private static Connection sessionOf(Connection connection) throws SQLException {
     Connection named = connection.getMetaData().getConnection();
-    ConnectionWatch watch = JdbcGuard.findWatch(named).orElse(null);
+    ConnectionWatch watch = ConnectionWatch.behindGuard(named).orElse(null);
     return watch == null ? named : watch.target().getMetaData().getConnection();
+  }
+
+  /** The connections that Spring holds for the thread. */
+  public static List<Connection> listBound() {
+    return TransactionSynchronizationManager.getResourceMap().values().stream()
+        .map(resource ->
+            resource instanceof ConnectionHolder holder ? holder.getConnectionHandle() : null)
+        .filter(Objects::nonNull)
+        .map(ConnectionHandle::getConnection)
+        .toList();
+  }
+
+  /** Whether Spring holds this connection for the thread's transaction. */
+  public static boolean isBoundToThread(Connection connection) throws SQLException {
+    return findHolder(connection, _ -> true).isPresent();
+  }
+
+  private static Optional<ConnectionHolder> findHolder(
+      Connection connection, Predicate<ConnectionHolder> isOfInterest) throws SQLException {
+    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+      if (resource instanceof ConnectionHolder holder
+          && isOfInterest.test(holder)
+          && holder.getConnectionHandle() != null
+          && isSameSession(holder.getConnectionHandle().getConnection(), false, connection)) {
+        return Optional.of(holder);
+      }
+    }
+    return Optional.empty();
   }
 
   /** The time until the transaction of this connection times out; empty if it has no timeout. */
   public static Optional<Duration> findTimeLeft(Connection connection) throws SQLException {
-    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-      if (resource instanceof ConnectionHolder holder
-          && holder.getDeadline() != null
-          && holder.getConnectionHandle() != null
-          && isSameSession(holder.getConnectionHandle().getConnection(), false, connection)) {
-        return Optional.of(Duration.between(Instant.now(), holder.getDeadline().toInstant()));
-      }
-    }
-    return Optional.empty();
+    return findHolder(connection, ConnectionHolder::hasTimeout)
+        .map(ConnectionHolder::getDeadline)
+        .map(deadline -> Duration.between(Instant.now(), deadline.toInstant()));
   }
 
   /** Converts a failure to Spring's type for it. */

@@ -29,19 +29,21 @@ public final class WatchedJpaDataSource extends DelegatingDataSource
       Pattern.compile("(?i)datasource|connection[._]provider(?!_disables)|\\.url$");
 
   private final LocalContainerEntityManagerFactoryBean factory;
-  private final BooleanSupplier hasOutbox;
+  private final BooleanSupplier mayAppendOrSend;
   private final ScriptProbe probe;
 
   private WatchedJpaDataSource(
-      LocalContainerEntityManagerFactoryBean factory, DataSource pool, BooleanSupplier hasOutbox) {
+      LocalContainerEntityManagerFactoryBean factory,
+      DataSource pool,
+      BooleanSupplier mayAppendOrSend) {
     super(pool);
     this.factory = factory;
-    this.hasOutbox = hasOutbox;
+    this.mayAppendOrSend = mayAppendOrSend;
     this.probe = ScriptProbe.inBackground(pool);
   }
 
   /** Gives it to a bean that is about to create an entity manager factory; ignores other beans. */
-  public static void offerTo(Object bean, BooleanSupplier hasOutbox) {
+  public static void offerTo(Object bean, BooleanSupplier mayAppendOrSend) {
     if (JpaSessions.HAS_HIBERNATE
         && bean instanceof LocalContainerEntityManagerFactoryBean factory
         && factory.getJpaPropertyMap().keySet().stream().noneMatch(OWN_CONNECTIONS.asPredicate())) {
@@ -49,7 +51,7 @@ public final class WatchedJpaDataSource extends DelegatingDataSource
       if (pool != null) {
         factory
             .getJpaPropertyMap()
-            .put(PROPERTY, new WatchedJpaDataSource(factory, pool, hasOutbox));
+            .put(PROPERTY, new WatchedJpaDataSource(factory, pool, mayAppendOrSend));
       }
     }
   }
@@ -72,13 +74,13 @@ public final class WatchedJpaDataSource extends DelegatingDataSource
         ConnectionWatcher.beginsWatchedTransaction().orElseGet(() -> isInWritableTransaction(pool));
     Connection connection = pool.getConnection();
     return needsWatch && ConnectionWatcher.canWatch(pool, connection)
-        ? new ConnectionWatch(connection, probe).connection()
+        ? ConnectionWatcher.watch(connection, probe).connection()
         : connection;
   }
 
   /** Hibernate can be set to take its connection only for the first statement. */
   private boolean isInWritableTransaction(DataSource pool) {
-    return hasOutbox.getAsBoolean()
+    return mayAppendOrSend.getAsBoolean()
         && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()
         && TransactionSynchronizationManager.getResource(pool)
             instanceof JpaConnectionTakeoverGuard;

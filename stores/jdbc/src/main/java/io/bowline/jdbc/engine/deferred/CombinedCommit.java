@@ -148,7 +148,7 @@ public final class CombinedCommit implements HeldWrite {
         throw failure;
       }
     }
-    return true;
+    return isCommitted;
   }
 
   private void throwCommitFailure(SQLException failure) throws SQLException {
@@ -181,8 +181,10 @@ public final class CombinedCommit implements HeldWrite {
     try {
       script.commit(afterCommit, () -> isCommitted = true);
     } catch (SQLException failure) {
-      classify(failure);
-      throw failure;
+      if (!JdbcCalls.sqlStateOf(failure).equals(ScriptSyntax.COMMIT_LEFT_SQL_STATE)) {
+        classify(failure);
+        throw failure;
+      }
     } finally {
       if (isCommitted && session != null) {
         session.recordRestored();

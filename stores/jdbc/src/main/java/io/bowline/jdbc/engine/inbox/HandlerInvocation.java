@@ -3,11 +3,12 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
-import io.bowline.engine.store.OpenTransaction;
+import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.transaction.GuardedConnection;
+import io.bowline.jdbc.engine.sql.transaction.GuardedConnection.Holder;
 import io.bowline.jdbc.engine.sql.transaction.JoinableTransaction;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
@@ -32,6 +33,7 @@ final class HandlerInvocation {
   private final DatabaseInfo databaseInfo;
   private final List<Received> newMessages;
   private final ProcessingTask task;
+  private final UnitOfWork unit;
   private final boolean hasMessageRecordRow;
   private final TransactionIntegrityCheck transactionCheck;
   private final GuardedConnection guardedConnection;
@@ -52,6 +54,7 @@ final class HandlerInvocation {
       DatabaseInfo databaseInfo,
       List<Received> newMessages,
       ProcessingTask task,
+      UnitOfWork unit,
       NoRollbackEvidence transactionAliveFlag,
       boolean hasTransactionManager) {
     Dialect dialect = databaseInfo.dialect();
@@ -65,6 +68,7 @@ final class HandlerInvocation {
     this.databaseInfo = databaseInfo;
     this.newMessages = newMessages;
     this.task = task;
+    this.unit = unit;
     this.hasMessageRecordRow = recordEvidence.isPresent();
     this.transactionCheck =
         recordEvidence
@@ -74,7 +78,12 @@ final class HandlerInvocation {
             .orElseGet(() ->
                 TransactionIntegrityCheck.withMarkEvidence(connection, dialect, "bowline_inbox"));
     this.guardedConnection =
-        GuardedConnection.forHandler(connection, dialect, transactionCheck, hasTransactionManager);
+        new GuardedConnection(
+            connection,
+            dialect,
+            transactionCheck,
+            unit,
+            hasTransactionManager ? Holder.MANAGED_HANDLER : Holder.HANDLER);
   }
 
   GuardedConnection guardedConnection() {
@@ -87,8 +96,8 @@ final class HandlerInvocation {
       if (hasTransactionManager) {
         transactionCheck.beforeUnobservedAccess();
       }
-      Connection guarded = guardedConnection.connectionProxy();
-      OpenTransaction.run(
+      Connection guarded = guardedConnection.view();
+      unit.run(
           new JoinableTransaction(
               inbox.transactions().dataSource(), guarded, hasTransactionManager),
           () -> {
@@ -99,6 +108,9 @@ final class HandlerInvocation {
       if (hasTransactionManager) {
         // The manager may refuse the commit without saying why.
         transactionCheck.verifyNotAborted();
+        if (unit.findRefusal().isPresent()) {
+          throw unit.findRefusal().get();
+        }
       }
       return null;
     } catch (Throwable thrown) {
@@ -229,12 +241,25 @@ final class HandlerInvocation {
     return broken;
   }
 
+  /** A caught refusal, or a send that fails now, counts as if the handler had thrown it. */
+  private @Nullable AttemptFailure prepareCommit() {
+    try {
+      unit.prepareCommit();
+      return null;
+    } catch (Exception thrown) {
+      return classifyHandlerException(thrown);
+    }
+  }
+
   @Nullable AttemptFailure verifyTransaction() {
     handlerDuration = elapsed();
     try {
       transactionCheck.verifyIntact();
-      guardedConnection.runLastStatements();
-      return null;
+      AttemptFailure unprepared = prepareCommit();
+      if (unprepared == null) {
+        guardedConnection.runLastStatements();
+      }
+      return unprepared;
     } catch (TransactionIntegrityCheck.Ended ended) {
       // The transaction may have ended by a commit, which a retry would not notice without a
       // row for the message.

@@ -21,6 +21,7 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner.DatabaseInfo;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Received;
+import io.bowline.producer.engine.caller.UncommittedSends;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.List;
@@ -116,10 +117,18 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       throws Exception {
     inbox.earlyCommits().refuseIfIncomplete(messages);
     ProcessingTask task = new ProcessingTask(messages, messageRecorder, work);
+    UncommittedSends.runAttempts(() -> {
+      runAttempts(task);
+      return true;
+    });
+  }
+
+  private void runAttempts(ProcessingTask task) throws Exception {
+    List<Received> messages = task.messages();
     long startNanos = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
       AttemptFailure failure = runAttempt(task);
-      while (failure != null && messageRecorder.awaitRepetition()) {
+      while (failure != null && task.messageRecorder().awaitRepetition()) {
         failure = runAttempt(task);
       }
       if (failure == null) {

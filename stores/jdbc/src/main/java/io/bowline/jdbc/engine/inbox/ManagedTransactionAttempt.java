@@ -4,6 +4,7 @@ package io.bowline.jdbc.engine.inbox;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
+import io.bowline.engine.store.UnitOfWorkSlot;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.deferred.CombinedCommit;
@@ -18,6 +19,7 @@ import io.bowline.jdbc.engine.sql.runner.ManagedTransactionGuard;
 import io.bowline.jdbc.engine.sql.statement.SqlCondition;
 import io.bowline.jdbc.engine.sql.transaction.ScriptedSession;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
+import io.bowline.jdbc.engine.sql.transaction.UnitOfWorkFinder;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.message.Received;
 import java.sql.Connection;
@@ -36,6 +38,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
   private final InboxContext inbox;
   private final ManagedTransactions transactionManager;
   private final ProcessingTask task;
+  private final UnitOfWorkSlot unitSlot = new UnitOfWorkSlot();
   private TransactionPhase phase = TransactionPhase.CONNECT;
   private List<Received> newMessages = List.of();
   private @Nullable HandlerInvocation handlerCall;
@@ -58,12 +61,14 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
       if (!transactionManager.isConformant()) {
         requireCommitted();
       }
+      unitSlot.end(true);
       inbox.duplicateCount().add((long) task.messages().size() - newMessages.size());
       if (newMessages.isEmpty()) {
         HandlerCallContext.recordHandlerSkipped();
       }
       return null;
     } catch (Throwable thrown) { // the manager may throw whatever a handler throws
+      unitSlot.end(false);
       AttemptFailure classified = classifyThrown(thrown);
       if (handlerCall != null) {
         classified =
@@ -146,6 +151,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
               databaseInfo,
               newMessages,
               task,
+              unitSlot.begin(UnitOfWorkFinder.find(connection)),
               transactionAliveFlag.or(() -> tryCheckWithCommit(transaction)),
               /* hasTransactionManager= */ true);
       if (lowersToReadCommitted) {

@@ -3,6 +3,7 @@ package io.bowline.jdbc.engine.inbox;
 
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
+import io.bowline.engine.store.UnitOfWork;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.jdbc.engine.deferred.CombinedCommit;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class OwnTransactionAttempt {
   private final InboxContext inbox;
   private final ProcessingTask task;
+  private final UnitOfWork unit = new UnitOfWork();
   private @Nullable HandlerInvocation handlerCall;
 
   OwnTransactionAttempt(InboxContext inbox, ProcessingTask task) {
@@ -32,6 +34,7 @@ final class OwnTransactionAttempt {
   /** Runs the attempt, and returns null unless it has failed. */
   @Nullable AttemptFailure run() {
     AttemptFailure failure = runOnConnection();
+    unit.end(failure == null);
     return failure == null || handlerCall == null
         ? failure
         : handlerCall.checkRollback(failure, /* isManagerInDoubt= */ false);
@@ -92,6 +95,7 @@ final class OwnTransactionAttempt {
             databaseInfo,
             newMessages,
             task,
+            unit,
             NoRollbackEvidence.NONE,
             /* hasTransactionManager= */ false);
     handlerCall = call;

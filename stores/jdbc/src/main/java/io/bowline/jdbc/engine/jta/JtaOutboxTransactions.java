@@ -5,9 +5,7 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
-import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
 import io.bowline.message.Message;
-import io.bowline.outbox.engine.store.AppendedKeyCounter;
 import jakarta.transaction.RollbackException;
 import jakarta.transaction.Status;
 import jakarta.transaction.Synchronization;
@@ -18,7 +16,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,9 +31,7 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
 
   private final JtaDatabase database;
 
-  /** The open transactions that have appended, each with its keys. */
-  private final Map<Transaction, AppendedKeyCounter> openTransactionsWithAppends =
-      new ConcurrentHashMap<>();
+  private final Set<Transaction> openTransactionsWithAppends = ConcurrentHashMap.newKeySet();
 
   public JtaOutboxTransactions(JtaDatabase database) {
     this.database = database;
@@ -58,7 +54,7 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
       return;
     }
     try (Connection connection = openEnlistedConnection()) {
-      work.in(connection);
+      JtaUnitsOfWork.runInCurrentTransaction(database.manager, connection, work);
     } catch (Throwable failure) {
       markRollbackOnly(failure);
       throw failure;
@@ -103,13 +99,12 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
   private List<String> appendInOpenTransaction(JdbcOutbox outbox, List<Message> messages) {
     try (Connection connection = openEnlistedConnection()) {
       Transaction transaction = database.manager.getTransaction();
-      AppendedKeyCounter keys =
-          openTransactionsWithAppends.getOrDefault(transaction, new AppendedKeyCounter());
       List<String> ids =
-          KeyCountScope.run(connection, keys, () -> outbox.append(connection, messages));
+          JtaUnitsOfWork.of(database.manager, transaction)
+              .run(connection, () -> outbox.append(connection, messages));
       if (!ids.isEmpty()) {
         registerCommitCheckOnce(
-            new AppendCommitCheck(transaction, outbox, messages.get(0), ids.get(0)), keys);
+            new AppendCommitCheck(transaction, outbox, messages.get(0), ids.get(0)));
       }
       return ids;
     } catch (SQLException | SystemException failure) {
@@ -144,8 +139,8 @@ public final class JtaOutboxTransactions implements ManagedTransactions {
                     + " @Transactional(REQUIRES_NEW)"));
   }
 
-  private void registerCommitCheckOnce(AppendCommitCheck firstAppend, AppendedKeyCounter keys) {
-    if (openTransactionsWithAppends.putIfAbsent(firstAppend.transaction, keys) != null) {
+  private void registerCommitCheckOnce(AppendCommitCheck firstAppend) {
+    if (!openTransactionsWithAppends.add(firstAppend.transaction)) {
       return;
     }
     try {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.jta;
 
+import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import jakarta.transaction.HeuristicMixedException;
@@ -135,8 +136,11 @@ public final class JtaTransactions implements ManagedTransactions {
     void runWorkAndRegisterSynchronization(Work work) throws Exception {
       Connection opened = database.openEnlistedConnection();
       connection = opened;
-      work.in(opened);
+      UnitOfWork unit = JtaUnitsOfWork.runInCurrentTransaction(manager, opened, work);
       if (manager.getStatus() != Status.STATUS_ACTIVE) {
+        if (unit.findRefusal().isPresent()) {
+          throw unit.findRefusal().get();
+        }
         throw new RollbackException(
             "The code in a Jakarta transaction returned normally, but nothing is committed: the"
                 + " transaction has timed out, or was marked for rollback. That happens when the"
@@ -151,6 +155,9 @@ public final class JtaTransactions implements ManagedTransactions {
       try {
         if (beforeCommitCheck != null && connection != null) {
           beforeCommitCheck.in(connection);
+        }
+        if (manager.getStatus() == Status.STATUS_ACTIVE) {
+          JtaUnitsOfWork.of(manager, manager.getTransaction()).prepareCommit();
         }
       } catch (Exception failure) {
         checkFailure = failure;

@@ -4,11 +4,13 @@ package io.bowline.jdbc.engine.outbox;
 import io.bowline.engine.ConflictBackOff;
 import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ThrottledLog;
-import io.bowline.engine.store.OpenTransaction;
 import io.bowline.engine.store.TransactionScope;
+import io.bowline.engine.store.UnitOfWork;
+import io.bowline.engine.store.UnitOfWorkSlot;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.OutboxWork;
+import io.bowline.jdbc.engine.jta.JtaOutboxTransactions;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
@@ -17,14 +19,15 @@ import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.runner.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.runner.ManagedTransactionGuard;
 import io.bowline.jdbc.engine.sql.transaction.GuardedConnection;
-import io.bowline.jdbc.engine.sql.transaction.KeyCountScope;
+import io.bowline.jdbc.engine.sql.transaction.GuardedConnection.Holder;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
+import io.bowline.jdbc.engine.sql.transaction.UnitOfWorkFinder;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import io.bowline.message.Message;
-import io.bowline.outbox.engine.store.AppendedKeyCounter;
+import io.bowline.producer.engine.caller.UncommittedSends;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -39,10 +42,6 @@ import java.util.function.Supplier;
 public final class OutboxTransactionRunner {
   private static final ThrottledLog THROTTLED_LOG = new ThrottledLog(JdbcOutbox.class);
   private static final String ROLLBACK_DETECTION_SAVEPOINT_NAME = "bowline_outbox";
-
-  /** The nesting depth of this thread's managed calls, which may share one transaction. */
-  private static final ThreadLocal<Integer> MANAGED_CALL_NESTING_DEPTH =
-      ThreadLocal.withInitial(() -> 0);
 
   private OutboxTransactionRunner() {}
 
@@ -62,12 +61,36 @@ public final class OutboxTransactionRunner {
     }
   }
 
+  /** Runs a write of the application. If it fails, the change must not commit without it. */
+  public static <T> T writeOrForbidCommit(
+      Connection connection, OutboxSettings settings, TransactionScope.Work<T, SQLException> write)
+      throws SQLException {
+    try {
+      return write.run();
+    } catch (SQLException | RuntimeException refusal) {
+      try {
+        UnitOfWorkFinder.find(connection).ifPresent(unit -> unit.forbidCommit(refusal));
+      } catch (SQLException | RuntimeException connectionIsUnusable) {
+        refusal.addSuppressed(connectionIsUnusable);
+      }
+      if (settings.transactionManager() instanceof JtaOutboxTransactions jakarta) {
+        jakarta.markRollbackOnly(refusal); // its pool has many handles for one transaction
+      }
+      throw refusal;
+    }
+  }
+
   /**
    * Runs work and commits it, or rolls it back if it throws. The work is repeated from the start if
    * the transaction lost a conflict with another one, or if its connection failed before the
    * commit.
    */
   public static <T> T runWithRetries(JdbcTransactionRunner transactions, OutboxWork<T> work)
+      throws Exception {
+    return UncommittedSends.runAttempts(() -> runAttempts(transactions, work));
+  }
+
+  private static <T> T runAttempts(JdbcTransactionRunner transactions, OutboxWork<T> work)
       throws Exception {
     long begun = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
@@ -115,20 +138,26 @@ public final class OutboxTransactionRunner {
 
     <T> T runAndCommit(OutboxWork<T> work) throws Exception {
       BorrowedConnection borrowed = borrowConnection();
+      UnitOfWork unit = new UnitOfWork();
+      boolean isCommitted = false;
       try {
         GuardedConnection guarded =
-            GuardedConnection.observing(watch.connection(), dialect, transactionCheck);
-        T result = runCountingKeys(guarded.connectionProxy(), work);
+            new GuardedConnection(
+                watch.connection(), dialect, transactionCheck, unit, Holder.OUTBOX_WORK);
+        T result = unit.run(guarded.view(), () -> work.in(guarded.view()));
         transactionCheck.verifyIntact();
+        unit.prepareCommit();
         guarded.runLastStatements();
         committing = true;
         watch.connection().commit();
+        isCommitted = true;
         return result;
       } catch (Throwable failure) {
         transactions.rollBackAfterFailure(borrowed, failure);
         throw failure;
       } finally {
         borrowed.restoreAndClose();
+        unit.end(isCommitted);
       }
     }
 
@@ -163,13 +192,6 @@ public final class OutboxTransactionRunner {
     }
   }
 
-  private static <T> T runCountingKeys(Connection connection, OutboxWork<T> work) throws Exception {
-    return KeyCountScope.run(
-        connection,
-        new AppendedKeyCounter(),
-        () -> OpenTransaction.run(null, () -> work.in(connection)));
-  }
-
   /**
    * Runs work in the transaction of a handler. A savepoint undoes work that throws, since the
    * handler may catch the exception and commit.
@@ -195,11 +217,15 @@ public final class OutboxTransactionRunner {
   public static <T> T runManaged(
       JdbcTransactionRunner transactions, ManagedTransactions manager, OutboxWork<T> work)
       throws Exception {
-    return TransactionScope.run(() -> runInManagedTransaction(transactions, manager, work));
+    return TransactionScope.run(() ->
+        UnitOfWorkSlot.run(slot -> runInManagedTransaction(transactions, manager, slot, work)));
   }
 
   private static <T> T runInManagedTransaction(
-      JdbcTransactionRunner transactions, ManagedTransactions manager, OutboxWork<T> work)
+      JdbcTransactionRunner transactions,
+      ManagedTransactions manager,
+      UnitOfWorkSlot slot,
+      OutboxWork<T> work)
       throws Exception {
     List<T> result = new ArrayList<>(1);
     ManagedTransactionGuard.runInTransaction(
@@ -208,7 +234,7 @@ public final class OutboxTransactionRunner {
         connection -> {
           Dialect dialect = Dialects.of(connection.getMetaData());
           try {
-            result.add(runAndVerifyBeforeCommit(manager, connection, dialect, work));
+            result.add(runAndVerifyBeforeCommit(manager, connection, dialect, slot, work));
           } catch (Throwable failure) {
             transactions.discardConnectionIfServerReadOnly(manager, connection, dialect, failure);
             throw failure;
@@ -222,21 +248,26 @@ public final class OutboxTransactionRunner {
    * observed, since it can also get the connection from the manager.
    */
   private static <T> T runAndVerifyBeforeCommit(
-      ManagedTransactions manager, Connection connection, Dialect dialect, OutboxWork<T> work)
+      ManagedTransactions manager,
+      Connection connection,
+      Dialect dialect,
+      UnitOfWorkSlot slot,
+      OutboxWork<T> work)
       throws Exception {
-    int depth = MANAGED_CALL_NESTING_DEPTH.get();
+    UnitOfWork unit = slot.begin(UnitOfWorkFinder.find(connection));
+    // Nested calls may share one transaction, and each needs a mark of its own.
     TransactionIntegrityCheck check =
         TransactionIntegrityCheck.withMarkEvidence(
-            connection, dialect, ROLLBACK_DETECTION_SAVEPOINT_NAME + "_" + depth);
+            connection, dialect, ROLLBACK_DETECTION_SAVEPOINT_NAME + "_" + UnitOfWork.depth());
     check.beforeUnobservedAccess();
-    MANAGED_CALL_NESTING_DEPTH.set(depth + 1);
-    try {
-      T result = runCountingKeys(connection, work);
-      manager.beforeCommit(connection, same -> check.verifyIntact());
-      return result;
-    } finally {
-      MANAGED_CALL_NESTING_DEPTH.set(depth);
-    }
+    T result = unit.run(connection, () -> work.in(connection));
+    manager.beforeCommit(
+        connection,
+        _ -> {
+          check.verifyIntact();
+          slot.prepareCommit();
+        });
+    return result;
   }
 
   /**

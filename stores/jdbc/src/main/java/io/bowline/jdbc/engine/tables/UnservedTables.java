@@ -2,20 +2,26 @@
 package io.bowline.jdbc.engine.tables;
 
 import io.bowline.engine.BoundedMap;
+import io.bowline.engine.Threads;
 import io.bowline.engine.ThrottledLog;
+import io.bowline.jdbc.engine.outbox.OutboxLeaseRows;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.jdbc.engine.tables.OutboxTableLocator.TableLocation;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,6 +45,8 @@ public final class UnservedTables {
    */
   private static final Duration RECHECK_AFTER = Duration.ofSeconds(30);
 
+  private static final Duration DEFAULT_DATABASE_TIMEOUT = Duration.ofSeconds(2);
+
   private static final int MAX_TRACKED_TABLES = 10_000;
   private static final int MAX_REPORTED_TABLES = 10;
 
@@ -54,6 +62,12 @@ public final class UnservedTables {
   private final Map<TableLocation, RelayCheckResult> relayStatusByTable =
       new BoundedMap<>(MAX_TRACKED_TABLES);
 
+  /** A pool of HikariCP has one address. */
+  private final boolean mayRoute;
+
+  private final Set<String> acceptedUrls = ConcurrentHashMap.newKeySet();
+
+  private volatile @Nullable String urlWithoutRouting;
   private volatile @Nullable TableLocation tableWithoutRouting;
   private volatile boolean checkIsDue;
   private volatile List<String> missingRelayWarnings = List.of();
@@ -70,6 +84,48 @@ public final class UnservedTables {
   public UnservedTables(String outboxName, JdbcTransactionRunner transactions) {
     this.outboxName = outboxName;
     this.transactions = transactions;
+    this.mayRoute = !JdbcMiddlewareDetector.isOfHikari(transactions.dataSource());
+  }
+
+  /**
+   * Refuses a write to another database than that of the outbox's own connections, if no relay has
+   * ever run there. Asks each database until it has accepted it once.
+   */
+  public void requireDatabaseWithRelay(Transaction transaction) throws SQLException {
+    if (!mayRoute) {
+      return;
+    }
+    DatabaseAddress address = transaction.databaseAddress();
+    if (acceptedUrls.contains(address.url())) {
+      return;
+    }
+    String own = findUrlWithoutRouting();
+    if (address.url().equals(own)
+        || checkForRunningRelays(transaction, address).relayStatus != RelayPresence.NONE
+        || new OutboxLeaseRows(transaction, outboxName).hasLanes()) {
+      acceptedUrls.add(address.url());
+    } else if (own != null) {
+      throw new IllegalStateException(
+          "Nothing was written to outbox %s, since the transaction was routed to %s, where no relay has ever run. Name each database in a bean of type BowlineDatabases"
+              .formatted(outboxName, address));
+    }
+  }
+
+  /** Routing follows the thread, so another one asks. Returns null until it has the answer. */
+  private @Nullable String findUrlWithoutRouting() {
+    if (urlWithoutRouting == null) {
+      var _ =
+          Threads.runCheckWithTimeout(
+              "bowline-database-check",
+              DEFAULT_DATABASE_TIMEOUT,
+              () -> {
+                try (Connection connection = transactions.dataSource().getConnection()) {
+                  urlWithoutRouting = DatabaseAddress.of(connection).url();
+                  return Optional.empty();
+                }
+              });
+    }
+    return urlWithoutRouting;
   }
 
   /** Runs statements that write messages, and records the table that they have written to. */
@@ -79,7 +135,7 @@ public final class UnservedTables {
     T result = write.runIn(transaction);
     TableLocation table = located.get();
     if (!table.equals(tableWithoutRouting) && !wasRecentlyCheckedForRelays(table)) {
-      RelayCheckResult finding = checkForRunningRelays(transaction, table);
+      RelayCheckResult finding = checkForRunningRelays(transaction, table.address());
       synchronized (relayStatusByTable) {
         relayStatusByTable.put(table, finding);
       }
@@ -95,9 +151,9 @@ public final class UnservedTables {
     }
   }
 
-  private RelayCheckResult checkForRunningRelays(Transaction transaction, TableLocation table)
+  private RelayCheckResult checkForRunningRelays(Transaction transaction, DatabaseAddress ofDriver)
       throws SQLException {
-    DatabaseAddress address = table.address();
+    DatabaseAddress address = ofDriver;
     boolean isPostgresql = transaction.dialect().equals(Dialects.POSTGRESQL);
     if (isPostgresql) {
       String schema =
@@ -173,7 +229,8 @@ public final class UnservedTables {
     boolean isEmpty = new OutboxRows(transaction, outboxName).countUpTo(1) == 0;
     tableWithoutRouting = located.get();
     locator.detectSeveralOutboxTables(transaction);
-    RelayCheckResult finding = isEmpty ? null : checkForRunningRelays(transaction, located.get());
+    RelayCheckResult finding =
+        isEmpty ? null : checkForRunningRelays(transaction, located.get().address());
     if (finding == null || finding.relayStatus != RelayPresence.NONE) {
       return Optional.empty();
     }

@@ -121,6 +121,11 @@ public final class MongoStoreDatabase {
     return databaseWithoutTimeout.getCollection(schema.collectionName());
   }
 
+  /** Fails if the server has aborted the transaction, as it does after any failed write. */
+  public void verifyNotAborted(ClientSession session, MongoStoreCollection readable) {
+    var _ = collectionForTransaction(readable).find(session, new Document("_id", "")).first();
+  }
+
   public ClientSession startSession() {
     return client.startSession();
   }

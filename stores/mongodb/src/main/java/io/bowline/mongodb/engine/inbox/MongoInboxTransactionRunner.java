@@ -9,17 +9,20 @@ import io.bowline.engine.Threads;
 import io.bowline.engine.store.InboxFailureAction;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.engine.store.InboxFailureAction.TransactionPhase;
-import io.bowline.engine.store.OpenTransaction;
 import io.bowline.engine.store.RequiredStore;
+import io.bowline.engine.store.UnitOfWork;
+import io.bowline.engine.store.UnitOfWorkSlot;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.message.Received;
 import io.bowline.mongodb.MongoStoreException;
 import io.bowline.mongodb.MongoTransactions;
 import io.bowline.mongodb.engine.client.JoinableSession;
 import io.bowline.mongodb.engine.client.MongoFailureClassifier;
+import io.bowline.mongodb.engine.client.MongoStoreCollection;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import io.bowline.mongodb.engine.client.MongoTransactionRunner;
 import io.bowline.producer.engine.caller.HandlerSends;
+import io.bowline.producer.engine.caller.UncommittedSends;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -87,6 +90,13 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
    * @throws Exception the handler's
    */
   public void processOnce(List<Received> messages, NewMessageHandler work) throws Exception {
+    UncommittedSends.runAttempts(() -> {
+      runAttempts(messages, work);
+      return true;
+    });
+  }
+
+  private void runAttempts(List<Received> messages, NewMessageHandler work) throws Exception {
     long begun = System.nanoTime();
     int conflicts = 0;
     int failures = 0;
@@ -206,15 +216,28 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
 
     void run() throws Exception {
       mongo.checkSetupIfDue();
-      transactions.run(
-          session -> MongoTransactionRunner.runInOpenTransaction(session, this::recordAndHandle));
+      Optional<UnitOfWork> enclosing = UnitOfWork.current();
+      UnitOfWorkSlot.run(slot -> {
+        transactions.run(session -> {
+          UnitOfWork unit =
+              slot.begin(UnitOfWork.current().filter(one -> !enclosing.equals(Optional.of(one))));
+          MongoTransactionRunner.runInOpenTransaction(session, same -> recordAndHandle(same, unit));
+          phase = TransactionPhase.HANDLER; // a refusal or a failed send is the handler's
+          if (unit.hasHeldWork()) {
+            mongo.verifyNotAborted(session, MongoStoreCollection.INBOX);
+          }
+          slot.prepareCommit();
+          phase = TransactionPhase.COMMIT;
+        });
+        return true;
+      });
       duplicateCount.add((long) messages.size() - newMessages.size());
       if (newMessages.isEmpty()) {
         HandlerCallContext.recordHandlerSkipped();
       }
     }
 
-    private boolean recordAndHandle(ClientSession session) throws Exception {
+    private boolean recordAndHandle(ClientSession session, UnitOfWork unit) throws Exception {
       phase = TransactionPhase.BEFORE_HANDLER;
       mongo.requireMajorityWriteConcern(session, "No message is processed by the inbox");
       newMessages =
@@ -225,7 +248,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
         phase = TransactionPhase.HANDLER;
         runningHandlers.incrementAndGet();
         try {
-          OpenTransaction.run(
+          unit.run(
               new JoinableSession(mongo, session),
               () -> {
                 work.process(newMessages, session);

@@ -9,10 +9,19 @@ import java.util.Optional;
  * runs after one that has failed.
  */
 public interface ScriptSyntax {
-  /** The statement that limits the time of the following ones, but not that of the commit. */
-  default List<String> limitTime(int seconds) {
-    return List.of();
-  }
+  /** The SQL state of a script that has run all its statements, and has left the commit open. */
+  String COMMIT_LEFT_SQL_STATE = "45B02";
+
+  /**
+   * The first statements. They limit the time of the following ones, but not that of the commit.
+   */
+  List<String> limitTime(int seconds);
+
+  /**
+   * The statements that commit. After a long wait they must not, if the caller has gone meanwhile:
+   * it has seen a failure, and has not found its change.
+   */
+  List<String> commit();
 
   /** An insert that waits for a lock at most this long, where {@link #limitTime} cannot say so. */
   default String limitLockWait(String insert, int seconds) {

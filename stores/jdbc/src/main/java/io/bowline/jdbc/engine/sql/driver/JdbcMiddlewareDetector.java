@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql.driver;
 
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Wrapper;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,10 +36,14 @@ public final class JdbcMiddlewareDetector {
    * read the SQL, or rely on seeing the call of {@code commit}.
    */
   public static boolean isTransparent(Connection connection) throws SQLException {
-    boolean isPooled = connection.getClass().getName().startsWith("com.zaxxer.hikari.");
+    boolean isPooled = isOfHikari(connection);
     String driver =
         (isPooled ? connection.unwrap(Connection.class) : connection).getClass().getName();
     return driver.startsWith("org.postgresql.") || driver.startsWith("org.mariadb.");
+  }
+
+  public static boolean isOfHikari(Wrapper poolOrConnection) {
+    return poolOrConnection.getClass().getName().startsWith("com.zaxxer.hikari.");
   }
 
   /** Whether this connection is one of ShardingSphere-JDBC. */
@@ -77,7 +83,7 @@ public final class JdbcMiddlewareDetector {
       return Optional.empty();
     }
     try {
-      Connection unguarded = JdbcGuard.withoutGuard(connection);
+      Connection unguarded = ConnectionWatch.targetOf(connection);
       return unguarded.isWrapperFor(type.get())
           ? Optional.ofNullable(unguarded.unwrap(type.get()))
           : Optional.empty();

@@ -51,7 +51,7 @@ public final class CommitScript {
    * @param onCommitted runs as soon as the database has confirmed the commit
    */
   public void commit(List<String> afterCommit, Runnable onCommitted) throws SQLException {
-    statements.add("commit");
+    statements.addAll(syntax.commit());
     statements.addAll(afterCommit);
     transaction.runScript(syntax.join(statements), values, onCommitted);
   }

@@ -9,13 +9,13 @@ import io.bowline.jdbc.engine.sql.dialect.TransactionSettings;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
 import io.bowline.jdbc.engine.sql.driver.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.driver.JdbcCalls;
-import io.bowline.jdbc.engine.sql.driver.JdbcGuard;
 import io.bowline.jdbc.engine.sql.driver.JdbcMiddlewareDetector;
 import io.bowline.jdbc.engine.sql.driver.JdbcUrlRedactor;
 import io.bowline.jdbc.engine.sql.statement.RowReader;
 import io.bowline.jdbc.engine.sql.statement.SetupStatement;
 import io.bowline.jdbc.engine.sql.statement.StatementRunner;
 import io.bowline.jdbc.engine.sql.statement.StatementTimeoutProxy;
+import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -696,7 +696,7 @@ public final class Transaction implements StatementRunner, SingleRowStatements {
       sessionSettingsRestorer.close();
     } catch (SQLException | RuntimeException failure) {
       log.debug("The settings of a session could not be restored, so it is ended", failure);
-      JdbcCalls.abort(JdbcGuard.withoutGuard(connection));
+      JdbcCalls.abort(ConnectionWatch.targetOf(connection));
     }
   }
 

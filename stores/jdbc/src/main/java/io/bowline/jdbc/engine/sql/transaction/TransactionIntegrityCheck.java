@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.sql.transaction;
 import io.bowline.engine.store.InboxFailureAction.DatabaseFailureKind;
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
 import io.bowline.jdbc.engine.sql.dialect.NoRollbackEvidence;
-import io.bowline.jdbc.engine.sql.driver.JdbcGuard;
+import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.sql.Connection;
@@ -70,13 +70,27 @@ public final class TransactionIntegrityCheck {
   /** Fails if the watch of this connection has seen a failure that undid the transaction. */
   public static void verifyNotRestarted(Connection connection, Dialect dialect)
       throws SQLException {
-    ConnectionWatch watch = JdbcGuard.findWatch(connection).orElse(null);
+    ConnectionWatch watch = ConnectionWatch.behindGuard(connection).orElse(null);
     if (watch == null) {
       return;
     }
     for (SQLException failure : watch.failures()) {
       if (dialect.transactionControl().hasRestartedTransaction(watch.connection(), failure)) {
         throw abortedTransactionError(dialect, failure);
+      }
+    }
+  }
+
+  /**
+   * Fails if a caught failure is known, without a round trip, to have undone the transaction. Does
+   * nothing in a database that Bowline does not support.
+   */
+  public static void verifyNoFailureWasCaught(Connection connection) throws SQLException {
+    Dialect dialect = Dialects.find(connection.getMetaData()).orElse(null);
+    if (dialect != null) {
+      verifyNotRestarted(connection, dialect);
+      if (dialect.transactionControl().isAborted(connection)) {
+        throw abortedTransactionError(dialect, null);
       }
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql.watch;
 
+import io.bowline.engine.store.UnitOfWork;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -28,7 +29,10 @@ public final class ConnectionWatch {
   private static final Logger log = LoggerFactory.getLogger(ConnectionWatch.class);
 
   private final Connection target;
-  private final ScriptSupport scripts;
+
+  /** Null if other code has the target too, so that this watch only serves a guard. */
+  private final @Nullable ScriptSupport scripts;
+
   private final Connection connection;
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -41,10 +45,16 @@ public final class ConnectionWatch {
   /** Whether the commit has turned auto-commit on, before the owner of the connection asked. */
   private volatile boolean isAutoCommitEarly;
 
+  private UnitLookup unitLookup = _ -> Optional.empty();
   private @Nullable SQLException commitRefusal;
   private boolean hasEscaped;
   private boolean hasSavepoint;
   private boolean hasRunStatement;
+
+  /** Finds the transaction of a framework. */
+  public interface UnitLookup {
+    Optional<UnitOfWork> findUnit(Connection connection) throws SQLException;
+  }
 
   /** Takes the place of a write that has failed, so that nothing is committed without it. */
   private record FailedWrite(SQLException failure) implements HeldWrite {
@@ -62,14 +72,48 @@ public final class ConnectionWatch {
   public ConnectionWatch(Connection target, ScriptSupport scripts) {
     this.target = target;
     this.scripts = scripts;
-    this.connection = new WatchedConnection(this, target);
+    this.connection = new WatchedConnection(this, ConnectionGuard.NONE);
+  }
+
+  private ConnectionWatch(Connection shared) {
+    this.target = shared;
+    this.scripts = null;
+    this.connection = shared;
   }
 
   /** The watch whose {@link #connection} this is. */
   public static Optional<ConnectionWatch> of(Connection connection) {
-    return connection instanceof WatchedConnection watched
-        ? Optional.of(watched.watch)
+    return behindGuard(connection).filter(watch -> watch.connection.equals(connection));
+  }
+
+  /** The watch that sees all uses of a connection, which may be a {@linkplain #createView view}. */
+  public static Optional<ConnectionWatch> behindGuard(Connection connection) {
+    return connection instanceof WatchedConnection view && view.watch.scripts != null
+        ? Optional.of(view.watch)
         : Optional.empty();
+  }
+
+  /**
+   * Returns the connection behind a watch or a guard, and any other one unchanged. Calls on the
+   * result are not seen, so it is only for those that run no statement.
+   */
+  public static Connection targetOf(Connection connection) {
+    return connection instanceof WatchedConnection view ? view.watch.target : connection;
+  }
+
+  /** Creates a view of any connection whose calls a guard sees. It shares the watch, if any. */
+  public static Connection createView(Connection connection, ConnectionGuard guard) {
+    return new WatchedConnection(
+        of(connection).orElseGet(() -> new ConnectionWatch(connection)), guard);
+  }
+
+  /** Has savepoints reported to the transaction that this finds at their time. */
+  public void reportSavepointsTo(UnitLookup lookup) {
+    unitLookup = lookup;
+  }
+
+  Optional<UnitOfWork> findUnit() throws SQLException {
+    return unitLookup.findUnit(connection);
   }
 
   public Connection connection() {
@@ -82,7 +126,7 @@ public final class ConnectionWatch {
   }
 
   public ScriptSupport scripts() {
-    return scripts;
+    return Objects.requireNonNull(scripts);
   }
 
   /** Whether a statement has run since the last commit or rollback. */

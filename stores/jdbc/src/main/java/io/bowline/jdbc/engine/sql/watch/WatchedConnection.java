@@ -1,390 +1,167 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql.watch;
 
-import java.sql.Array;
-import java.sql.Blob;
-import java.sql.CallableStatement;
-import java.sql.Clob;
-import java.sql.Connection;
-import java.sql.DatabaseMetaData;
-import java.sql.NClob;
-import java.sql.PreparedStatement;
 import java.sql.SQLClientInfoException;
 import java.sql.SQLException;
-import java.sql.SQLWarning;
-import java.sql.SQLXML;
 import java.sql.Savepoint;
-import java.sql.ShardingKey;
-import java.sql.Statement;
-import java.sql.Struct;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
-/** The connection of a {@link ConnectionWatch}. */
-final class WatchedConnection implements Connection {
-  final ConnectionWatch watch;
-  private final Connection target;
-
-  WatchedConnection(ConnectionWatch watch, Connection target) {
-    this.watch = watch;
-    this.target = target;
+/** A view of a watched connection: the calls that begin, end or change its transaction. */
+final class WatchedConnection extends ConnectionForwarder {
+  private interface Call {
+    void run() throws SQLException;
   }
 
-  private Connection use() throws SQLException {
-    watch.beforeUse();
-    return target;
+  WatchedConnection(ConnectionWatch watch, ConnectionGuard guard) {
+    super(new Origin(watch, guard, null, null, null, false), watch.target());
   }
 
-  @Override
-  public String toString() {
-    return target.toString();
+  private void runReportingFailure(Call call) throws SQLException {
+    try {
+      call.run();
+    } catch (SQLException failure) {
+      throw reportFailure(failure);
+    }
   }
 
-  @Override
-  public void abort(Executor executor) throws SQLException {
-    target.abort(executor);
-  }
-
-  @Override
-  public void beginRequest() throws SQLException {
-    use().beginRequest();
-  }
-
-  @Override
-  public void clearWarnings() throws SQLException {
-    target.clearWarnings();
-  }
-
-  @Override
-  public void close() throws SQLException {
-    watch.close();
+  private void requireAllowed(String method, boolean isForHandlers) throws SQLException {
+    requireValid(method);
+    if (!isForHandlers) {
+      guard.refuseForHandler(method);
+    }
   }
 
   @Override
   public void commit() throws SQLException {
-    watch.commit();
-  }
-
-  @Override
-  public Array createArrayOf(String typeName, Object[] elements) throws SQLException {
-    return watch.inspectValue(use().createArrayOf(typeName, elements));
-  }
-
-  @Override
-  public Blob createBlob() throws SQLException {
-    return use().createBlob();
-  }
-
-  @Override
-  public Clob createClob() throws SQLException {
-    return use().createClob();
-  }
-
-  @Override
-  public NClob createNClob() throws SQLException {
-    return use().createNClob();
-  }
-
-  @Override
-  public SQLXML createSQLXML() throws SQLException {
-    return use().createSQLXML();
-  }
-
-  @Override
-  public Statement createStatement() throws SQLException {
-    return new WatchedStatement<>(watch, use().createStatement(), false);
-  }
-
-  @Override
-  public Statement createStatement(int resultSetType, int resultSetConcurrency)
-      throws SQLException {
-    return new WatchedStatement<>(
-        watch, use().createStatement(resultSetType, resultSetConcurrency), false);
-  }
-
-  @Override
-  public Statement createStatement(
-      int resultSetType, int resultSetConcurrency, int resultSetHoldability) throws SQLException {
-    return new WatchedStatement<>(
-        watch,
-        use().createStatement(resultSetType, resultSetConcurrency, resultSetHoldability),
-        false);
-  }
-
-  @Override
-  public Struct createStruct(String typeName, Object[] attributes) throws SQLException {
-    return use().createStruct(typeName, attributes);
-  }
-
-  @Override
-  public void endRequest() throws SQLException {
-    use().endRequest();
-  }
-
-  @Override
-  public boolean getAutoCommit() throws SQLException {
-    return watch.getAutoCommit();
-  }
-
-  @Override
-  public String getCatalog() throws SQLException {
-    return target.getCatalog();
-  }
-
-  @Override
-  public String getClientInfo(String name) throws SQLException {
-    return use().getClientInfo(name);
-  }
-
-  @Override
-  public Properties getClientInfo() throws SQLException {
-    return use().getClientInfo();
-  }
-
-  @Override
-  public int getHoldability() throws SQLException {
-    return use().getHoldability();
-  }
-
-  @Override
-  public DatabaseMetaData getMetaData() throws SQLException {
-    return new WatchedMetaData(watch, target.getMetaData());
-  }
-
-  @Override
-  public int getNetworkTimeout() throws SQLException {
-    return target.getNetworkTimeout();
-  }
-
-  @Override
-  public String getSchema() throws SQLException {
-    return use().getSchema();
-  }
-
-  @Override
-  public int getTransactionIsolation() throws SQLException {
-    return use().getTransactionIsolation();
-  }
-
-  @Override
-  public Map<String, Class<?>> getTypeMap() throws SQLException {
-    return use().getTypeMap();
-  }
-
-  @Override
-  public SQLWarning getWarnings() throws SQLException {
-    return target.getWarnings();
-  }
-
-  @Override
-  public boolean isClosed() throws SQLException {
-    return target.isClosed();
-  }
-
-  @Override
-  public boolean isReadOnly() throws SQLException {
-    return use().isReadOnly();
-  }
-
-  @Override
-  public boolean isValid(int timeout) throws SQLException {
-    return target.isValid(timeout);
-  }
-
-  @Override
-  public boolean isWrapperFor(java.lang.Class<?> iface) throws SQLException {
-    return isOnlyTypeOfTarget(iface) || target.isWrapperFor(iface);
-  }
-
-  @Override
-  public String nativeSQL(String sql) throws SQLException {
-    return use().nativeSQL(sql);
-  }
-
-  @Override
-  public CallableStatement prepareCall(String sql) throws SQLException {
-    return new WatchedCallableStatement(watch, use().prepareCall(sql));
-  }
-
-  @Override
-  public CallableStatement prepareCall(String sql, int resultSetType, int resultSetConcurrency)
-      throws SQLException {
-    return new WatchedCallableStatement(
-        watch, use().prepareCall(sql, resultSetType, resultSetConcurrency));
-  }
-
-  @Override
-  public CallableStatement prepareCall(
-      String sql, int resultSetType, int resultSetConcurrency, int resultSetHoldability)
-      throws SQLException {
-    return new WatchedCallableStatement(
-        watch, use().prepareCall(sql, resultSetType, resultSetConcurrency, resultSetHoldability));
-  }
-
-  @Override
-  public PreparedStatement prepareStatement(String sql) throws SQLException {
-    boolean overtakes = watch.beforePreparing(sql);
-    return new WatchedPreparedStatement<>(watch, target.prepareStatement(sql), overtakes);
-  }
-
-  @Override
-  public PreparedStatement prepareStatement(String sql, int resultSetType, int resultSetConcurrency)
-      throws SQLException {
-    boolean overtakes = watch.beforePreparing(sql);
-    return new WatchedPreparedStatement<>(
-        watch, target.prepareStatement(sql, resultSetType, resultSetConcurrency), overtakes);
-  }
-
-  @Override
-  public PreparedStatement prepareStatement(
-      String sql, int resultSetType, int resultSetConcurrency, int resultSetHoldability)
-      throws SQLException {
-    boolean overtakes = watch.beforePreparing(sql);
-    return new WatchedPreparedStatement<>(
-        watch,
-        target.prepareStatement(sql, resultSetType, resultSetConcurrency, resultSetHoldability),
-        overtakes);
-  }
-
-  @Override
-  public PreparedStatement prepareStatement(String sql, int autoGeneratedKeys) throws SQLException {
-    boolean overtakes = watch.beforePreparing(sql);
-    return new WatchedPreparedStatement<>(
-        watch, target.prepareStatement(sql, autoGeneratedKeys), overtakes);
-  }
-
-  @Override
-  public PreparedStatement prepareStatement(String sql, int[] columnIndexes) throws SQLException {
-    boolean overtakes = watch.beforePreparing(sql);
-    return new WatchedPreparedStatement<>(
-        watch, target.prepareStatement(sql, columnIndexes), overtakes);
-  }
-
-  @Override
-  public PreparedStatement prepareStatement(String sql, String[] columnNames) throws SQLException {
-    boolean overtakes = watch.beforePreparing(sql);
-    return new WatchedPreparedStatement<>(
-        watch, target.prepareStatement(sql, columnNames), overtakes);
-  }
-
-  @Override
-  public void releaseSavepoint(Savepoint savepoint) throws SQLException {
-    use().releaseSavepoint(savepoint);
+    requireAllowed("commit", false);
+    guard.beforeCommit();
+    runReportingFailure(watch::commit);
   }
 
   @Override
   public void rollback() throws SQLException {
-    watch.rollback();
+    requireAllowed("rollback", false);
+    guard.beforeRollback();
+    runReportingFailure(watch::rollback);
   }
 
   @Override
   public void rollback(Savepoint savepoint) throws SQLException {
-    use().rollback(savepoint);
-  }
-
-  @Override
-  public void setAutoCommit(boolean autoCommit) throws SQLException {
-    watch.setAutoCommit(autoCommit);
-  }
-
-  @Override
-  public void setCatalog(String catalog) throws SQLException {
-    use().setCatalog(catalog);
-  }
-
-  @Override
-  public void setClientInfo(String name, String value) throws SQLClientInfoException {
-    try {
-      watch.beforeUse();
-    } catch (SQLException failure) {
-      throw new SQLClientInfoException(failure.getMessage(), Map.of(), failure);
-    }
-    target.setClientInfo(name, value);
-  }
-
-  @Override
-  public void setClientInfo(Properties properties) throws SQLClientInfoException {
-    try {
-      watch.beforeUse();
-    } catch (SQLException failure) {
-      throw new SQLClientInfoException(failure.getMessage(), Map.of(), failure);
-    }
-    target.setClientInfo(properties);
-  }
-
-  @Override
-  public void setHoldability(int holdability) throws SQLException {
-    use().setHoldability(holdability);
-  }
-
-  @Override
-  public void setNetworkTimeout(Executor executor, int milliseconds) throws SQLException {
-    target.setNetworkTimeout(executor, milliseconds);
-  }
-
-  @Override
-  public void setReadOnly(boolean readOnly) throws SQLException {
-    use().setReadOnly(readOnly);
+    super.rollback(savepoint);
+    findUnit().ifPresent(unit -> unit.rollBackTo(savepoint));
+    guard.afterRollbackToSavepoint();
   }
 
   @Override
   public Savepoint setSavepoint() throws SQLException {
-    watch.beforeSavepoint();
-    return target.setSavepoint();
+    beforeSavepoint();
+    return afterSavepoint(super.setSavepoint(), null);
   }
 
   @Override
   public Savepoint setSavepoint(String name) throws SQLException {
-    watch.beforeSavepoint();
-    return target.setSavepoint(name);
+    beforeSavepoint();
+    return afterSavepoint(super.setSavepoint(name), name);
+  }
+
+  private void beforeSavepoint() throws SQLException {
+    requireValid("setSavepoint");
+    guard.beforeSavepoint();
+    runReportingFailure(watch::beforeSavepoint);
+  }
+
+  private Savepoint afterSavepoint(Savepoint savepoint, @Nullable String name) throws SQLException {
+    findUnit()
+        .ifPresent(unit -> {
+          unit.recordSavepoint(savepoint);
+          if (name != null) {
+            unit.recordSavepoint(name.toLowerCase(Locale.ROOT));
+          }
+        });
+    return savepoint;
   }
 
   @Override
-  public void setSchema(String schema) throws SQLException {
-    use().setSchema(schema);
+  public void close() throws SQLException {
+    if (!guard.isInvalidated()) {
+      guard.refuseForHandler("close");
+      runReportingFailure(watch::close);
+    }
   }
 
   @Override
-  public void setShardingKey(ShardingKey shardingKey, ShardingKey superShardingKey)
-      throws SQLException {
-    use().setShardingKey(shardingKey, superShardingKey);
+  public void abort(Executor executor) throws SQLException {
+    requireAllowed("abort", false);
+    super.abort(executor);
   }
 
   @Override
-  public void setShardingKey(ShardingKey shardingKey) throws SQLException {
-    use().setShardingKey(shardingKey);
+  public boolean getAutoCommit() throws SQLException {
+    requireValid("getAutoCommit");
+    try {
+      return watch.getAutoCommit();
+    } catch (SQLException failure) {
+      throw reportFailure(failure);
+    }
   }
 
   @Override
-  public boolean setShardingKeyIfValid(
-      ShardingKey shardingKey, ShardingKey superShardingKey, int timeout) throws SQLException {
-    return use().setShardingKeyIfValid(shardingKey, superShardingKey, timeout);
+  public void setAutoCommit(boolean autoCommit) throws SQLException {
+    requireAllowed("setAutoCommit", !autoCommit);
+    runReportingFailure(() -> watch.setAutoCommit(autoCommit));
   }
 
   @Override
-  public boolean setShardingKeyIfValid(ShardingKey shardingKey, int timeout) throws SQLException {
-    return use().setShardingKeyIfValid(shardingKey, timeout);
+  public void setReadOnly(boolean readOnly) throws SQLException {
+    requireAllowed("setReadOnly", !readOnly);
+    super.setReadOnly(readOnly);
   }
 
+  @Override
+  public void setNetworkTimeout(Executor executor, int milliseconds) throws SQLException {
+    requireAllowed("setNetworkTimeout", false);
+    super.setNetworkTimeout(executor, milliseconds);
+  }
+
+  @Override
+  public int getTransactionIsolation() throws SQLException {
+    return guard.isLentToHandler()
+        ? guard.isolationLevel(watch.connection())
+        : super.getTransactionIsolation();
+  }
+
+  /** A handler may only name the level that it has, since a pool would keep a change. */
   @Override
   public void setTransactionIsolation(int level) throws SQLException {
-    use().setTransactionIsolation(level);
+    if (guard.isLentToHandler()) {
+      requireAllowed("setTransactionIsolation", level == getTransactionIsolation());
+    } else {
+      super.setTransactionIsolation(level);
+    }
   }
 
   @Override
-  public void setTypeMap(Map<String, Class<?>> map) throws SQLException {
-    use().setTypeMap(map);
+  public void setClientInfo(String name, String value) throws SQLClientInfoException {
+    beforeClientInfo();
+    super.setClientInfo(name, value);
   }
 
   @Override
-  public <T> T unwrap(java.lang.Class<T> iface) throws SQLException {
-    watch.recordEscape();
-    return isOnlyTypeOfTarget(iface) ? iface.cast(target) : target.unwrap(iface);
+  public void setClientInfo(Properties properties) throws SQLClientInfoException {
+    beforeClientInfo();
+    super.setClientInfo(properties);
   }
 
-  /** HikariCP's connection does not unwrap to its own class, and a cast cannot reach it here. */
-  private boolean isOnlyTypeOfTarget(Class<?> type) {
-    return type.isInstance(target) && !type.isInstance(this);
+  private void beforeClientInfo() throws SQLClientInfoException {
+    try {
+      requireValid("setClientInfo");
+      runReportingFailure(watch::beforeUse);
+    } catch (SQLException failure) {
+      throw new SQLClientInfoException(failure.getMessage(), Map.of(), failure);
+    }
   }
 }
