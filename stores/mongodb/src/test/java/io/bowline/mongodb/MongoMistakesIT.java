@@ -24,11 +24,11 @@ import io.bowline.message.Message;
 import io.bowline.mongodb.MongoInbox.MessageWork;
 import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.bson.BsonReader;
@@ -105,20 +105,19 @@ final class MongoMistakesIT {
   }
 
   @Test
-  void theTransactionOfAnOutboxJoinsThatOfTheHandlerAndADirectSendIsRefused() {
-    List<Exception> refusals = new CopyOnWriteArrayList<>();
+  void theTransactionOfAnOutboxJoinsThatOfTheHandlerAndSoDoesADirectSend() {
     AtomicInteger calls = new AtomicInteger();
-    try (Bowline bowline = Bowline.connect("memory://" + name)) {
+    InMemoryBroker broker = InMemoryBroker.named(name);
+    try (Bowline bowline = Bowline.connect(broker.address())) {
       bowline.admin().ensure(TopicSpec.of("orders").groups("billing"));
       var producer = bowline.producer("shop").open();
       Message order = Message.to("orders").key("anna").text("1");
-      assertThrows(
-          IllegalStateException.class, () -> outbox.inTransaction(own -> producer.send(order)));
+      bowline.admin().ensure(TopicSpec.of("notices"));
       MessageWork billing =
           (message, session) -> {
             append(Message.to("invoices"));
+            producer.send(Message.to("notices")).join();
             if (calls.incrementAndGet() == 1) {
-              refusals.add(assertThrows(IllegalStateException.class, () -> producer.send(order)));
               throw new IllegalStateException("out of stock");
             }
           };
@@ -130,7 +129,7 @@ final class MongoMistakesIT {
       Patience.until("it is repeated", () -> calls.get() == 2, bowline::health);
       consumer.close();
     }
-    assertEquals(1, refusals.size());
+    assertEquals(1, broker.stored("notices").size());
     assertEquals(1, outbox.pending().rows());
   }
 
