@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * commit included. Nested scopes count as the outermost one. For the thread of the transaction.
  */
 public final class TransactionScope {
-  private static final ThreadLocal<@Nullable TransactionScope> OUTERMOST = new ThreadLocal<>();
+  private static final ScopedValue<TransactionScope> OUTERMOST = ScopedValue.newInstance();
 
   private final List<Runnable> lastSteps = new ArrayList<>(0);
 
@@ -27,26 +27,23 @@ public final class TransactionScope {
       return transaction.run();
     }
     TransactionScope scope = new TransactionScope();
-    OUTERMOST.set(scope);
     try {
-      return transaction.run();
+      return ScopedValue.where(OUTERMOST, scope).call(transaction::run);
     } finally {
-      OUTERMOST.set(null);
       scope.lastSteps.forEach(Runnable::run);
     }
   }
 
   public static boolean isOpen() {
-    return OUTERMOST.get() != null;
+    return OUTERMOST.isBound();
   }
 
   /** Runs a step, which must not throw, at the end of the scope, or at once outside one. */
   public static void runAtEnd(Runnable step) {
-    TransactionScope scope = OUTERMOST.get();
-    if (scope == null) {
-      step.run();
+    if (isOpen()) {
+      OUTERMOST.get().lastSteps.add(step);
     } else {
-      scope.lastSteps.add(step);
+      step.run();
     }
   }
 }

@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * has none. For the thread of the transaction.
  */
 public final class UnitOfWork {
-  public static final Duration NO_TIMEOUT = Duration.ofDays(1);
-
   private static final ScopedValue<Frame> INNERMOST = ScopedValue.newInstance();
 
   /** A framework's transactions begin and end in callbacks, so they cannot be a scope. */
@@ -26,7 +24,9 @@ public final class UnitOfWork {
   private final Map<Object, State> statesBySavepoint = new HashMap<>(0);
   private final Map<Class<?>, Object> attachments = new HashMap<>(0);
   private final Supplier<Optional<UnitOfWork>> replacement;
+  private Supplier<Optional<Duration>> timeLeft = Optional::empty;
   private @Nullable Exception refusal;
+  private @Nullable Exception lastingRefusal;
   private @Nullable HeldWork held;
 
   /** Work that is done just before the commit, unless a rollback drops it. */
@@ -39,8 +39,11 @@ public final class UnitOfWork {
 
     void moveTo(UnitOfWork enclosing);
 
-    /** Does what waits, within this time. An exception ends the commit. */
-    void complete(Duration timeLeft) throws Exception;
+    /**
+     * Does what waits, within the transaction's time, if it has a limit. An exception ends the
+     * commit.
+     */
+    void complete(Optional<Duration> timeLeft) throws Exception;
 
     void onTransactionEnded(boolean isCommitted);
   }
@@ -136,6 +139,15 @@ public final class UnitOfWork {
     return attached;
   }
 
+  public synchronized <T> Optional<T> findAttachment(Class<T> type) {
+    return Optional.ofNullable(type.cast(attachments.get(type)));
+  }
+
+  /** Sets what finds the time until the transaction times out, if it has a timeout. */
+  public void setTimeLimit(Supplier<Optional<Duration>> findTimeLeft) {
+    timeLeft = findTimeLeft;
+  }
+
   /**
    * Has the commit fail, since the caller may catch this exception and go on. The first cause
    * counts, until a rollback to an earlier savepoint.
@@ -146,8 +158,15 @@ public final class UnitOfWork {
     }
   }
 
+  /** Has the commit fail for damage that no savepoint undoes. That comes before other causes. */
+  public synchronized void forbidCommitForGood(Exception cause) {
+    if (lastingRefusal == null) {
+      lastingRefusal = cause;
+    }
+  }
+
   public synchronized Optional<Exception> findRefusal() {
-    return Optional.ofNullable(refusal);
+    return Optional.ofNullable(lastingRefusal == null ? refusal : lastingRefusal);
   }
 
   public synchronized boolean hasHeldWork() {
@@ -193,22 +212,17 @@ public final class UnitOfWork {
     }
   }
 
-  /** As {@link #prepareCommit(Duration)}, for a transaction without a timeout. */
-  public void prepareCommit() throws Exception {
-    prepareCommit(NO_TIMEOUT);
-  }
-
   /**
    * Throws the cause that forbids the commit, or else completes the held work. Call it after every
    * other check, and before the rows of an outbox are numbered. It may be called again.
    */
-  public void prepareCommit(Duration timeLeft) throws Exception {
+  public void prepareCommit() throws Exception {
     Exception cause = findRefusal().orElse(null);
     if (cause != null) {
       throw cause;
     }
     if (held != null) {
-      held.complete(timeLeft);
+      held.complete(timeLeft.get());
     }
   }
 
@@ -216,6 +230,7 @@ public final class UnitOfWork {
   public void end(boolean isCommitted) {
     synchronized (this) {
       refusal = null;
+      lastingRefusal = null;
       statesBySavepoint.clear();
     }
     if (held != null) {

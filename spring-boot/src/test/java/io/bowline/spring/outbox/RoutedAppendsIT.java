@@ -16,14 +16,16 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Appends on a connection that the application's data source has taken from another database. */
+/** Appends of a service that uses several databases. */
 final class RoutedAppendsIT {
   private static final ScopedValue<DataSource> TARGET = ScopedValue.newInstance();
 
@@ -58,6 +60,51 @@ final class RoutedAppendsIT {
           order.run();
           assertEquals(List.of(1L), service.awaitSent());
         });
+  }
+
+  private static PlatformTransactionManager managerOfOtherDatabase(AppendingService service) {
+    var manager =
+        new DataSourceTransactionManager(
+            new DriverManagerDataSource(JpaServiceIT.emptySchema("H2")));
+    service.context.getAutowireCapableBeanFactory().initializeBean(manager, "other");
+    return manager;
+  }
+
+  @Test
+  void anAppendStaysInItsTransactionWhileOneOfAnotherDatabaseIsOpen() {
+    AppendingService.run(
+        AppendingService.shopOn("PostgreSQL"),
+        service -> {
+          TransactionTemplate other = new TransactionTemplate(managerOfOtherDatabase(service));
+          commit(
+              service.ofLibrary,
+              () ->
+                  other.executeWithoutResult(status -> {
+                    service.append("anna", 1);
+                    status.setRollbackOnly();
+                  }));
+          assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void onlyTheTimeoutOfItsOwnTransactionRefusesAnAppend() {
+    AppendingService.run(
+        AppendingService.shopOn("PostgreSQL"),
+        service -> {
+          PlatformTransactionManager other = managerOfOtherDatabase(service);
+          runAfterTimeout(other, () -> commit(service.ofLibrary, () -> service.append("anna", 1)));
+          Runnable insideOther = () -> commit(other, () -> service.appendDirectly("anna", 2));
+          assertThatThrownBy(() -> runAfterTimeout(service.ofLibrary, insideOther))
+              .hasStackTraceContaining("timeout of its transaction has passed");
+          assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  private static void runAfterTimeout(PlatformTransactionManager manager, Runnable work) {
+    TransactionTemplate expired = new TransactionTemplate(manager);
+    expired.setTimeout(0);
+    expired.executeWithoutResult(status -> work.run());
   }
 
   /** A login that may only read stands in for the replica. */

@@ -10,6 +10,7 @@ import io.bowline.spring.SpringTransactions;
 import io.bowline.spring.database.Narayana;
 import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import java.sql.Connection;
+import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -33,6 +34,16 @@ enum TransactionAdapter {
     void run(JdbcOutbox outbox, Connection connection) throws Exception;
   }
 
+  /** Whether Bowline begins the transaction, or has a manager begin it. */
+  boolean isRunByBowline() {
+    return this != SPRING_JDBC && this != SPRING_JPA && this != SPRING_MANAGER_THAT_IS_NO_BEAN;
+  }
+
+  /** Whether it has Spring's callbacks, and a manager that is a bean. */
+  boolean isTrackedInSpring() {
+    return Set.of(SPRING_JDBC, SPRING_JPA, SPRING_JDBC_INBOX, SPRING_JPA_INBOX).contains(this);
+  }
+
   /** Whether Bowline sees the savepoints that are set on the connection. */
   boolean seesSavepoints() {
     return switch (this) {
@@ -50,7 +61,7 @@ enum TransactionAdapter {
   void commit(AppendingService service, DataSource jakartaPool, Work work) throws Exception {
     DataSource pool = service.context.getBean(DataSource.class);
     JdbcOutbox bean = service.context.getBean(JdbcOutbox.class);
-    JdbcOutbox plain = JdbcOutbox.in(pool, bean.name());
+    JdbcOutbox plain = JdbcOutbox.in(pool, bean.name()).keySequences("shop");
     JdbcInboxBuilder inbox = JdbcInbox.in(pool, "beans");
     JakartaTransactions jakarta = JakartaTransactions.of(Narayana.MANAGER, jakartaPool);
     switch (this) {

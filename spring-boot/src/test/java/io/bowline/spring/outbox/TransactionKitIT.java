@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.agroal.api.AgroalDataSource;
 import io.bowline.Bowline;
 import io.bowline.engine.CauseChain;
+import io.bowline.lock.HeldLock;
+import io.bowline.lock.KeyLock;
+import io.bowline.lock.LeasedLocks;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
@@ -19,14 +23,17 @@ import io.bowline.spring.Shop;
 import io.bowline.spring.database.Narayana;
 import io.bowline.spring.outbox.TransactionAdapter.Work;
 import io.bowline.testkit.Patience;
+import io.bowline.testkit.memory.InMemoryLockLeases;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -36,6 +43,8 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Runs each story through each {@link TransactionAdapter}. */
 @ParameterizedClass
@@ -89,6 +98,16 @@ final class TransactionKitIT {
 
     void send(int number) {
       assertTrue(producer.send(order(number)).join().awaitsCommit(), adapter.name());
+    }
+
+    void appendAfterTheEnd(int number) {
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+              service.outbox.append(order(number));
+            }
+          });
     }
 
     void assertStored(Integer... numbers) {
@@ -262,6 +281,57 @@ final class TransactionKitIT {
       stage.assertStored();
       stage.assertSent();
     });
+  }
+
+  @Test
+  void anAppendInACallbackAfterTheEndIsCommittedOnItsOwn() {
+    play(
+        TransactionAdapter::isTrackedInSpring,
+        stage -> {
+          stage.causesOfFailure((outbox, connection) -> {
+            stage.store(connection, 1);
+            outbox.append(connection, stage.order(1));
+            stage.appendAfterTheEnd(2);
+            throw new IllegalStateException("planned");
+          });
+          stage.commit((outbox, connection) -> {
+            stage.store(connection, 3);
+            outbox.append(connection, stage.order(3));
+            stage.appendAfterTheEnd(4);
+          });
+          stage.assertStored(3);
+          stage.assertSent(2, 3, 4);
+        });
+  }
+
+  @Test
+  void aLockThatIsClosedInATransactionOfBowlineIsReleasedAtItsEnd() {
+    play(
+        TransactionAdapter::isRunByBowline,
+        stage -> {
+          InMemoryLockLeases leases = new InMemoryLockLeases();
+          try (KeyLock locks = LeasedLocks.in(leases);
+              KeyLock others = LeasedLocks.in(leases)) {
+            Work locking =
+                (_, _) -> {
+                  assertTrue(tryTakeAndClose(locks));
+                  assertFalse(tryTakeAndClose(others), stage.adapter.name());
+                };
+            stage.commit(locking);
+            assertTrue(tryTakeAndClose(others), stage.adapter.name());
+            stage.causesOfFailure((outbox, connection) -> {
+              locking.run(outbox, connection);
+              throw new IllegalStateException("planned");
+            });
+            assertTrue(tryTakeAndClose(others), stage.adapter.name());
+          }
+        });
+  }
+
+  private static boolean tryTakeAndClose(KeyLock locks) throws InterruptedException {
+    Optional<HeldLock> lock = locks.take("anna", Duration.ZERO);
+    lock.ifPresent(HeldLock::close);
+    return lock.isPresent();
   }
 
   /** On MariaDB, nothing sees the failures of a manager that is no bean. */

@@ -120,11 +120,12 @@ public final class HeldSends implements UnitOfWork.HeldWork {
 
   /** The messages of one sender leave together, as long as no other's lie between them. */
   @Override
-  public void complete(Duration timeLeft) {
+  public void complete(Optional<Duration> timeLeft) {
     if (waiting.isEmpty()) {
       return;
     }
-    long endNanos = Machine.REAL.clock().nanos() + Durations.min(timeLeft, MAX_WAIT).toNanos();
+    long endNanos =
+        Machine.REAL.clock().nanos() + Durations.min(timeLeft.orElse(MAX_WAIT), MAX_WAIT).toNanos();
     while (!waiting.isEmpty()) {
       CommitSender sender = waiting.getFirst().sender();
       List<HeldMessage> run =
@@ -169,7 +170,7 @@ public final class HeldSends implements UnitOfWork.HeldWork {
   /** A framework's callback can send after the last step of the commit that Bowline sees. */
   private void sendLateMessages() {
     try {
-      complete(MAX_WAIT);
+      complete(Optional.empty());
     } catch (RuntimeException failure) {
       log.error(
           "A transaction is committed, but a message that was sent during its commit is not"

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.outbox;
 
-import io.bowline.jdbc.engine.deferred.CallerTransactions;
+import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
+import io.bowline.jdbc.engine.sql.transaction.UnitOfWorkFinder;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -12,16 +13,10 @@ import javax.sql.DataSource;
 
 /** A transaction whose commit numbers its appends, as one of Spring does. */
 public final class DeferringTransaction implements AutoCloseable {
-  private static final Map<Connection, DeferredAppends> OPEN = new ConcurrentHashMap<>();
+  private static final Map<Connection, UnitOfWork> OPEN = new ConcurrentHashMap<>();
 
   static {
-    CallerTransactions.INSTALLED.set(
-        new CallerTransactions() {
-          @Override
-          public Optional<DeferredAppends> findDeferredAppends(Connection connection) {
-            return Optional.ofNullable(OPEN.get(connection));
-          }
-        });
+    UnitOfWorkFinder.setFrameworkLookup(connection -> Optional.ofNullable(OPEN.get(connection)));
   }
 
   public final Connection connection;
@@ -30,7 +25,9 @@ public final class DeferringTransaction implements AutoCloseable {
   public DeferringTransaction(DataSource database) throws SQLException {
     connection = database.getConnection();
     connection.setAutoCommit(false);
-    OPEN.put(connection, appends);
+    UnitOfWork unit = new UnitOfWork();
+    var _ = unit.findOrAttach(DeferredAppends.Lookup.class, () -> _ -> Optional.of(appends));
+    OPEN.put(connection, unit);
   }
 
   void numberRows() throws SQLException {

@@ -3,6 +3,7 @@ package io.bowline.spring.engine.transaction.append;
 
 import io.bowline.jdbc.OutboxFull;
 import io.bowline.producer.SendException;
+import io.bowline.spring.engine.transaction.connection.JpaConnectionTakeoverGuard.Separation;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import java.sql.SQLDataException;
 import java.sql.SQLException;
@@ -17,6 +18,9 @@ final class CaughtRefusals {
   private CaughtRefusals() {}
 
   static RuntimeException toCommitFailure(Exception cause) {
+    if (cause instanceof Separation separation) {
+      return separation.toFailure();
+    }
     if (cause instanceof RuntimeException explained
         && (!TransactionTracker.HAS_JDBC
             || cause instanceof SendException

@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction.append;
 
-import io.bowline.engine.Durations;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
-import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
 import io.bowline.spring.engine.transaction.connection.JpaConnectionTakeoverGuard;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
-import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -21,20 +17,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
-import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * All that Bowline knows about one transaction of Spring: what it has appended, its {@link
- * UnitOfWork}, and whether it is suspended or has ended. {@link #prepareCommit} is its last step.
+ * UnitOfWork}, and whether it is suspended or has ended. {@link CommitPreparation} runs its last
+ * steps.
  *
  * <p>The transactions of managers that are beans are tracked from their start, and form a stack.
  * Any other is tracked from its first write, and only among its own callbacks. For the thread of
@@ -61,6 +58,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private final @Nullable LocalTransaction local;
 
   private final UnitOfWork unit = new UnitOfWork();
+  private final CommitPreparation preparation;
 
   private final IdentityHashMap<Object, Map<JdbcOutbox, OutboxWrites>> writesAtSavepoints =
       new IdentityHashMap<>(0);
@@ -74,17 +72,9 @@ public final class TrackedTransaction implements TransactionSynchronization {
   private @Nullable DeferredAppends deferredAppends;
   private @Nullable JpaConnectionTakeoverGuard guard;
   private @Nullable TransactionStatus statusOfInbox;
-  private @Nullable Runnable inboxCheck;
   private @Nullable Runnable commitObserver;
   private @Nullable AppendedEvents events;
   private @Nullable String sharingTopic;
-
-  /** What {@link #prepareCommit} has thrown, which Hibernate wraps in types of its own. */
-  private @Nullable RuntimeException commitFailure;
-
-  private @Nullable RuntimeException preparationFailure;
-  private boolean isPreparationDue;
-  private boolean isPreparationAfterSends;
   private boolean suspended;
   private boolean ended;
   private boolean isCommitted;
@@ -94,6 +84,12 @@ public final class TrackedTransaction implements TransactionSynchronization {
       @Nullable TransactionExecution execution, @Nullable LocalTransaction local) {
     this.execution = execution;
     this.local = local;
+    this.preparation = new CommitPreparation(unit, execution, local, this::numberAndVerifyRows);
+    if (TransactionTracker.HAS_JDBC) {
+      unit.setTimeLimit(
+          () -> SpringTransactionConnections.findTimeLeft(local == null ? null : local.handle()));
+      var _ = unit.findOrAttach(DeferredAppends.Lookup.class, () -> this::findDeferredAppends);
+    }
     TransactionSynchronizationManager.registerSynchronization(this);
   }
 
@@ -112,9 +108,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   /** Leaves the stack, and gives the caller of a failed commit the original exception. */
   void end() {
     INNERMOST.set(enclosing);
-    if (commitFailure != null) {
-      throw commitFailure;
-    }
+    preparation.onEnded();
   }
 
   /** Skips completed transactions, since Spring calls no listener after some failures. */
@@ -166,24 +160,21 @@ public final class TrackedTransaction implements TransactionSynchronization {
     return false;
   }
 
-  /** Also searches suspended transactions, whose connection another manager leaves in use. */
-  static Optional<DeferredAppends> findDeferredAppends(Connection connection) throws SQLException {
-    Optional.ofNullable(findOpen())
-        .ifPresent(TrackedTransaction::warnIfSharedAndAppendsImmediately);
-    for (TrackedTransaction one = findInnermost(); one != null; one = one.enclosing) {
-      DeferredAppends appends = one.deferredAppends;
-      if (appends != null
-          && !one.ended
-          && one.local != null
-          && SpringTransactionConnections.isSameSession(
-              one.local.connection(), !appends.isEmpty(), connection)) {
-        boolean otherManagerCommits = one.guard != null && one.guard.letsJdbcCommit();
-        return otherManagerCommits && appends.isEmpty()
-            ? Optional.empty()
-            : Optional.of(appends.on(one.local.connection()));
-      }
-    }
-    return Optional.empty();
+  /** The connection may be that of an enclosing transaction whose manager is no bean. */
+  private Optional<DeferredAppends> findDeferredAppends(Connection connection) throws SQLException {
+    warnIfSharedAndAppendsImmediately();
+    boolean otherManagerCommits = guard != null && guard.letsJdbcCommit();
+    return deferredAppends == null
+            || local == null
+            || (otherManagerCommits && !hasAppends())
+            || !SpringTransactionConnections.isSameSession(
+                local.connection(), hasAppends(), connection)
+        ? Optional.empty()
+        : Optional.of(deferredAppends.on(local.connection()));
+  }
+
+  private boolean hasAppends() {
+    return deferredAppends != null && !deferredAppends.isEmpty();
   }
 
   /** The open transaction to which a connection belongs, even if it is suspended. */
@@ -192,7 +183,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
       if (!one.ended
           && one.local != null
           && SpringTransactionConnections.isSameSession(
-              one.local.connection(), false, connection)) {
+              one.local.connection(), one.hasAppends(), connection)) {
         return Optional.of(one.unit);
       }
     }
@@ -226,7 +217,7 @@ public final class TrackedTransaction implements TransactionSynchronization {
   }
 
   private void bindGuard(DataSource database) {
-    guard = JpaConnectionTakeoverGuard.bind(database, this::adoptCallback);
+    guard = JpaConnectionTakeoverGuard.bind(database, unit, this::adoptCallback);
   }
 
   /** Takes over from a JDBC transaction that has joined. Returns whether its callback must wait. */
@@ -359,132 +350,26 @@ public final class TrackedTransaction implements TransactionSynchronization {
 
   /** Has the inbox's check run after the last write; false if the manager does not allow that. */
   public boolean trySetInboxCheck(Runnable check) {
-    inboxCheck = local == null ? null : check;
-    return local != null;
+    return preparation.trySetInboxCheck(check);
   }
 
   /** Called by the manager's listener, after all callbacks. */
   void finishBeforeCommit() {
-    if (local != null && local.jpa() != null) {
-      boolean needsFlush =
-          inboxCheck != null
-              || unit.hasHeldWork()
-              || (deferredAppends != null && !deferredAppends.isEmpty());
-      if (deferredAppends != null) {
-        deferredAppends.beginLastFlush();
+    if (deferredAppends != null && local != null && local.jpa() != null) {
+      deferredAppends.beginLastFlush();
+    }
+    preparation.finish(hasAppends());
+  }
+
+  private void numberAndVerifyRows(
+      Function<SQLException, @Nullable RuntimeException> refusalTranslator) throws SQLException {
+    if (deferredAppends != null && local != null) {
+      deferredAppends.numberRows(local::connection, refusalTranslator);
+    }
+    if (statusOfInbox == null) {
+      for (var writes : writesByOutbox.entrySet()) {
+        writes.getValue().verify(writes.getKey());
       }
-      local
-          .jpa()
-          .runAfterLastWrite(
-              (DefaultTransactionStatus) Objects.requireNonNull(execution),
-              needsFlush,
-              this::finishInCommitOfJpa);
-      return;
-    }
-    refuseIfForbidden();
-    if (isPreparationDue) {
-      throw Objects.requireNonNullElseGet(
-          preparationFailure,
-          () ->
-              new IllegalStateException(
-                  "The commit is refused, since the numbering of its messages ended with an error,"
-                      + " which Spring has logged"));
-    }
-    sendHeldMessages();
-    if (isPreparationAfterSends) {
-      prepareCommit();
-    }
-    runInboxCheck();
-  }
-
-  private void runInboxCheck() {
-    if (inboxCheck != null) {
-      inboxCheck.run();
-    }
-  }
-
-  private void finishInCommitOfJpa() {
-    try {
-      sendHeldMessages();
-      prepareCommit();
-      runInboxCheck();
-    } catch (RuntimeException failure) {
-      commitFailure = failure;
-      throw failure;
-    }
-  }
-
-  /** Runs the last statements of the transaction. {@link #afterCommit} then wakes the relays. */
-  private void prepareCommit() {
-    refuseIfForbidden();
-    try {
-      if (deferredAppends != null && local != null) {
-        deferredAppends.numberRows(local::connection, this::recordRefusedCommit);
-      }
-      if (statusOfInbox == null) {
-        for (var writes : writesByOutbox.entrySet()) {
-          writes.getValue().verify(writes.getKey());
-        }
-      }
-    } catch (SQLException failure) {
-      throw translateCommitFailure(failure);
-    }
-  }
-
-  /** Only for the moment after which no callback can ask for a rollback. */
-  private void sendHeldMessages() {
-    refuseIfForbidden();
-    if (!unit.hasHeldWork()
-        || (execution != null && execution.isRollbackOnly())
-        || (local == null
-            && TransactionTracker.HAS_JDBC
-            && JpaConnectionTakeoverGuard.isInJoinedJdbcTransaction())) {
-      return;
-    }
-    try {
-      unit.prepareCommit(verifyConnectionsAndFindTimeLeft());
-    } catch (RuntimeException failure) {
-      throw failure;
-    } catch (Exception failure) {
-      throw failure instanceof SQLException sql
-          ? translateCommitFailure(sql)
-          : new UndeclaredThrowableException(failure);
-    }
-  }
-
-  private Duration verifyConnectionsAndFindTimeLeft() throws SQLException {
-    Duration timeLeft = UnitOfWork.NO_TIMEOUT;
-    if (TransactionTracker.HAS_JDBC) {
-      for (Connection connection :
-          local == null ? SpringTransactionConnections.listBound() : List.of(local.connection())) {
-        TransactionIntegrityCheck.verifyNoFailureWasCaught(connection);
-        Optional<Duration> ofConnection = SpringTransactionConnections.findTimeLeft(connection);
-        timeLeft = Durations.min(timeLeft, ofConnection.orElse(timeLeft));
-      }
-    }
-    return timeLeft;
-  }
-
-  private static RuntimeException translateCommitFailure(SQLException failure) {
-    return SpringTransactionConnections.translateException(
-        "Committing messages of an outbox", failure);
-  }
-
-  /**
-   * After an unchecked exception of its commit, the manager reports a rollback to the callbacks.
-   */
-  private RuntimeException recordRefusedCommit(SQLException cause) {
-    commitFailure = translateCommitFailure(cause);
-    return commitFailure;
-  }
-
-  private void refuseIfForbidden() {
-    if (guard != null) {
-      guard.requireNoRefusal();
-    }
-    Exception refusal = unit.findRefusal().orElse(null);
-    if (refusal != null) {
-      throw CaughtRefusals.toCommitFailure(refusal);
     }
   }
 
@@ -524,58 +409,14 @@ public final class TrackedTransaction implements TransactionSynchronization {
     }
   }
 
-  /** JTA releases its connections after this callback, and other managers have no listener. */
   @Override
   public void beforeCommit(boolean readOnly) {
-    if (local == null) {
-      prepareCommit();
-      if (execution == null) {
-        sendHeldMessages();
-      } else {
-        isPreparationDue = true;
-      }
-    } else {
-      refuseIfForbidden();
-      isPreparationDue = local.jpa() == null;
-    }
+    preparation.onBeforeCommit();
   }
 
-  /** JTA releases its sessions and connections before the held messages leave. */
-  private void flushAndVerifyConnections() {
-    if (!unit.hasHeldWork()) {
-      return;
-    }
-    if (execution instanceof TransactionStatus status) {
-      status.flush();
-    }
-    try {
-      var _ = verifyConnectionsAndFindTimeLeft();
-    } catch (SQLException failure) {
-      throw translateCommitFailure(failure);
-    }
-  }
-
-  /**
-   * Prepares the commit of a JDBC manager, after all callbacks that may append, and before those
-   * that reset the session. Spring would only log an exception here, so the listener throws it.
-   */
   @Override
   public void beforeCompletion() {
-    if (isPreparationDue) {
-      try {
-        if (local == null) {
-          flushAndVerifyConnections();
-        } else if (unit.hasHeldWork()) {
-          isPreparationAfterSends =
-              true; // no key may be locked while the commit waits for a broker
-        } else {
-          prepareCommit();
-        }
-        isPreparationDue = false;
-      } catch (RuntimeException failure) {
-        preparationFailure = failure;
-      }
-    }
+    preparation.onBeforeCompletion();
   }
 
   /** Sets what runs after the commit, and replaces an earlier observer. */

@@ -4,20 +4,14 @@ package io.bowline.spring.engine.transaction.append;
 import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.DurableProducer;
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.engine.deferred.CallerTransactions;
-import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import io.bowline.jdbc.engine.sql.transaction.UnitOfWorkFinder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.spring.engine.transaction.connection.ConnectionWatcher;
 import io.bowline.spring.engine.transaction.connection.LocalTransaction;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
 import io.bowline.spring.engine.transaction.connection.WatchedJpaDataSource;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -80,7 +74,8 @@ public final class TransactionTracker implements BeanPostProcessor, SmartInitial
       listeners.add(new BoundaryListener(manager, immediateAppends));
       if (HAS_JDBC) {
         listeners.add(0, new ConnectionWatcher(manager, this::mayUseStores));
-        SpringCallerTransactions.install();
+        UnitOfWorkFinder.setFrameworkLookup(TrackedTransaction::findUnit);
+        UnitOfWorkFinder.setTimeLimits(SpringTransactionConnections::findTimeLeftOf);
       }
       manager.setTransactionExecutionListeners(listeners);
     } else if (HAS_JDBC
@@ -130,25 +125,6 @@ public final class TransactionTracker implements BeanPostProcessor, SmartInitial
     @Override
     public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
       TrackedTransaction.of(transaction).ifPresent(TrackedTransaction::end);
-    }
-  }
-
-  /** Loaded only with Spring's JDBC. */
-  private static final class SpringCallerTransactions implements CallerTransactions {
-    static void install() {
-      INSTALLED.set(new SpringCallerTransactions());
-      UnitOfWorkFinder.setFrameworkLookup(TrackedTransaction::findUnit);
-    }
-
-    @Override
-    public Optional<DeferredAppends> findDeferredAppends(Connection connection)
-        throws SQLException {
-      return TrackedTransaction.findDeferredAppends(connection);
-    }
-
-    @Override
-    public Optional<Duration> findTimeLeft(Connection connection) throws SQLException {
-      return SpringTransactionConnections.findTimeLeft(connection);
     }
   }
 }

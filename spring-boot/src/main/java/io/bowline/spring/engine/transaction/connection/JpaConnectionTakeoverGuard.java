@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.transaction.connection;
 
 import io.bowline.engine.ThrottledLog;
+import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.spring.engine.transaction.connection.TakeoverPhase.Event;
 import java.sql.Connection;
@@ -59,6 +60,7 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
           + ADVICE;
 
   private final ConnectionHolder jpaHolder;
+  private final UnitOfWork unit;
 
   private final Predicate<TransactionSynchronization> callbackAdopter;
   private final String transactionName =
@@ -67,9 +69,6 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   private TakeoverPhase phase = TakeoverPhase.NOTHING_WRITTEN;
   private @Nullable JdbcTransaction jdbcTransaction;
 
-  /** Why the transaction must not commit, with the stack of the code that caused it. */
-  private @Nullable IllegalStateException refusal;
-
   /** What JDBC transactions get that have joined, or have a savepoint; null until one does. */
   private @Nullable Connection borrowedConnection;
 
@@ -77,10 +76,29 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   private boolean watchesJpa;
   private boolean isCheckingEntities;
 
+  /**
+   * A JDBC manager might have separated changes from their messages. Has the stack of that code.
+   */
+  public static final class Separation extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    private Separation(String message) {
+      super(message);
+    }
+
+    /** The exception for a later caller. */
+    public IllegalStateException toFailure() {
+      return new IllegalStateException(getMessage(), this);
+    }
+  }
+
   private JpaConnectionTakeoverGuard(
-      ConnectionHolder jpaHolder, Predicate<TransactionSynchronization> callbackAdopter) {
+      ConnectionHolder jpaHolder,
+      UnitOfWork unit,
+      Predicate<TransactionSynchronization> callbackAdopter) {
     super(Objects.requireNonNull(jpaHolder.getConnectionHandle()));
     this.jpaHolder = jpaHolder;
+    this.unit = unit;
     this.callbackAdopter = callbackAdopter;
     Date deadline = jpaHolder.getDeadline();
     if (deadline != null) {
@@ -108,10 +126,11 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
    *     returns whether it will run that callback at the end of JPA
    */
   public static JpaConnectionTakeoverGuard bind(
-      DataSource database, Predicate<TransactionSynchronization> callbackAdopter) {
+      DataSource database, UnitOfWork unit, Predicate<TransactionSynchronization> callbackAdopter) {
     var guard =
         new JpaConnectionTakeoverGuard(
             (ConnectionHolder) TransactionSynchronizationManager.unbindResource(database),
+            unit,
             callbackAdopter);
     TransactionSynchronizationManager.bindResource(database, guard);
     return guard;
@@ -119,14 +138,14 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
 
   private void applyEvent(Event event) {
     phase = phase.after(event);
-    if (phase == TakeoverPhase.REFUSED && refusal == null) {
-      refusal =
-          new IllegalStateException(
+    if (phase == TakeoverPhase.REFUSED) {
+      unit.forbidCommitForGood(
+          new Separation(
               switch (event) {
                 case WRITE -> ROLLBACK_BEFORE_APPEND_MESSAGE;
                 case ROLLBACK, ROLLBACK_OF_EARLIER_WORK -> ROLLBACK_AFTER_WRITE_MESSAGE;
                 default -> SECOND_CONNECTION_MESSAGE;
-              });
+              }));
     }
   }
 
@@ -139,7 +158,7 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
       applyEvent(Event.WRITE);
     }
     if (phase == TakeoverPhase.REFUSED) {
-      requireNoRefusal();
+      requireNoSeparation();
     }
   }
 
@@ -150,7 +169,7 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
           !jdbcTransaction.hasEnded && hasEntities()
               ? Event.WRITE_ELSEWHERE_WITH_ENTITIES
               : Event.WRITE_ELSEWHERE);
-      requireNoRefusal();
+      requireNoSeparation();
     }
   }
 
@@ -223,10 +242,9 @@ public final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     }
   }
 
-  /** Fails if a JDBC manager might have separated changes from their messages. */
-  public void requireNoRefusal() {
-    if (refusal != null) {
-      throw new IllegalStateException(refusal.getMessage(), refusal);
+  private void requireNoSeparation() {
+    if (unit.findRefusal().orElse(null) instanceof Separation separation) {
+      throw separation.toFailure();
     }
   }
 

@@ -13,10 +13,10 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -177,11 +177,16 @@ public final class SpringTransactionConnections {
     return watch == null ? named : watch.target().getMetaData().getConnection();
   }
 
+  private static Stream<ConnectionHolder> boundHolders() {
+    return TransactionSynchronizationManager.getResourceMap().values().stream()
+        .filter(ConnectionHolder.class::isInstance)
+        .map(ConnectionHolder.class::cast);
+  }
+
   /** The connections that Spring holds for the thread. */
   public static List<Connection> listBound() {
-    return TransactionSynchronizationManager.getResourceMap().values().stream()
-        .map(resource ->
-            resource instanceof ConnectionHolder holder ? holder.getConnectionHandle() : null)
+    return boundHolders()
+        .map(ConnectionHolder::getConnectionHandle)
         .filter(Objects::nonNull)
         .map(ConnectionHandle::getConnection)
         .toList();
@@ -189,27 +194,37 @@ public final class SpringTransactionConnections {
 
   /** Whether Spring holds this connection for the thread's transaction. */
   public static boolean isBoundToThread(Connection connection) throws SQLException {
-    return findHolder(connection, _ -> true).isPresent();
-  }
-
-  private static Optional<ConnectionHolder> findHolder(
-      Connection connection, Predicate<ConnectionHolder> isOfInterest) throws SQLException {
-    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-      if (resource instanceof ConnectionHolder holder
-          && isOfInterest.test(holder)
-          && holder.getConnectionHandle() != null
-          && isSameSession(holder.getConnectionHandle().getConnection(), false, connection)) {
-        return Optional.of(holder);
+    for (Connection bound : listBound()) {
+      if (isSameSession(bound, false, connection)) {
+        return true;
       }
     }
-    return Optional.empty();
+    return false;
+  }
+
+  /**
+   * The time until a transaction times out; empty if it has no timeout.
+   *
+   * @param handle null if any connection of the thread may be that of the transaction
+   */
+  public static Optional<Duration> findTimeLeft(@Nullable ConnectionHandle handle) {
+    return boundHolders()
+        .filter(holder -> handle == null || handle.equals(holder.getConnectionHandle()))
+        .map(ConnectionHolder::getDeadline)
+        .filter(Objects::nonNull)
+        .map(deadline -> Duration.between(Instant.now(), deadline.toInstant()))
+        .min(Comparator.naturalOrder());
   }
 
   /** The time until the transaction of this connection times out; empty if it has no timeout. */
-  public static Optional<Duration> findTimeLeft(Connection connection) throws SQLException {
-    return findHolder(connection, ConnectionHolder::hasTimeout)
-        .map(ConnectionHolder::getDeadline)
-        .map(deadline -> Duration.between(Instant.now(), deadline.toInstant()));
+  public static Optional<Duration> findTimeLeftOf(Connection connection) throws SQLException {
+    for (ConnectionHolder holder : boundHolders().filter(ConnectionHolder::hasTimeout).toList()) {
+      ConnectionHandle handle = holder.getConnectionHandle();
+      if (handle != null && isSameSession(handle.getConnection(), false, connection)) {
+        return findTimeLeft(handle);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Converts a failure to Spring's type for it. */

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.deferred;
 
+import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.engine.sql.transaction.LastStatements;
 import io.bowline.jdbc.engine.sql.transaction.Transaction;
 import io.bowline.jdbc.engine.sql.transaction.TransactionIntegrityCheck;
+import io.bowline.jdbc.engine.sql.transaction.UnitOfWorkFinder;
 import io.bowline.jdbc.engine.sql.vendor.Dialects;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import io.bowline.message.Message;
@@ -34,15 +36,24 @@ public final class DeferredAppends implements LastStatements.Step {
   private boolean open = true;
   private boolean inLastFlush;
 
+  /** Is attached to the transaction of a framework, whose commit may number appends. */
+  public interface Lookup {
+    Optional<DeferredAppends> findAppends(Connection connection) throws SQLException;
+  }
+
   /** The appends that the commit of this connection numbers; empty if the caller commits. */
   public static Optional<DeferredAppends> find(Connection connection) throws SQLException {
-    Optional<LastStatements> own = LastStatements.of(connection);
-    return own.isPresent()
-        ? Optional.of(
-            own.get()
-                .findOrCreate(DeferredAppends.class, DeferredAppends::new)
-                .on(own.get().connection()))
-        : CallerTransactions.installed().findDeferredAppends(connection);
+    UnitOfWork unit = UnitOfWorkFinder.find(connection).orElse(null);
+    if (unit == null) {
+      return Optional.empty();
+    }
+    LastStatements own = unit.findAttachment(LastStatements.class).orElse(null);
+    if (own != null) {
+      return Optional.of(
+          own.findOrCreate(DeferredAppends.class, DeferredAppends::new).on(own.connection()));
+    }
+    Lookup lookup = unit.findAttachment(Lookup.class).orElse(null);
+    return lookup == null ? Optional.empty() : lookup.findAppends(connection);
   }
 
   /** Names the connection that will be committed. If it is watched, appends can be held. */

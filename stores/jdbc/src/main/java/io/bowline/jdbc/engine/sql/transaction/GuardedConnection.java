@@ -51,6 +51,9 @@ public final class GuardedConnection implements ConnectionGuard {
     this.unit = unit;
     this.holder = holder;
     this.lastStatements = new LastStatements(connection);
+    if (holder != Holder.MANAGED_HANDLER) {
+      var _ = unit.findOrAttach(LastStatements.class, () -> lastStatements);
+    }
     this.view = ConnectionWatch.createView(connection, this);
   }
 
@@ -109,10 +112,7 @@ public final class GuardedConnection implements ConnectionGuard {
 
   @Override
   public @Nullable Object findPart(Class<?> type) {
-    if (type == UnitOfWork.class) {
-      return unit;
-    }
-    return type == LastStatements.class && holder != Holder.MANAGED_HANDLER ? lastStatements : null;
+    return type == UnitOfWork.class ? unit : null;
   }
 
   @Override

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql.transaction;
 
+import io.bowline.engine.store.UnitOfWork;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds what a transaction that Bowline commits itself runs just before that commit. It is found
- * through the transaction's {@link GuardedConnection}, also behind the wrappers of other libraries.
+ * Holds what a transaction that Bowline commits itself runs just before that commit. It is attached
+ * to the {@link UnitOfWork} of such a transaction.
  */
 public final class LastStatements {
   private final Connection connection;
@@ -27,13 +27,6 @@ public final class LastStatements {
   /** The connection behind the guard. */
   public Connection connection() {
     return connection;
-  }
-
-  /** Empty unless Bowline commits the transaction of this connection. */
-  public static Optional<LastStatements> of(Connection connection) throws SQLException {
-    return connection.isWrapperFor(LastStatements.class)
-        ? Optional.of(connection.unwrap(LastStatements.class))
-        : Optional.empty();
   }
 
   /** Returns the step of the current transaction, which the first call creates. */

@@ -5,13 +5,29 @@ import io.bowline.engine.store.UnitOfWork;
 import io.bowline.jdbc.engine.sql.watch.ConnectionWatch;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Finds the transaction of a connection, whoever runs it. Thread-safe. */
 public final class UnitOfWorkFinder {
   private static volatile ConnectionWatch.UnitLookup ofFramework = _ -> Optional.empty();
 
+  private static volatile TimeLimits timeLimits = _ -> Optional.empty();
+
+  /** A framework keeps a deadline for each connection. */
+  public interface TimeLimits {
+    Optional<Duration> findTimeLeft(Connection connection) throws SQLException;
+  }
+
   private UnitOfWorkFinder() {}
+
+  public static void setTimeLimits(TimeLimits limits) {
+    timeLimits = limits;
+  }
+
+  public static Optional<Duration> findTimeLeft(Connection connection) throws SQLException {
+    return timeLimits.findTimeLeft(connection);
+  }
 
   public static void setFrameworkLookup(ConnectionWatch.UnitLookup lookup) {
     ofFramework = lookup;
