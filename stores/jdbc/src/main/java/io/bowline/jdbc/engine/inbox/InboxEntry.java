@@ -25,9 +25,6 @@ final class InboxEntry {
   final Received message;
   final InboxDedupeIds ids;
 
-  /** The row key for the first message with this base id. */
-  final byte[] baseIdRowKey;
-
   private final String group;
   private final String id;
   private final Optional<DerivedMessageId> derivedId;
@@ -38,7 +35,6 @@ final class InboxEntry {
     this.id = ids.ownId();
     this.group = group;
     this.derivedId = DerivedMessageId.parse(id);
-    this.baseIdRowKey = RowKey.of(message.topic(), group, baseId());
   }
 
   /**
@@ -66,13 +62,18 @@ final class InboxEntry {
     return derivedId.map(DerivedMessageId::baseId).orElse(id);
   }
 
+  /** The row key for the first message with this base id. */
+  byte[] baseIdRowKey() {
+    return RowKey.of(message.topic(), group, baseId());
+  }
+
   /** The row key for this message if another message was the first with its base id. */
   byte[] fullIdRowKey() {
     return RowKey.of(message.topic(), group, id, "further");
   }
 
   RowLocator baseIdRowLocator() {
-    return new RowLocator(baseIdRowKey, messageIdColumnValue());
+    return new RowLocator(baseIdRowKey(), messageIdColumnValue());
   }
 
   RowLocator fullIdRowLocator() {

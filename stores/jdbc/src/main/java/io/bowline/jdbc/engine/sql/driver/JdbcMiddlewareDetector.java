@@ -36,10 +36,12 @@ public final class JdbcMiddlewareDetector {
    * read the SQL, or rely on seeing the call of {@code commit}.
    */
   public static boolean isTransparent(Connection connection) throws SQLException {
-    boolean isPooled = isOfHikari(connection);
-    String driver =
-        (isPooled ? connection.unwrap(Connection.class) : connection).getClass().getName();
+    String driver = unwrapHikari(connection).getClass().getName();
     return driver.startsWith("org.postgresql.") || driver.startsWith("org.mariadb.");
+  }
+
+  static Connection unwrapHikari(Connection connection) throws SQLException {
+    return isOfHikari(connection) ? connection.unwrap(Connection.class) : connection;
   }
 
   public static boolean isOfHikari(Wrapper poolOrConnection) {
