@@ -17,6 +17,7 @@
     <gruelbox.version>4.2.268</gruelbox.version>
     <micrometer.version>1.18.1</micrometer.version>
     <modulith.version>2.1.1</modulith.version>
+    <namastack.version>1.6.0</namastack.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring.version>7.1.1</spring.version>
     <maven.install.skip>true</maven.install.skip>
@@ -92,6 +93,11 @@
       <groupId>com.gruelbox</groupId>
       <artifactId>transactionoutbox-core</artifactId>
       <version>${gruelbox.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.namastack</groupId>
+      <artifactId>namastack-outbox-starter-jdbc</artifactId>
+      <version>${namastack.version}</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.modulith</groupId>

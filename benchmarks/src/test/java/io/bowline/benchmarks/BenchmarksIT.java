@@ -129,13 +129,18 @@ final class BenchmarksIT {
         List.of(
             "hand-written",
             "Bowline's starter",
-            "Bowline's starter, recommended",
             "gruelbox",
+            "Namastack",
             "Spring Modulith",
+            "no outbox, no inbox",
+            "Bowline's starter, recommended",
             "Bowline in plain Java",
             "hand-written, again",
             "hand-written, JPA",
             "Bowline's starter, JPA");
+    List<String> far =
+        List.of(
+            "hand-written", "Bowline's starter", "gruelbox", "Namastack", "no outbox, no inbox");
     List<String> backlogs =
         List.of(
             "hand-written", "Bowline's starter", "Bowline's starter, 16 messages in a transaction");
@@ -146,9 +151,10 @@ final class BenchmarksIT {
             "Bowline's starter, tuned",
             "hand-written, tuned",
             "hand-written, again");
-    // Each table of rates is followed by one of requests, and one of the first minute.
+    // Each table of rates is followed by one of requests, and at 2 ms by one of the first minute.
     assertEquals(
-        Stream.of(orders, orders, orders, backlogs, backlogs, backlogs, maria, maria, maria)
+        Stream.of(
+                orders, orders, orders, far, far, backlogs, backlogs, backlogs, maria, maria, maria)
             .flatMap(List::stream)
             .toList(),
         ways(printed),

@@ -53,7 +53,7 @@ public final class LatencyProxy implements AutoCloseable {
   private final boolean isMariaDb;
   private final boolean isKafka;
   private final int serverPort;
-  private final long oneWayNanos;
+  private volatile long oneWayNanos;
   private volatile Consumer<byte[]> responseEditor = response -> {};
 
   /**
@@ -74,6 +74,11 @@ public final class LatencyProxy implements AutoCloseable {
     isMariaDb = server.startsWith("jdbc:mariadb");
     oneWayNanos = roundTrip.toNanos() / 2;
     startDaemonThread(this::acceptAll);
+  }
+
+  /** Changes the added round trip, also for the connections that are open. */
+  public void setRoundTrip(Duration roundTrip) {
+    oneWayNanos = roundTrip.toNanos() / 2;
   }
 
   /** Whether a server is on this machine, which this proxy requires. */

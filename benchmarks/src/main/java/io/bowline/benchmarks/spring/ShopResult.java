@@ -40,15 +40,23 @@ record ShopResult(
    * Prints the tables of these services as Markdown. Those with JPA come last, and the first
    * service of each sort is the baseline of that sort.
    */
-  static void printTables(String title, List<ShopResult> measured, PrintStream out) {
+  static void printTables(
+      String title, List<ShopResult> measured, boolean withFirstMinute, PrintStream out) {
     List<ShopResult> results =
         measured.stream().sorted(Comparator.comparing(ShopResult::usesJpa)).toList();
     out.printf("%n### %s%n%n%s", title, WARM_HEADER);
     results.forEach(one -> out.print(one.formatWarmRow(one.findBaseline(results))));
     out.printf("%n%s", REQUESTS_HEADER);
     results.forEach(one -> out.print(one.formatRequestsRow()));
-    out.printf("%n#### The first minute%n%n%s", FIRST_MINUTE_HEADER);
-    results.forEach(one -> out.print(one.formatFirstMinuteRow(one.findBaseline(results))));
+    if (withFirstMinute) {
+      out.printf("%n#### The first minute%n%n%s", FIRST_MINUTE_HEADER);
+      results.forEach(one -> out.print(one.formatFirstMinuteRow(one.findBaseline(results))));
+    }
+    List<String> cold =
+        results.stream().filter(one -> !one.warmUp.isWarm()).map(ShopResult::name).toList();
+    if (!cold.isEmpty()) {
+      out.printf("%n%s: %s%n", ShopScenario.NOT_WARM, String.join("; ", cold));
+    }
     out.flush();
   }
 
@@ -88,7 +96,7 @@ record ShopResult(
                 warmUp.firstMinute(), baseline.warmUp.firstMinute(), ShopTurn::ordersPerSecond),
             minute.cpuMicrosPerOrder(),
             minute.compilerMicrosPerOrder(),
-            warmUp.isWarm() ? "" : ShopScenario.NOT_WARM + " after ",
+            warmUp.isWarm() ? "" : "over ",
             warmUp.elapsed().toSeconds());
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.spring;
 
+import static io.bowline.benchmarks.spring.ShopServiceInstance.INITIAL_DISTANCE;
+
 import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.servers.BenchmarkDatabase;
 import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
@@ -8,8 +10,11 @@ import io.bowline.benchmarks.spring.ShopProcess.Workload;
 import io.bowline.benchmarks.spring.ShopServiceInstance.Variant;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntFunction;
 
 /**
@@ -29,14 +34,19 @@ public final class ShopScenario {
 
   private static final Variant HAND_WRITTEN = new Variant("hand-written", "hand-written");
   private static final Variant STARTER = new Variant("Bowline's starter", "starter");
+  private static final Variant GRUELBOX = new Variant("gruelbox", "gruelbox");
+  private static final Variant NAMASTACK = new Variant("Namastack", "namastack");
+  private static final Variant LIMIT = new Variant("no outbox, no inbox", "unprotected");
 
   private static final List<Variant> WHOLE_SERVICES =
       List.of(
           HAND_WRITTEN,
           STARTER,
-          Variant.RECOMMENDED,
-          new Variant("gruelbox", "gruelbox"),
+          GRUELBOX,
+          NAMASTACK,
           new Variant("Spring Modulith", "modulith"),
+          LIMIT,
+          Variant.RECOMMENDED,
           new Variant("Bowline in plain Java", "plain-java"),
           new Variant("hand-written, JPA", "hand-written-jpa"),
           new Variant("Bowline's starter, JPA", "starter-jpa"),
@@ -70,25 +80,58 @@ public final class ShopScenario {
   private static final List<Comparison> ON_POSTGRESQL =
       List.of(
           new Comparison(
-              "An order through a Spring Boot service, PostgreSQL 2 ms away",
-              WHOLE_SERVICES,
-              Workload.ORDERS),
+              Workload.ORDERS,
+              new Table(
+                  "An order through a Spring Boot service, PostgreSQL 2 ms away",
+                  INITIAL_DISTANCE,
+                  WHOLE_SERVICES),
+              new Table(
+                  "PostgreSQL 5 ms away: an order through a Spring Boot service",
+                  Duration.ofMillis(5),
+                  List.of(HAND_WRITTEN, STARTER, GRUELBOX, NAMASTACK, LIMIT))),
           new Comparison(
-              "A backlog through a listener with an inbox, PostgreSQL 2 ms away",
-              LISTENERS,
-              Workload.BACKLOG));
+              Workload.BACKLOG,
+              new Table(
+                  "A backlog through a listener with an inbox, PostgreSQL 2 ms away",
+                  INITIAL_DISTANCE,
+                  LISTENERS)));
 
   private static final List<Comparison> ON_MARIADB =
       List.of(
           new Comparison(
-              "MariaDB 2 ms away: an order through a Spring Boot service",
-              SERVICES_ON_MARIADB,
-              Workload.ORDERS));
+              Workload.ORDERS,
+              new Table(
+                  "MariaDB 2 ms away: an order through a Spring Boot service",
+                  INITIAL_DISTANCE,
+                  SERVICES_ON_MARIADB)));
 
-  /** The services of one table. */
-  private record Comparison(String title, List<Variant> services, Workload workload) {
-    boolean isSelectedBy(BenchmarkOptions options) {
-      return services.stream().anyMatch(service -> options.isSelected(title, service.name()));
+  /** The services that are compared at one distance from the database. */
+  private record Table(String title, Duration distance, List<Variant> services) {
+    boolean selects(Variant service, BenchmarkOptions options) {
+      return services.contains(service) && options.isSelected(title, service.name());
+    }
+
+    boolean isAtInitialDistance() {
+      return distance.equals(INITIAL_DISTANCE);
+    }
+  }
+
+  /** Tables for all of which a service is started and warmed once, since that takes longest. */
+  private record Comparison(Workload workload, List<Table> tables) {
+    Comparison(Workload workload, Table... tables) {
+      this(workload, List.of(tables));
+    }
+
+    List<Variant> selectServices(BenchmarkOptions options) {
+      return tables.stream()
+          .flatMap(table -> table.services.stream())
+          .distinct()
+          .filter(service -> !selectTables(service, options).isEmpty())
+          .toList();
+    }
+
+    List<Table> selectTables(Variant service, BenchmarkOptions options) {
+      return tables.stream().filter(table -> table.selects(service, options)).toList();
     }
   }
 
@@ -121,7 +164,7 @@ public final class ShopScenario {
       IntFunction<BenchmarkDatabase> startWithConnections,
       List<Comparison> comparisons)
       throws Exception {
-    if (comparisons.stream().noneMatch(one -> one.isSelectedBy(options))) {
+    if (comparisons.stream().allMatch(one -> one.selectServices(options).isEmpty())) {
       return;
     }
     try (BenchmarkDatabase database = startWithConnections.apply(2);
@@ -129,7 +172,7 @@ public final class ShopScenario {
       ShopScenario scenario = new ShopScenario(options, out, database, kafka);
       scenario.warmServers();
       for (Comparison one : comparisons) {
-        scenario.compareServices(one.title, one.services, one.workload);
+        scenario.compareServices(one);
       }
     }
   }
@@ -144,41 +187,53 @@ public final class ShopScenario {
     }
   }
 
-  private void compareServices(String title, List<Variant> services, Workload workload)
-      throws Exception {
-    List<ShopResult> results = new ArrayList<>();
-    for (Variant service : services) {
-      if (options.isSelected(title, service.name())) {
-        results.add(measureService(service, workload));
+  private void compareServices(Comparison comparison) throws Exception {
+    Map<Table, List<ShopResult>> results = new LinkedHashMap<>();
+    for (Variant service : comparison.selectServices(options)) {
+      try (ShopServiceInstance shop =
+          new ShopServiceInstance(database, kafka, service, comparison.workload, options)) {
+        ShopWarmUp warmUp = new ShopWarmUp();
+        runUntilWarm(shop, service, warmUp);
+        for (Table table : comparison.selectTables(service, options)) {
+          if (!table.isAtInitialDistance()) {
+            shop.setDistanceToDatabase(table.distance);
+            runUntilWarm(shop, service, warmUp);
+          }
+          ShopResult result = measureService(shop, service, warmUp);
+          results.computeIfAbsent(table, _ -> new ArrayList<>()).add(result);
+          warmUp = warmUp.followedBy(result.rounds());
+        }
       }
     }
-    if (!results.isEmpty()) {
-      ShopResult.printTables(title, results, out);
-    }
+    results.forEach((table, rows) ->
+        ShopResult.printTables(table.title, rows, table.isAtInitialDistance(), out));
   }
 
-  private ShopResult measureService(Variant service, Workload workload) throws Exception {
-    try (ShopServiceInstance shop =
-        new ShopServiceInstance(database, kafka, service, workload, options)) {
-      ShopWarmUp warmUp = new ShopWarmUp();
-      int maxTurns = Math.max(1, options.warmUps() * MAX_TURNS_PER_WARM_UP);
-      for (int turn = 0; turn < maxTurns && !warmUp.isWarm(); turn++) {
-        warmUp.add(runTurn(shop, "warm-up", service.name()));
-      }
-      long roundTrips = shop.databaseRoundTrips();
-      long statements = shop.sqlStatements();
-      List<ShopTurn> rounds = new ArrayList<>();
-      for (int round = 1; round <= options.rounds(); round++) {
-        rounds.add(runTurn(shop, "round " + round, service.name()));
-      }
-      return new ShopResult(
-          service.name(),
-          service.usesJpa(),
-          warmUp,
-          rounds,
-          shop.databaseRoundTrips() - roundTrips,
-          shop.sqlStatements() - statements);
+  /** Runs at least one turn, and adds each to the warm-up. */
+  private void runUntilWarm(ShopServiceInstance shop, Variant service, ShopWarmUp warmUp)
+      throws IOException {
+    int turnsLeft = options.warmUps() * MAX_TURNS_PER_WARM_UP;
+    do {
+      warmUp.add(runTurn(shop, "warm-up", service.name()));
+      turnsLeft--;
+    } while (turnsLeft > 0 && !warmUp.isWarm());
+  }
+
+  private ShopResult measureService(ShopServiceInstance shop, Variant service, ShopWarmUp warmUp)
+      throws IOException {
+    long roundTrips = shop.databaseRoundTrips();
+    long statements = shop.sqlStatements();
+    List<ShopTurn> rounds = new ArrayList<>();
+    for (int round = 1; round <= options.rounds(); round++) {
+      rounds.add(runTurn(shop, "round " + round, service.name()));
     }
+    return new ShopResult(
+        service.name(),
+        service.usesJpa(),
+        warmUp,
+        rounds,
+        shop.databaseRoundTrips() - roundTrips,
+        shop.sqlStatements() - statements);
   }
 
   private static ShopTurn runTurn(ShopServiceInstance shop, String phase, String name)

@@ -17,8 +17,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A running service with a JVM, a schema and a topic of its own, 2 ms from its database. */
+/** A running service with a JVM, a schema and a topic of its own. */
 final class ShopServiceInstance implements AutoCloseable {
+  /** The round trip to the database with which each service starts. */
+  static final Duration INITIAL_DISTANCE = Duration.ofMillis(2);
+
   /**
    * The number of handlers is half of the default pool, which is what the starter gives to a
    * listener with an inbox.
@@ -101,7 +104,7 @@ final class ShopServiceInstance implements AutoCloseable {
                   .groups(schemaAndTopicName)
                   .deadLetters(schemaAndTopicName + ".dead"));
     }
-    databaseProxy = new LatencyProxy(database.address(), Duration.ofMillis(2));
+    databaseProxy = new LatencyProxy(database.address(), INITIAL_DISTANCE);
     List<String> arguments =
         new ArrayList<>(
             List.of(
@@ -185,6 +188,10 @@ final class ShopServiceInstance implements AutoCloseable {
     } catch (SQLException failure) {
       throw new IllegalStateException("The invoices cannot be counted", failure);
     }
+  }
+
+  void setDistanceToDatabase(Duration roundTrip) {
+    databaseProxy.setRoundTrip(roundTrip);
   }
 
   long databaseRoundTrips() {

@@ -22,6 +22,14 @@ final class ShopWarmUp {
     turns.add(turn);
   }
 
+  /** Returns a copy that also has these later turns. */
+  ShopWarmUp followedBy(List<ShopTurn> later) {
+    ShopWarmUp copy = new ShopWarmUp();
+    copy.turns.addAll(turns);
+    copy.turns.addAll(later);
+    return copy;
+  }
+
   /** Whether the first minute is over, and the compilers have lately been nearly idle. */
   boolean isWarm() {
     List<ShopTurn> newestFirst = new ArrayList<>(turns);

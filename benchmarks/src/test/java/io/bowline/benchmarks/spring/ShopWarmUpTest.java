@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The rule that ends the warm-up of each service. */
@@ -34,6 +35,15 @@ final class ShopWarmUpTest {
     assertFalse(warmUp.isWarm());
 
     addTurnsOfTenSeconds(4);
+    assertTrue(warmUp.isWarm());
+  }
+
+  @Test
+  void compilingInTheRoundsProlongsOnlyTheWarmUpForTheNextDistance() {
+    addTurnsOfTenSeconds(0, 0, 0, 0, 0, 0);
+    long nanos = Duration.ofSeconds(10).toNanos();
+
+    assertFalse(warmUp.followedBy(List.of(new ShopTurn(1, nanos, 0, nanos, 0, 0))).isWarm());
     assertTrue(warmUp.isWarm());
   }
 

@@ -110,7 +110,7 @@ public final class Replica {
         .getCandidates()
         .stream()
         .filter(name ->
-            name.matches(".*[.](boot[.](hibernate|jpa|data)|modulith)[.].*")
+            name.matches(".*[.](boot[.](hibernate|jpa|data)|modulith|namastack)[.].*")
                 || (name.contains(".boot.kafka.") && !springKafka))
         .collect(Collectors.joining(","));
   }

@@ -41,7 +41,8 @@ public final class Shop implements AutoCloseable {
    * Starts a service.
    *
    * @param kind {@code starter}, {@code starter-jpa}, {@code plain-java}, {@code hand-written},
-   *     {@code hand-written-jpa}, {@code gruelbox} or {@code modulith}
+   *     {@code hand-written-jpa}, {@code unprotected}, {@code gruelbox}, {@code namastack} or
+   *     {@code modulith}
    * @param givenProperties properties, each as {@code name=value}
    */
   public Shop(String kind, List<String> givenProperties) {
@@ -63,6 +64,13 @@ public final class Shop implements AutoCloseable {
               HandWrittenBillingListener.class);
       case "hand-written-jpa" ->
           application.sources(HandWrittenJpaOrderService.class, HandWrittenOutbox.class);
+      case "unprotected" -> application.sources(UnprotectedOrderService.class);
+      case "namastack" -> {
+        application.sources(
+            NamastackOrders.class, NamastackOrders.Sending.class, HandWrittenBillingListener.class);
+        properties.add(NO_LINGER);
+        properties.addAll(NamastackOrders.PROPERTIES);
+      }
       case "gruelbox" -> {
         application.sources(GruelboxOrders.class, HandWrittenBillingListener.class);
         properties.add(NO_LINGER);
@@ -123,6 +131,7 @@ public final class Shop implements AutoCloseable {
             (name.startsWith("io.bowline.") && !starter)
                 || (name.contains(".boot.kafka.") && !usesSpringKafka(kind))
                 || (name.matches(".*[.]boot[.](hibernate|jpa|data)[.].*") && !kind.endsWith("-jpa"))
+                || (name.startsWith("io.namastack.") && !kind.equals("namastack"))
                 || (name.contains(".modulith.") && !kind.equals("modulith")))
         .collect(Collectors.joining(","));
   }
