@@ -2,38 +2,31 @@
 package io.bowline.benchmarks.headline;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toList;
 
+import io.bowline.benchmarks.headline.PublishedBenchmark.Run;
 import io.bowline.benchmarks.measure.BenchmarkJvm;
 import io.bowline.benchmarks.spring.ShopScenario;
-import io.bowline.testkit.servers.BrokerServer;
-import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Runs the published benchmarks, and writes their numbers into RESULTS.md, its chart and the
- * README.
- */
+/** Runs the published benchmarks, and writes their numbers into RESULTS.md and the README. */
 public final class BenchmarkResultsUpdater {
   private static final String RESULTS_PATH = "benchmarks/RESULTS.md";
   private static final Pattern README_SUMMARY =
       Pattern.compile("(?s)<!-- measured: summary -->\n(.*?)<!-- end -->");
   private static final List<String> OPTIONS_THAT_KEEP_ALL_ROWS =
-      List.of("--seconds", "--rounds", "--warm-ups", "--seed");
-
-  /** Each broker is started once, so that it is warm for later runs. */
-  private static final Map<String, Supplier<BrokerServer>> BROKERS =
-      Map.of("kafka", Servers::kafka, "rabbitmq", Servers::rabbitmq, "rocketmq", Servers::rocketmq);
+      List.of("--seconds", "--rounds", "--warm-ups");
 
   private final Path repositoryRoot;
   private final String version;
@@ -72,24 +65,17 @@ public final class BenchmarkResultsUpdater {
    */
   private static String runInNewJvm(Class<?> program, List<String> arguments)
       throws IOException, InterruptedException {
-    ProcessBuilder builder = BenchmarkJvm.of(program, arguments);
-    BROKERS.forEach((name, broker) -> {
-      if (arguments.contains(name)) {
-        String variable = "BOWLINE_" + name.toUpperCase(Locale.ROOT) + "_ADDRESS";
-        builder.environment().put(variable, broker.get().address());
-      }
-    });
-    Process run = builder.start();
+    Process run = BenchmarkJvm.of(program, arguments).start();
     String printed = new String(run.getInputStream().readAllBytes(), UTF_8);
     System.out.print(printed);
     return run.waitFor() == 0 ? printed : "";
   }
 
   /**
-   * Repeats the named benchmark runs; the others keep their figures.
+   * Measures the named parts; the others keep their figures.
    *
-   * @param arguments names of runs, none for all, and then options for each benchmark
-   * @throws IllegalArgumentException if there is no such run, or an option would leave out rows
+   * @param arguments names of parts, none for all, and then options for each benchmark
+   * @throws IllegalArgumentException if there is no such part, or an option would leave out rows
    * @throws IllegalStateException at the end, if a benchmark failed
    */
   public void measureAndUpdateResults(List<String> arguments)
@@ -98,28 +84,35 @@ public final class BenchmarkResultsUpdater {
     List<String> options = arguments.subList(names.size(), arguments.size());
     requireOptionsKeepAllRows(options);
     List<String> failed = new ArrayList<>();
-    for (PublishedBenchmark run :
-        names.isEmpty()
-            ? PublishedBenchmark.ALL
-            : names.stream().map(BenchmarkResultsUpdater::findBenchmark).toList()) {
-      List<String> command = Stream.concat(run.arguments().stream(), options.stream()).toList();
+    for (Map.Entry<Run, List<PublishedBenchmark>> run : findPartsByRun(names).entrySet()) {
+      List<String> command = new ArrayList<>(run.getKey().argumentsFor(run.getValue()));
+      command.addAll(options);
       String printed = runner.runAndCaptureOutput(command);
-      if (printed.contains("### ")
-          && !printed.contains(ShopScenario.NOT_WARM)
-          && run.chartRows().stream()
-              .allMatch(row -> ThroughputRatio.parseFromOutput(row, printed).isPresent())) {
-        writeResults(run, command, printed);
-      } else {
-        failed.add(run.name());
+      for (PublishedBenchmark part : run.getValue()) {
+        String tables = part.findTables(printed);
+        if (ReadmePerformanceTable.hasAllLines(part, tables)
+            && !tables.contains(ShopScenario.NOT_WARM)) {
+          writeResults(part, command, tables);
+        } else {
+          failed.add(part.partName());
+        }
       }
-      writeSummaries();
+      writeReadme();
     }
     if (!failed.isEmpty()) {
       throw new IllegalStateException(
-          "These runs failed and keep their figures; see above why. To repeat them:"
+          "These parts failed and keep their figures; see above why. To repeat them:"
               + " benchmarks/run headline "
               + String.join(" ", failed));
     }
+  }
+
+  private static Map<Run, List<PublishedBenchmark>> findPartsByRun(List<String> names) {
+    Stream<PublishedBenchmark> parts =
+        names.isEmpty()
+            ? Stream.of(PublishedBenchmark.values())
+            : names.stream().distinct().map(PublishedBenchmark::find);
+    return parts.collect(groupingBy(PublishedBenchmark::run, LinkedHashMap::new, toList()));
   }
 
   private static void requireOptionsKeepAllRows(List<String> options) {
@@ -135,56 +128,39 @@ public final class BenchmarkResultsUpdater {
     }
   }
 
-  static PublishedBenchmark findBenchmark(String name) {
-    return PublishedBenchmark.ALL.stream()
-        .filter(run -> run.name().equals(name))
-        .findFirst()
-        .orElseThrow(() ->
-            new IllegalArgumentException(
-                "There is no run "
-                    + name
-                    + "; choose from "
-                    + PublishedBenchmark.ALL.stream().map(PublishedBenchmark::name).toList()));
-  }
-
-  private void writeResults(PublishedBenchmark run, List<String> arguments, String printed)
+  private void writeResults(PublishedBenchmark part, List<String> arguments, String tables)
       throws IOException {
     String results = Files.readString(repositoryRoot.resolve(RESULTS_PATH));
     String command =
         arguments.stream()
             .map(one -> one.matches("[\\w,.-]+") ? one : "'" + one + "'")
-            .collect(joining(" ", "Bowline " + version + ": `benchmarks/run ", "`\n\n"));
-    String tables =
-        printed.substring(printed.indexOf("### ")).replaceAll("(?m)^\\[bowline\\].*\n", "");
-    Matcher part = run.findResultsSection(results);
+            .collect(joining(" "));
+    String label =
+        "Bowline %s on Java %s: `benchmarks/run %s`"
+            .formatted(version, Runtime.version().feature(), command);
+    Matcher section = part.findResultsSection(results);
     Files.writeString(
         repositoryRoot.resolve(RESULTS_PATH),
-        results.substring(0, part.start(1)) + command + tables + results.substring(part.end(1)));
+        results.substring(0, section.start(1))
+            + label
+            + "\n\n"
+            + tables
+            + results.substring(section.end(1)));
   }
 
-  /**
-   * Writes the README's table and the chart from the stored results, without measuring anything.
-   */
-  private void writeSummaries() throws IOException {
+  /** Writes the README's table from the stored results, without measuring anything. */
+  private void writeReadme() throws IOException {
     String results = Files.readString(repositoryRoot.resolve(RESULTS_PATH));
-    List<ThroughputRatio> all = new ArrayList<>();
-    for (PublishedBenchmark run : PublishedBenchmark.ALL) {
-      String tables = run.findResultsSection(results).group(1);
-      run.chartRows()
-          .forEach(row -> ThroughputRatio.parseFromOutput(row, tables).ifPresent(all::add));
-    }
-    writeTable(repositoryRoot.resolve("README.md"), new ReadmePerformanceTable(results));
-    Files.writeString(
-        repositoryRoot.resolve("benchmarks/headline.svg"), ThroughputBarChart.renderSvg(all));
-  }
-
-  private static void writeTable(Path page, ReadmePerformanceTable table) throws IOException {
+    Path page = repositoryRoot.resolve("README.md");
     String text = Files.readString(page);
-    Matcher part = README_SUMMARY.matcher(text);
-    if (!part.find()) {
+    Matcher summary = README_SUMMARY.matcher(text);
+    if (!summary.find()) {
       throw new IllegalStateException(page + " has no part that matches " + README_SUMMARY);
     }
     Files.writeString(
-        page, text.substring(0, part.start(1)) + table.toMarkdown() + text.substring(part.end(1)));
+        page,
+        text.substring(0, summary.start(1))
+            + new ReadmePerformanceTable(results).toMarkdown()
+            + text.substring(summary.end(1)));
   }
 }

@@ -5,46 +5,39 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A table that a benchmark has printed. A line is named by its first cells. */
-record ParsedResultTable(String title, List<String> lines) {
-  static final int RATE_COLUMN = 0;
-  static final int RATIO_COLUMN = 1;
+/** The first of the tables that a benchmark has printed. A line is named by its first cells. */
+record ParsedResultTable(String markdown) {
+  private static final int RATE_COLUMN = 0;
+  private static final int CPU_COLUMN = 2;
 
-  /**
-   * Finds the first table whose title has the given prefix. The result has no lines if there is no
-   * such table.
-   */
-  static ParsedResultTable findInOutput(String printed, String title) {
-    String table =
-        Stream.of(printed.split("### ", -1))
-            .filter(one -> one.startsWith(title))
-            .findFirst()
-            .orElse("");
-    return new ParsedResultTable(title, table.lines().toList());
+  boolean hasLine(String label) {
+    return findCells(label).isPresent();
   }
 
-  boolean hasLine(String rowLabel) {
-    return findCell(rowLabel, 0).isPresent();
+  double rate(String label) {
+    return Double.parseDouble(cell(label, RATE_COLUMN).replace(",", ""));
   }
 
-  /** Returns one cell of the line with this label. Columns are counted from 0 after the label. */
-  String cell(String rowLabel, int column) {
-    return findCell(rowLabel, column)
-        .orElseThrow(() ->
-            new IllegalStateException(
-                "Table '" + title + "' of the results has no line " + rowLabel));
+  /** The processor time in microseconds, as printed. */
+  String cpuMicros(String label) {
+    return cell(label, CPU_COLUMN);
   }
 
-  /** The ratio as printed. A division of the rounded rates could give another one. */
-  RatioRange ratio(String rowLabel) {
-    return RatioRange.parse(cell(rowLabel, RATIO_COLUMN));
+  /** Columns are counted from 0 after the label. */
+  private String cell(String label, int column) {
+    return findCells(label)
+        .orElseThrow(
+            () -> new IllegalStateException("There is no line '" + label + "' in\n" + markdown))
+        .get(column);
   }
 
-  private Optional<String> findCell(String rowLabel, int column) {
-    String start = "| " + rowLabel + " | ";
-    return lines.stream()
+  private Optional<List<String>> findCells(String label) {
+    String start = "| " + label + " | ";
+    return markdown
+        .lines()
         .filter(line -> line.startsWith(start))
-        .map(line -> line.substring(start.length()).split("\\|", -1)[column].strip())
-        .findFirst();
+        .findFirst()
+        .map(line ->
+            Stream.of(line.substring(start.length()).split("\\|")).map(String::strip).toList());
   }
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.headline;
 
-import static io.bowline.benchmarks.headline.ParsedResultTable.RATE_COLUMN;
+import static io.bowline.benchmarks.headline.PublishedBenchmark.SEND_KAFKA;
+import static io.bowline.benchmarks.headline.PublishedBenchmark.SPRING;
+import static io.bowline.benchmarks.headline.PublishedBenchmark.SPRING_5MS;
+import static io.bowline.benchmarks.headline.PublishedBenchmark.SPRING_MARIADB;
 
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -13,106 +15,126 @@ import java.util.stream.Collectors;
 
 /** Builds the measured part of the README's section on speed from the text of RESULTS.md. */
 record ReadmePerformanceTable(String resultsMarkdown) {
-  private static final String TABLE_HEADER =
-      """
-      | What Bowline does | Per second | Compared with | Ratio of the rates | Bowline's version |
-      |---|--:|---|--:|---|
-      """;
-
+  private static final String HEADER =
+      "| What Bowline does | Per second | Compared with | Ratio of the rates"
+          + " | Processor time for each |";
+  private static final String ALIGNMENT = "|---|--:|---|--:|--:|";
   private static final String STARTER = "Bowline's starter";
+
+  /**
+   * What a row compares Bowline with.
+   *
+   * @param line the first cells of its line in the results
+   * @param product if not empty, the name in the results whose version follows the description
+   */
+  private record Rival(String line, String description, String product) {}
 
   /**
    * A row of the README.
    *
-   * @param run the name of its benchmark
-   * @param title how the title of its table begins
-   * @param line the first cells of Bowline's line in that table
+   * @param line the first cells of Bowline's line in the results
+   * @param rivals of which the row shows the fastest
    */
-  private record Row(String workload, String run, String title, String line) {}
+  private record Row(String workload, PublishedBenchmark part, String line, List<Rival> rivals) {}
 
-  private static final List<Row> ORDER_ROWS =
+  private static final List<Rival> OTHER_OUTBOXES =
       List.of(
-          new Row(
-              "Orders on PostgreSQL with the starter's defaults", "spring", "An order", STARTER),
-          new Row(
-              "Orders on MariaDB with the starter's defaults",
-              "spring-mariadb",
-              "MariaDB",
-              STARTER),
-          new Row(
-              "Orders on PostgreSQL with plain Java",
-              "spring",
-              "An order",
-              "Bowline in plain Java"));
+          new Rival("gruelbox", "the best other outbox, gruelbox", "transaction-outbox"),
+          new Rival("Namastack", "the best other outbox, Namastack", "Namastack Outbox"));
 
-  /** Of these, the README shows the one with the lowest ratio. */
-  private static final List<Row> BARE_KAFKA_ROWS =
+  private static final List<Row> ROWS =
       List.of(
-          new Row("Messages of 100 bytes to Kafka", "send-kafka", "pipelined", "100 | Bowline"),
-          new Row("Messages of 1 KiB to Kafka", "send-kafka", "pipelined", "1,024 | Bowline"),
+          new Row("Orders on PostgreSQL", SPRING, STARTER, OTHER_OUTBOXES),
+          new Row("Orders on PostgreSQL, 5 ms away", SPRING_5MS, STARTER, OTHER_OUTBOXES),
+          besideHandWritten("Orders on PostgreSQL", SPRING, ""),
+          besideHandWritten("Orders on PostgreSQL, both with JPA", SPRING, ", JPA"),
+          besideHandWritten("Orders on MariaDB", SPRING_MARIADB, ""),
+          besideHandWritten("Orders on MariaDB, both with a tuned pool", SPRING_MARIADB, ", tuned"),
           new Row(
-              "Messages of 1 KiB from Kafka, empty handler",
-              "consume-kafka",
-              "nothing to do",
-              "1,024 | Bowline"));
+              "Messages of 100 bytes to Kafka",
+              SEND_KAFKA,
+              "100 | Bowline",
+              List.of(new Rival("100 | bare, tuned", "Kafka's bare client", "Kafka"))));
 
+  private static Row besideHandWritten(String workload, PublishedBenchmark part, String suffix) {
+    Rival handWritten = new Rival("hand-written" + suffix, "hand-written code", "");
+    return new Row(workload, part, STARTER + suffix, List.of(handWritten));
+  }
+
+  /** Whether these tables of a part have every line that the README needs from it. */
+  static boolean hasAllLines(PublishedBenchmark part, String tables) {
+    ParsedResultTable table = new ParsedResultTable(tables);
+    return ROWS.stream()
+        .filter(row -> row.part == part)
+        .allMatch(row ->
+            table.hasLine(row.line)
+                && row.rivals.stream().map(Rival::line).allMatch(table::hasLine));
+  }
+
+  /** A part that was never measured has no rows. */
   String toMarkdown() {
-    String orders =
-        ORDER_ROWS.stream()
-            .map(row -> formatRow(row, "hand-written code"))
-            .collect(Collectors.joining());
-    String worst =
-        formatRow(
-            Collections.min(BARE_KAFKA_ROWS, Comparator.comparingDouble(this::findRatio)),
-            "Kafka's bare client " + findVersion("Kafka", resultsMarkdown));
-    return TABLE_HEADER + orders + worst + "\n" + describeOtherOutboxes();
-  }
-
-  private String formatRow(Row row, String baseline) {
-    return String.format(
-        Locale.ROOT,
-        "| %s | %s | %s | %.2f | %s |\n",
-        row.workload,
-        findResultTable(row.run, row.title).cell(row.line, RATE_COLUMN),
-        baseline,
-        findRatio(row),
-        findVersion("Bowline", findSection(row.run)));
-  }
-
-  private String describeOtherOutboxes() {
-    ParsedResultTable orders = findResultTable("spring", "An order");
-    return String.format(
-        Locale.ROOT,
-        "Two other outboxes ran the same orders on PostgreSQL: gruelbox %s reached %.2f of the"
-            + " hand-written rate, and Spring Modulith %s reached %.2f. Neither was [configured to"
-            + " keep messages in order](docs/start/why.md#the-outboxes), which Bowline does by"
-            + " default.\n",
-        findVersion("gruelbox's transaction-outbox", resultsMarkdown),
-        orders.ratio("gruelbox").ratio(),
-        findVersion("Spring Modulith", resultsMarkdown),
-        orders.ratio("Spring Modulith").ratio());
-  }
-
-  private double findRatio(Row row) {
-    return findResultTable(row.run, row.title).ratio(row.line).ratio();
-  }
-
-  private ParsedResultTable findResultTable(String run, String title) {
-    return ParsedResultTable.findInOutput(findSection(run), title);
-  }
-
-  private String findSection(String run) {
-    return BenchmarkResultsUpdater.findBenchmark(run).findResultsSection(resultsMarkdown).group(1);
-  }
-
-  /** Returns the first version that follows the name of a product in a part of the results. */
-  private static String findVersion(String product, String text) {
-    Matcher named =
-        Pattern.compile(Pattern.quote(product) + " (\\d+\\.\\d+\\.[\\w-]+)").matcher(text);
-    if (!named.find()) {
-      throw new IllegalStateException(
-          "RESULTS.md names no version after '" + product + "', which the README needs: add it");
+    List<Row> rows = ROWS.stream().filter(row -> findTable(row).hasLine(row.line)).toList();
+    List<String> builds = rows.stream().map(this::findBuild).distinct().toList();
+    if (builds.size() == 1) {
+      return rows.stream()
+              .map(row -> formatRow(row) + "\n")
+              .collect(Collectors.joining("", HEADER + "\n" + ALIGNMENT + "\n", "\n"))
+          + "These figures are of Bowline "
+          + builds.getFirst()
+          + ".\n";
     }
-    return named.group(1);
+    return rows.stream()
+        .map(row -> formatRow(row) + " " + findBuild(row) + " |\n")
+        .collect(
+            Collectors.joining("", HEADER + " Bowline's version |\n" + ALIGNMENT + "---|\n", ""));
+  }
+
+  private String formatRow(Row row) {
+    ParsedResultTable table = findTable(row);
+    Rival rival =
+        row.rivals.stream()
+            .filter(one -> table.hasLine(one.line))
+            .max(Comparator.comparingDouble(one -> table.rate(one.line)))
+            .orElseThrow(
+                () -> new IllegalStateException("RESULTS.md has no line for any of " + row.rivals));
+    return String.format(
+        Locale.ROOT,
+        "| %s | %,.0f | %s | %.2f | %s µs against %s |",
+        row.workload,
+        table.rate(row.line),
+        describe(rival),
+        table.rate(row.line) / table.rate(rival.line),
+        table.cpuMicros(row.line),
+        table.cpuMicros(rival.line));
+  }
+
+  private String describe(Rival rival) {
+    return rival.product.isEmpty()
+        ? rival.description
+        : rival.description
+            + " "
+            + findFirst(Pattern.quote(rival.product) + " (\\d+\\.\\d+\\.\\d+)", resultsMarkdown);
+  }
+
+  /** Returns the versions with which a row was measured, such as {@code 2.0.0 on Java 17}. */
+  private String findBuild(Row row) {
+    return findFirst("^Bowline (\\S+ on Java \\d+):", findSection(row));
+  }
+
+  private ParsedResultTable findTable(Row row) {
+    return new ParsedResultTable(findSection(row));
+  }
+
+  private String findSection(Row row) {
+    return row.part.findResultsSection(resultsMarkdown).group(1);
+  }
+
+  private static String findFirst(String pattern, String text) {
+    Matcher found = Pattern.compile(pattern).matcher(text);
+    if (!found.find()) {
+      throw new IllegalStateException(
+          "RESULTS.md names no version by '" + pattern + "', which the README needs: add it");
+    }
+    return found.group(1);
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The chart and the table at the head of the results, and the command that renews them. */
+/** The command that renews the published results and the table in the README. */
 @NullMarked
 package io.bowline.benchmarks.headline;
 

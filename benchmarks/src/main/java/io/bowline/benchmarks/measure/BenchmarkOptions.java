@@ -72,7 +72,7 @@ public record BenchmarkOptions(
       benchmarks/run [send|consume|quiet|effects|outbox|file|reconcile|spring] [kafka|rabbitmq|rocketmq|none|all] [--quick]
                      [--sizes 100,1024,10240] [--seconds 4] [--rounds 7] [--warm-ups 3] [--only pattern] [--threads]
       benchmarks/run pauses [kafka|rabbitmq|rocketmq|all] [--only pattern] [--seed 1]
-      benchmarks/run headline [name ...] [--seconds n] [--rounds 5] [--warm-ups n] [--seed n]
+      benchmarks/run headline [spring] [spring-5ms] [spring-mariadb] [send-kafka] [--seconds n] [--rounds n] [--warm-ups n]
       benchmarks/run jmh [what JMH takes]\
       """;
 
