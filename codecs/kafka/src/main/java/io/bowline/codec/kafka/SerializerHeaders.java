@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
@@ -44,11 +46,11 @@ final class SerializerHeaders {
 
   /** The message with the values that the serializer has left under each name. */
   Message toUpdatedMessage() {
-    Set<String> changed = new HashSet<>();
-    originalHeaders.forEach(header -> changed.add(header.key()));
-    mutableHeaders.forEach(header -> changed.add(header.key()));
-    changed.removeIf(
-        name -> headersNamed(originalHeaders, name).equals(headersNamed(mutableHeaders, name)));
+    Map<String, List<Header>> before = groupByName(originalHeaders);
+    Map<String, List<Header>> after = groupByName(mutableHeaders);
+    Set<String> changed = new HashSet<>(before.keySet());
+    changed.addAll(after.keySet());
+    changed.removeIf(name -> Objects.equals(before.get(name), after.get(name)));
     Message written = changed.isEmpty() ? message : message.withoutHeaders(changed::contains);
     for (Header header : mutableHeaders) {
       if (changed.contains(header.key())) {
@@ -58,9 +60,7 @@ final class SerializerHeaders {
     return written;
   }
 
-  private static List<Header> headersNamed(Headers headers, String name) {
-    List<Header> named = new ArrayList<>();
-    headers.headers(name).forEach(named::add);
-    return named;
+  private static Map<String, List<Header>> groupByName(Headers headers) {
+    return Arrays.stream(headers.toArray()).collect(Collectors.groupingBy(Header::key));
   }
 }

@@ -46,7 +46,9 @@ import java.util.zip.GZIPInputStream;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
@@ -128,6 +130,38 @@ final class KafkaCodecTest {
     Patience.until("it is handled", () -> !received.isEmpty());
     Headers seen = SerializerHeaders.toKafkaHeaders(received.get(0).raw().headers());
     assertEquals(Format.ofSerializer(plain), Format.ofSerializer(seen));
+  }
+
+  @Test
+  void aHeaderIsNotReadAgainForEachOtherHeader() {
+    assertEquals(readsOfAddedHeader(1), readsOfAddedHeader(100));
+  }
+
+  private int readsOfAddedHeader(int otherHeaders) {
+    AtomicInteger reads = new AtomicInteger();
+    Header counting =
+        new RecordHeader("schema", new byte[1]) {
+          @Override
+          public String key() {
+            reads.incrementAndGet();
+            return super.key();
+          }
+        };
+    Serializer<String> adding =
+        new StringSerializer() {
+          @Override
+          public byte[] serialize(String topic, Headers headers, String value) {
+            headers.add(counting);
+            return serialize(topic, value);
+          }
+        };
+    Message message = order();
+    for (int other = 0; other < otherHeaders; other++) {
+      message = message.header("other-" + other, "x");
+    }
+    assertTrue(
+        KafkaCodec.of(adding, null).write("arabica", message).headers().containsKey("schema"));
+    return reads.get();
   }
 
   @ParameterizedTest
