@@ -51,7 +51,10 @@ import io.bowline.cli.topics.SendCommand;
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.cli.topics.TopicsCommand;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -93,7 +96,7 @@ public final class Main implements Runnable {
   /** Runs the command, and returns its exit status. */
   static int run(Terminal terminal, String... args) {
     terminal.secrets().addSecretsInArguments(List.of(args));
-    CommandLine program = commandLine(terminal);
+    CommandLine program = commandLine(terminal, args);
     List<String> words;
     try {
       words = ArgumentPreprocessor.expandAtFiles(program, args);
@@ -115,31 +118,20 @@ public final class Main implements Runnable {
     return status;
   }
 
-  static CommandLine commandLine(Terminal terminal) {
-    CommandLine all =
-        new CommandLine(new Main())
-            .addSubcommand(new AuditCommand(terminal))
-            .addSubcommand(
-                new ProveCommand(
-                    terminal, ChildMain.class, status -> Runtime.getRuntime().halt(status)))
-            .addSubcommand(new EnsureCommand(terminal))
-            .addSubcommand(new GrowCommand(terminal))
-            .addSubcommand(new MoveCommand(terminal))
-            .addSubcommand(new TopicsCommand(terminal))
-            .addSubcommand(new BacklogCommand(terminal))
-            .addSubcommand(new FindCommand(terminal))
-            .addSubcommand(new ConsoleCommand(terminal))
-            .addSubcommand(new ReconcileCommand(terminal))
-            .addSubcommand(new GapsCommand(terminal))
-            .addSubcommand(gapCommands(terminal))
-            .addSubcommand(deadLetterCommands(terminal))
-            .addSubcommand(outboxCommands(terminal))
-            .addSubcommand(retriesCommands(terminal))
-            .addSubcommand(tablesCommands(terminal))
-            .addSubcommand(new SendCommand(terminal))
-            .addSubcommand(new TailCommand(terminal))
-            .addSubcommand(new AutoComplete.GenerateCompletion())
-            .addSubcommand(new CommandLine.HelpCommand());
+  /**
+   * Builds the parser with the commands that these arguments can reach. Picocli reads the options
+   * of a command by reflection, which for all commands would take most of a short run.
+   */
+  static CommandLine commandLine(Terminal terminal, String... args) {
+    CommandLine all = new CommandLine(new Main());
+    Map<String, Supplier<Object>> commands = commands(terminal);
+    if (args.length > 0 && commands.containsKey(args[0])) {
+      all.addSubcommand(commands.get(args[0]).get());
+    } else if (args.length != 1 || !List.of("--version", "-V").contains(args[0])) {
+      commands.values().forEach(command -> all.addSubcommand(command.get()));
+      all.addSubcommand(new AutoComplete.GenerateCompletion());
+      all.addSubcommand(new CommandLine.HelpCommand());
+    }
     CommandExceptionHandler failures = new CommandExceptionHandler(terminal.secrets());
     return all.setOut(terminal.out())
         .setErr(terminal.err())
@@ -155,6 +147,34 @@ public final class Main implements Runnable {
         })
         .setParameterExceptionHandler(failures)
         .setExecutionExceptionHandler(failures);
+  }
+
+  /** The commands by name, in the order of the help. */
+  private static Map<String, Supplier<Object>> commands(Terminal terminal) {
+    Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+    commands.put("audit", () -> new AuditCommand(terminal));
+    commands.put(
+        "prove",
+        () ->
+            new ProveCommand(
+                terminal, ChildMain.class, status -> Runtime.getRuntime().halt(status)));
+    commands.put("ensure", () -> new EnsureCommand(terminal));
+    commands.put("grow", () -> new GrowCommand(terminal));
+    commands.put("move", () -> new MoveCommand(terminal));
+    commands.put("topics", () -> new TopicsCommand(terminal));
+    commands.put("backlog", () -> new BacklogCommand(terminal));
+    commands.put("find", () -> new FindCommand(terminal));
+    commands.put("console", () -> new ConsoleCommand(terminal));
+    commands.put("reconcile", () -> new ReconcileCommand(terminal));
+    commands.put("gaps", () -> new GapsCommand(terminal));
+    commands.put("gap", () -> gapCommands(terminal));
+    commands.put("dead-letters", () -> deadLetterCommands(terminal));
+    commands.put("outbox", () -> outboxCommands(terminal));
+    commands.put("retries", () -> retriesCommands(terminal));
+    commands.put("tables", () -> tablesCommands(terminal));
+    commands.put("send", () -> new SendCommand(terminal));
+    commands.put("tail", () -> new TailCommand(terminal));
+    return commands;
   }
 
   /** Runs a command, and closes the stores that it has opened. */

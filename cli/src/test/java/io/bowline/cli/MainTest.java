@@ -10,6 +10,7 @@ import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -63,6 +64,27 @@ final class MainTest {
   void helpAndVersionAreFine() {
     assertEquals(ExitStatus.OK, Shell.run("--help").status());
     assertTrue(Shell.run("--version").out().startsWith("bowline "));
+  }
+
+  @Test
+  void theVersionBuildsNoCommand() {
+    assertEquals(Set.of(), commandsBuiltFor("--version"));
+    assertEquals(Set.of(), commandsBuiltFor("-V"));
+  }
+
+  @Test
+  void aCommandIsBuiltAloneUnlessItDescribesTheOthers() {
+    Set<String> all = commandsBuiltFor();
+    for (String name : all) {
+      boolean describesOthers = name.equals("help") || name.equals("generate-completion");
+      assertEquals(describesOthers ? all : Set.of(name), commandsBuiltFor(name, "--help"));
+    }
+    assertEquals(all, commandsBuiltFor("--help"));
+    assertEquals(all, commandsBuiltFor("@arguments"));
+  }
+
+  private static Set<String> commandsBuiltFor(String... args) {
+    return Main.commandLine(terminal(), args).getSubcommands().keySet();
   }
 
   /** Each says what it is for, and gives an example or names its commands. */

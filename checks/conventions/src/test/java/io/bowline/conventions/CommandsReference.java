@@ -39,10 +39,10 @@ final class CommandsReference {
     try {
       Class<?> terminal = Class.forName("io.bowline.cli.terminal.Terminal");
       Method system = terminal.getDeclaredMethod("system");
-      Method commandLine = Main.class.getDeclaredMethod("commandLine", terminal);
+      Method commandLine = Main.class.getDeclaredMethod("commandLine", terminal, String[].class);
       system.setAccessible(true);
       commandLine.setAccessible(true);
-      return (CommandLine) commandLine.invoke(null, system.invoke(null));
+      return (CommandLine) commandLine.invoke(null, system.invoke(null), new String[0]);
     } catch (ReflectiveOperationException failure) {
       throw new IllegalStateException("Building the model of the command line", failure);
     }
