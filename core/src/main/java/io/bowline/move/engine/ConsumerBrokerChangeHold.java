@@ -8,6 +8,7 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.engine.Connected;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
@@ -68,6 +69,10 @@ public final class ConsumerBrokerChangeHold {
   private int consecutiveChecksWithBacklog = BACKLOG_CHECKS_TO_REJOIN;
   private volatile long nextCheckNanos;
   private volatile HoldDecision lastHoldDecision = NOT_HELD;
+  private volatile @Nullable SharedPlacementReader sharedReader;
+
+  /** What the last check has found, unless that holds the consumer or asks for an answer. */
+  private volatile @Nullable TopicBrokerPlacement usualPlacement;
 
   /**
    * @param laneStorePlacements the placements of a retry store or a named gap store, which can
@@ -108,6 +113,9 @@ public final class ConsumerBrokerChangeHold {
       if (!hasRetryOrGapStore) {
         CHECKS_OF_INBOX_ONLY_CONSUMERS.add(placementCheck);
       }
+      if (sharedReader == null) {
+        sharedReader = placementCheck.registerForSharedReads();
+      }
       refreshHoldDecision(placementCheck);
     }
     return mustStayOutOfGroup(true);
@@ -133,7 +141,9 @@ public final class ConsumerBrokerChangeHold {
       sawClusterChange = true;
       return true;
     }
-    return clock.nanos() - nextCheckNanos >= 0;
+    SharedPlacementReader reader = sharedReader;
+    return clock.nanos() - nextCheckNanos >= 0
+        && (usualPlacement == null || reader == null || !reader.isReading());
   }
 
   /**
@@ -143,6 +153,11 @@ public final class ConsumerBrokerChangeHold {
   public void close() {
     if (placementCheck != null) {
       CHECKS_OF_INBOX_ONLY_CONSUMERS.remove(placementCheck);
+    }
+    SharedPlacementReader reader = sharedReader;
+    sharedReader = null;
+    if (reader != null) {
+      reader.unregister(TopicBrokerPlacement.GroupOrOutbox.group(spec.group(), spec.topic()));
     }
   }
 
@@ -166,7 +181,13 @@ public final class ConsumerBrokerChangeHold {
 
   private void refreshHoldDecision(TopicBrokerPlacementCheck check) {
     boolean usual = false;
+    OptionalLong confirmedForNanos = OptionalLong.empty();
     try {
+      confirmedForNanos = confirmUsualPlacement(check);
+      if (confirmedForNanos.isPresent()) {
+        return;
+      }
+      usualPlacement = null;
       AtomicReference<HoldDecision> withoutPlacement = new AtomicReference<>(NOT_HELD);
       HoldDecision next =
           check
@@ -189,9 +210,19 @@ public final class ConsumerBrokerChangeHold {
     } catch (RuntimeException failure) {
       onCheckFailed(check, failure);
     } finally {
-      nextCheckNanos = clock.nanos() + TopicBrokerPlacementCheck.readIntervalNanos(usual);
+      nextCheckNanos =
+          clock.nanos()
+              + confirmedForNanos.orElse(TopicBrokerPlacementCheck.readIntervalNanos(usual));
       checkRunning = false;
     }
+  }
+
+  private OptionalLong confirmUsualPlacement(TopicBrokerPlacementCheck check) {
+    SharedPlacementReader reader = sharedReader;
+    TopicBrokerPlacement known = usualPlacement;
+    return reader == null || known == null || check.clusterHasChanged()
+        ? OptionalLong.empty()
+        : reader.confirm(known);
   }
 
   /**
@@ -226,11 +257,15 @@ public final class ConsumerBrokerChangeHold {
     if (check.isOnOtherBroker(placement)) {
       return decideForOtherBroker(check, placement);
     }
-    return placement.state() == TopicBrokerPlacement.MoveState.MOVING
-        ? new HoldDecision(
-            checkBacklogDrained() ? MembershipAction.LEAVE_WHEN_IDLE : MembershipAction.WORK,
-            Optional.of(check.describeProblem(placement)))
-        : NOT_HELD;
+    if (placement.state() == TopicBrokerPlacement.MoveState.MOVING) {
+      return new HoldDecision(
+          checkBacklogDrained() ? MembershipAction.LEAVE_WHEN_IDLE : MembershipAction.WORK,
+          Optional.of(check.describeProblem(placement)));
+    }
+    if (placement.rollCall() != TopicBrokerPlacement.RollCallState.ASKED) {
+      usualPlacement = placement;
+    }
+    return NOT_HELD;
   }
 
   /**

@@ -47,6 +47,11 @@ public interface PlacementStore {
 
   List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner);
 
+  /** Reads the placements of several owners, in one request if the store can. */
+  default List<TopicBrokerPlacement> readEach(List<TopicBrokerPlacement.GroupOrOutbox> owners) {
+    return owners.stream().flatMap(owner -> read(owner).stream()).toList();
+  }
+
   /**
    * Reads which broker is recorded for each topic of all groups and outboxes. Meant for tools,
    * since it may scan a table.

@@ -163,6 +163,11 @@ final class TopicBrokerPlacementCheck {
     return connectedIdentity != null || disabled;
   }
 
+  /** Adds the owner to the reader of its store. The caller unregisters it. */
+  SharedPlacementReader registerForSharedReads() {
+    return SharedPlacementReader.register(broker.machine(), store, owner);
+  }
+
   /** Whether the store has ever answered. */
   boolean hasStoreAnswered() {
     return hasStoreAnswered;

@@ -2,15 +2,19 @@
 package io.bowline.consumer.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ConsumerFixture;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.retrystore.RetryStoreFixture;
 import io.bowline.consumer.retrystore.TroubledRetryStore;
+import io.bowline.engine.machine.SteadyClock;
 import io.bowline.move.engine.BrokerIdentity;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
+import io.bowline.move.engine.TopicBrokerPlacement.RollCallState;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
@@ -20,10 +24,14 @@ import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport;
 import io.bowline.transport.engine.Connected;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -41,13 +49,27 @@ class ConsumerBrokerChangeHoldTest {
   /** A retry store that records the broker of its group. */
   private final class Records implements RetryStore, PlacementStore, PlacementStore.Source {
     final AtomicInteger reads = new AtomicInteger();
-    volatile List<TopicBrokerPlacement> here = List.of();
+    final Map<GroupOrOutbox, TopicBrokerPlacement> here = new ConcurrentHashMap<>();
     volatile boolean elsewhere;
+    volatile boolean failsSharedReads;
 
     @Override
-    public List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner) {
+    public List<TopicBrokerPlacement> read(GroupOrOutbox owner) {
       reads.incrementAndGet();
-      return elsewhere
+      return find(owner);
+    }
+
+    @Override
+    public List<TopicBrokerPlacement> readEach(List<GroupOrOutbox> owners) {
+      reads.incrementAndGet();
+      if (failsSharedReads) {
+        throw new IllegalStateException("The record of another group is damaged");
+      }
+      return owners.stream().flatMap(owner -> find(owner).stream()).toList();
+    }
+
+    private List<TopicBrokerPlacement> find(GroupOrOutbox owner) {
+      return elsewhere && owner.name().equals("billing")
           ? List.of(
               new TopicBrokerPlacement(
                   owner,
@@ -57,18 +79,18 @@ class ConsumerBrokerChangeHoldTest {
                   2,
                   null,
                   Set.of()))
-          : here;
+          : Stream.ofNullable(here.get(owner)).toList();
     }
 
     @Override
     public List<TopicBrokerPlacement> readAll() {
-      return here;
+      return List.copyOf(here.values());
     }
 
     @Override
     public boolean compareAndSet(
         @Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next) {
-      here = List.of(next);
+      here.put(next.owner(), next);
       return true;
     }
 
@@ -98,8 +120,12 @@ class ConsumerBrokerChangeHoldTest {
   }
 
   private ReliableConsumer start(Connected connected) {
+    return start(connected, "billing");
+  }
+
+  private ReliableConsumer start(Connected connected, String group) {
     broker.subscribing(joins::incrementAndGet);
-    return new ConsumerBuilder(connected.machine(machine), "orders", "billing")
+    return new ConsumerBuilder(connected.machine(machine), "orders", group)
         .retry(RetryStoreFixture.attempts(3))
         .retryStore(records, Duration.ofSeconds(5))
         .start(message -> {});
@@ -128,6 +154,63 @@ class ConsumerBrokerChangeHoldTest {
       ScriptedSubscription second = broker.nextSubscription();
       second.deliver("a", "a2");
       ConsumerFixture.awaitAccepted(second, "a2");
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  @Test
+  void tenConsumersReadAsOftenAsOneAndOnlyThatOfAMovedGroupLeaves() throws InterruptedException {
+    List<ReliableConsumer> consumers = new ArrayList<>();
+    try {
+      List<ScriptedSubscription> others = new ArrayList<>();
+      while (consumers.size() < 9) {
+        consumers.add(start(broker.connected(), "other" + consumers.size()));
+        others.add(broker.nextSubscription());
+      }
+      machine.advance(Duration.ofDays(100)); // the clock of each consumer starts at zero
+      consumers.add(start());
+      ScriptedSubscription billing = broker.nextSubscription();
+      int before = records.reads.get();
+      SteadyClock clock = machine.clock();
+      machine.runUntil("the store was read often", () -> records.reads.get() >= before + 30);
+      // Each may read once by itself, if it has started after the last shared read.
+      Duration passed = Duration.ofNanos(clock.nanos());
+      assertTrue(passed.toSeconds() >= 15 * 5, () -> "30 reads in " + passed);
+
+      records.elsewhere = true;
+      machine.runUntil("the moved group has left", billing::isClosed);
+      assertTrue(others.stream().noneMatch(ScriptedSubscription::isClosed));
+    } finally {
+      consumers.forEach(consumer -> machine.runUntilDone(consumer::close));
+    }
+  }
+
+  @Test
+  void aMemberReadsByItselfIfTheSharedReadFails() throws InterruptedException {
+    records.failsSharedReads = true;
+    ReliableConsumer consumer = start();
+    try {
+      ScriptedSubscription first = broker.nextSubscription();
+      awaitFurtherChecks();
+      records.elsewhere = true;
+      machine.runUntil("it has left", first::isClosed);
+    } finally {
+      machine.runUntilDone(consumer::close);
+    }
+  }
+
+  @Test
+  void aMemberAnswersARollCallThatIsRepeatedAtOnce() {
+    GroupOrOutbox group = GroupOrOutbox.group("billing", "orders");
+    ReliableConsumer consumer = start();
+    try {
+      for (int call = 0; call < 2; call++) {
+        records.here.computeIfPresent(group, (_, one) -> one.withRollCall(RollCallState.ASKED));
+        machine.runUntil(
+            "it has answered",
+            () -> records.readAll().getFirst().rollCall() == RollCallState.ANSWERED);
+      }
     } finally {
       machine.runUntilDone(consumer::close);
     }

@@ -7,6 +7,7 @@ import io.bowline.jdbc.JdbcStoreException;
 import io.bowline.jdbc.engine.sql.runner.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.schema.RequiredTable;
 import io.bowline.jdbc.engine.sql.statement.RowKey;
+import io.bowline.jdbc.engine.sql.statement.SqlInClause;
 import io.bowline.jdbc.engine.sql.vendor.SqlFailureClassifier;
 import io.bowline.jdbc.engine.tables.JdbcDatabaseInspector;
 import io.bowline.move.engine.PlacementStore;
@@ -31,8 +32,9 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
   private static final String SOURCE_COLUMN_OF_PLACEMENT_ROWS = "bowline-placement";
 
   private static final String SELECT_STATE_WHERE = "select state from bowline_gap_chain where ";
-  private static final String SELECT_BY_OWNER = SELECT_STATE_WHERE + "lane_key = ?";
-  private static final String LOCK_PLACEMENT = SELECT_BY_OWNER + " and chain_key = ? for update";
+  private static final String SELECT_BY_OWNERS = SELECT_STATE_WHERE + "lane_key in (%s)";
+  private static final String LOCK_PLACEMENT =
+      SELECT_STATE_WHERE + "lane_key = ? and chain_key = ? for update";
 
   /**
    * Selects all placements (records of the broker in use) by their negative epoch, which no
@@ -71,11 +73,17 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
 
   @Override
   public List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner) {
+    return readEach(List.of(owner));
+  }
+
+  @Override
+  public List<TopicBrokerPlacement> readEach(List<TopicBrokerPlacement.GroupOrOutbox> owners) {
+    List<byte[]> keys = owners.stream().map(JdbcBrokerPlacementStore::ownerKey).toList();
     return runWithAdviceIfAccessDenied(
-        "Reading the broker of " + owner,
+        "Reading the broker of " + (owners.size() == 1 ? owners.getFirst() : "several groups"),
         transaction ->
-            transaction.queryList(
-                SELECT_BY_OWNER, JdbcBrokerPlacementStore::readPlacement, ownerKey(owner)));
+            SqlInClause.queryInParts(
+                transaction, SELECT_BY_OWNERS, JdbcBrokerPlacementStore::readPlacement, keys));
   }
 
   @Override
@@ -150,12 +158,13 @@ public final class JdbcBrokerPlacementStore implements PlacementStore {
 
   /** Two stores are equal if they use the same data source. */
   @Override
+  @SuppressWarnings("ReferenceEquality") // a proxy that forwards equals is unequal to itself
   public boolean equals(@Nullable Object other) {
-    return other instanceof JdbcBrokerPlacementStore store && database.equals(store.database);
+    return other instanceof JdbcBrokerPlacementStore store && database == store.database;
   }
 
   @Override
   public int hashCode() {
-    return database.hashCode();
+    return System.identityHashCode(database);
   }
 }
