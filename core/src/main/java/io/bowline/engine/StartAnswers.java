@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.engine;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,7 @@ public final class StartAnswers {
   private static final ThreadLocal<StartAnswers> OF_THREAD = new ThreadLocal<>();
 
   private final Map<Object, Object> answersByQuestion = new ConcurrentHashMap<>();
+  private final long begunNanos = System.nanoTime();
   private volatile boolean starting;
 
   private StartAnswers(boolean starting) {
@@ -29,9 +31,25 @@ public final class StartAnswers {
       start.run();
     } finally {
       OF_THREAD.remove();
-      answers.starting = false;
-      answers.answersByQuestion.clear();
+      answers.end();
     }
+  }
+
+  /**
+   * Treats the tasks that this thread runs within a time as one start, for periodic tasks that open
+   * their stores anew. Each task calls this first, and gets no older answer.
+   */
+  public static void shareAmongTasksOfThread(Duration maxAge) {
+    StartAnswers earlier = current();
+    if (!earlier.starting || System.nanoTime() - earlier.begunNanos >= maxAge.toNanos()) {
+      earlier.end();
+      OF_THREAD.set(new StartAnswers(true));
+    }
+  }
+
+  private void end() {
+    starting = false;
+    answersByQuestion.clear();
   }
 
   /** Those of the start that this thread runs. Outside of one, nothing is kept. */

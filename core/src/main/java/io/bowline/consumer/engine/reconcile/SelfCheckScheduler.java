@@ -5,6 +5,7 @@ import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
 import io.bowline.engine.Durations;
+import io.bowline.engine.StartAnswers;
 import io.bowline.engine.Threads;
 import io.bowline.gap.GapStore;
 import io.bowline.repair.engine.Receiver;
@@ -117,6 +118,7 @@ public final class SelfCheckScheduler {
   private void runStep() {
     Duration delay = pause;
     try {
+      StartAnswers.shareAmongTasksOfThread(pause);
       delay = store.readStatus().map(this::runIfDueAndPublish).orElse(interval);
     } catch (RuntimeException | Error failure) {
       if (!isClosed()) {

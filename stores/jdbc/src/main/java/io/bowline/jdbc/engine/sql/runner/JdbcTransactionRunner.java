@@ -446,16 +446,17 @@ public final class JdbcTransactionRunner {
 
   /** Reads the properties of the database and checks the tables. */
   private DatabaseInfo inspectDatabase(Connection connection) throws SQLException {
-    if (!startAnswers.isStarting()) {
+    StartAnswers shared = startAnswers.isStarting() ? startAnswers : StartAnswers.current();
+    if (!shared.isStarting()) {
       return inspectOutsideTransaction(connection);
     }
     InspectedTables question =
         new InspectedTables(
             dataSource, connection.getMetaData().getURL(), connection.getCatalog(), requiredTables);
-    Inspection earlier = startAnswers.find(question, Inspection.class).orElse(null);
+    Inspection earlier = shared.find(question, Inspection.class).orElse(null);
     if (earlier == null) {
       DatabaseInfo found = inspectOutsideTransaction(connection);
-      startAnswers.keep(question, new Inspection(found, unsafeSettingWarnings));
+      shared.keep(question, new Inspection(found, unsafeSettingWarnings));
       return found;
     }
     unsafeSettingWarnings = earlier.unsafeSettingWarnings;
