@@ -36,6 +36,7 @@ import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.append.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.append.SendsThroughOutbox;
 import io.bowline.spring.engine.transaction.connection.SpringTransactionConnections;
+import io.bowline.spring.engine.transaction.connection.StoreTracePredicate;
 import io.bowline.spring.engine.transaction.inbox.PlatformTransactionRunner;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -99,7 +100,17 @@ public final class BowlineJdbcAutoConfiguration {
   private static final String ACTUATOR_CLASS =
       "org.springframework.boot.actuate.endpoint.annotation.Endpoint";
 
+  private static final String JDBC_TRACING_CLASS =
+      "net.ttddyy.observation.tracing.DataSourceObservationListener";
+
   private static final String SPRING_TEST_CLASS = "org.springframework.test.context.TestContext";
+
+  /** Only with JDBC tracing, since a predicate makes the observations of each message dearer. */
+  @Bean
+  @ConditionalOnClass(name = JDBC_TRACING_CLASS)
+  static StoreTracePredicate bowlineStoreTraces() {
+    return new StoreTracePredicate();
+  }
 
   /**
    * Creates the tables after Flyway and Liquibase have run, since Flyway refuses a schema that has

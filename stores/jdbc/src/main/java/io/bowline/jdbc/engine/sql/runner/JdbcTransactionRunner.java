@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,6 +63,8 @@ public final class JdbcTransactionRunner {
   private static final String EXHAUSTED_POOL_ADVICE =
       ". If all connections of the pool are in use, enlarge it. A store that is called inside"
           + " transactions needs a pool of its own";
+
+  private static final ScopedValue<Boolean> IN_STORE_TRANSACTION = ScopedValue.newInstance();
 
   private final DataSource dataSource;
   private final List<RequiredTable> requiredTables;
@@ -133,7 +136,7 @@ public final class JdbcTransactionRunner {
    * TransactionTimeouts#STATEMENT_TIMEOUT_SECONDS} s.
    */
   public <T> T run(String operation, Duration timeLimit, TransactionWork<T> work) {
-    return runAttempts(operation, timeLimit, work, null);
+    return runAsStore(() -> runAttempts(operation, timeLimit, work, null));
   }
 
   /**
@@ -142,7 +145,16 @@ public final class JdbcTransactionRunner {
    * further attempts are ordinary transactions.
    */
   public <T> T runOnSingleRow(String operation, SingleRowWork<T> work) {
-    return runAttempts(operation, RETRY_WINDOW, work::runWith, work);
+    return runAsStore(() -> runAttempts(operation, RETRY_WINDOW, work::runWith, work));
+  }
+
+  private static <T> T runAsStore(Supplier<T> attempts) {
+    return ScopedValue.where(IN_STORE_TRANSACTION, true).call(attempts::get);
+  }
+
+  /** Whether this thread runs a transaction that has no statement of the application. */
+  public static boolean isInStoreTransaction() {
+    return IN_STORE_TRANSACTION.isBound();
   }
 
   private <T> T runAttempts(
