@@ -203,14 +203,13 @@ final class AgedStoresIT {
 
   private Work versionGuard() {
     Handler handler = JdbcVersionGuard.in(database, GROUP).open().handler((message, c) -> {});
-    ExpiredRowSweeper purge =
-        new ExpiredRowSweeper(
-            new JdbcTransactionRunner(database),
-            VersionGuardMessageRows.purgeableRows(GROUP),
-            DAY,
-            10);
-    purge.includeRowsOfOwner(TOPIC);
+    JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
     return id -> {
+      // A sweeper that has found nothing would skip its next steps.
+      ExpiredRowSweeper purge =
+          new ExpiredRowSweeper(
+              transactions, VersionGuardMessageRows.purgeableRows(GROUP), DAY, 10);
+      purge.includeRowsOfOwner(TOPIC);
       handler.handle(message(id));
       handler.handle(message(id));
       assertEquals(0, purge.runStep().deletedRows());

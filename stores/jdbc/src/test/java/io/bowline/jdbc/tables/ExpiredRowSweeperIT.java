@@ -80,6 +80,41 @@ final class ExpiredRowSweeperIT {
     assertEquals(List.of(), left());
   }
 
+  /** The counter is a row that appears with an old time, which the first query deletes. */
+  private int countStepsUntilNextQuery(ExpiredRowSweeper sweep) {
+    transactions.run("A test", t -> t.update("update bowline_lock set free_at = 5"));
+    int steps = 1;
+    while (sweep.runStep().deletedRows() == 0 && steps < 100) {
+      steps++;
+    }
+    return steps;
+  }
+
+  private ExpiredRowSweeper sweepRowThatExpiresIn(Duration time) {
+    long now = transactions.run("A test", t -> t.queryNowMillis());
+    insert(1, row -> now - DAY.minus(time).toMillis());
+    ExpiredRowSweeper sweep = sweep(LOCKS);
+    pass(sweep);
+    return sweep;
+  }
+
+  @Test
+  void onlyEachTenthStepAsksWhileNoRowIsAboutToExpire() {
+    assertEquals(10, countStepsUntilNextQuery(sweepRowThatExpiresIn(Duration.ofHours(1))));
+  }
+
+  @Test
+  void eachStepAsksWhileARowIsAboutToExpire() {
+    assertEquals(1, countStepsUntilNextQuery(sweepRowThatExpiresIn(Duration.ofMinutes(9))));
+  }
+
+  @Test
+  void rowsThatAreExpiredEarlyAreDeletedByTheNextStep() {
+    ExpiredRowSweeper sweep = sweepRowThatExpiresIn(Duration.ofHours(1));
+    sweep.expireUpTo(transactions.run("A test", t -> t.queryNowMillis()));
+    assertEquals(1, sweep.runStep().deletedRows());
+  }
+
   @Test
   void theLagIsHowLongAgoTheRemainingRowsExpired() {
     long now = transactions.run("A test", t -> t.queryNowMillis());

@@ -42,6 +42,15 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
    */
   private static final long FULL_RESCAN_INTERVAL_NANOS = Duration.ofDays(1).toNanos();
 
+  /**
+   * If no row can expire within this time, the steps of that time are skipped: 10 min. A restore or
+   * a jump of the database's clock is noticed no later.
+   */
+  private static final Duration LOOK_AHEAD = Duration.ofMinutes(10);
+
+  /** The most steps in a row that are skipped, for stores that purge more often than by default. */
+  private static final int MAX_SKIPPED_STEPS = 9;
+
   private final JdbcTransactionRunner transactions;
   private final PurgeableRows rows;
   private final StoreRetention retention;
@@ -54,6 +63,8 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
   private long sweptUpToMillis = BEFORE_ALL_ROWS_MILLIS;
 
   private long lastFullRescanNanos = System.nanoTime();
+  private long lookedAheadNanos;
+  private int stepsToSkip;
   private volatile long expiredEarlyUpToMillis = BEFORE_ALL_ROWS_MILLIS;
 
   /**
@@ -152,20 +163,48 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
         || System.nanoTime() - lastFullRescanNanos > FULL_RESCAN_INTERVAL_NANOS) {
       sweptUpToMillis = BEFORE_ALL_ROWS_MILLIS;
       lastFullRescanNanos = System.nanoTime();
+      stepsToSkip = 0;
     }
-    if (!retention.isExpiryKnown() && !hasRowAboveMinimumAge()) {
+    if (skipsStep()) {
+      return StepResult.DONE;
+    }
+    // While no row has the minimum age, the broker need not be asked.
+    Duration minAge = retention.remembers().plus(margin);
+    if (!retention.isExpiryKnown() && (tryBeginSkipping(minAge) || !hasRowOfAge(minAge))) {
       return StepResult.DONE;
     }
     Selection expired = selectExpiredRows();
     SweepProgress progress =
         transactions.run(describeOperation(), open -> deleteFirstUnlockedPage(open, expired));
     sweptUpToMillis = progress.positionMillis;
+    if (progress.step.equals(StepResult.DONE)) {
+      var _ = tryBeginSkipping(expired.minAge);
+    }
     return progress.step;
   }
 
-  /** Has {@link #runStep} delete the rows up to this time, even if they are not old enough. */
+  private boolean skipsStep() {
+    boolean skips = stepsToSkip > 0 && System.nanoTime() - lookedAheadNanos < LOOK_AHEAD.toNanos();
+    stepsToSkip = skips ? stepsToSkip - 1 : 0;
+    return skips;
+  }
+
+  /** With a shorter retention, a row that is still to be written could expire meanwhile. */
+  private boolean tryBeginSkipping(Duration minAge) {
+    lookedAheadNanos = System.nanoTime();
+    if (minAge.compareTo(LOOK_AHEAD.multipliedBy(2)) > 0
+        && !hasRowOfAge(minAge.minus(LOOK_AHEAD))) {
+      stepsToSkip = MAX_SKIPPED_STEPS;
+    }
+    return stepsToSkip > 0;
+  }
+
+  /** Has {@link #runStep} delete the rows up to this time, even young ones. For its caller. */
   public void expireUpTo(long millis) {
-    expiredEarlyUpToMillis = millis;
+    if (millis != expiredEarlyUpToMillis) {
+      expiredEarlyUpToMillis = millis;
+      stepsToSkip = 0;
+    }
   }
 
   /** Whether the index has a row of any owner and age. */
@@ -178,13 +217,11 @@ public final class ExpiredRowSweeper implements PurgeScheduler.PurgeTask {
         });
   }
 
-  /** While there is no such row, the broker need not be asked. */
-  private boolean hasRowAboveMinimumAge() {
+  private boolean hasRowOfAge(Duration age) {
     return transactions.run(
         describeOperation(),
         transaction -> {
-          long cutoff =
-              forceIndexesAndReadCutoffMillis(transaction, retention.remembers().plus(margin));
+          long cutoff = forceIndexesAndReadCutoffMillis(transaction, age);
           return !rows.readOldest(transaction, sweptUpToMillis, cutoff, 1).isEmpty();
         });
   }
