@@ -31,8 +31,13 @@ final class ServiceProcesses implements AutoCloseable {
   }
 
   Process start(String classPath, String topic, String name) throws IOException {
+    return start(classPath, broker.address(), topic, name);
+  }
+
+  Process start(String classPath, String brokerAddress, String topic, String name)
+      throws IOException {
     Path folder = Files.createDirectories(Path.of("target", "upgrade", topic));
-    List<String> arguments = List.of(broker.address(), database.address(), topic, name);
+    List<String> arguments = List.of(brokerAddress, database.address(), topic, name);
     JavaCommand java = JavaCommand.of(classPath, main.getName(), arguments).maxHeap("256m");
     Process service =
         new ProcessBuilder(java.toList(folder.resolve(name + ".args")))

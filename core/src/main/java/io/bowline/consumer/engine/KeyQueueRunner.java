@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.failure.HandlerFailureUnwrapper;
 import io.bowline.consumer.engine.framework.FailedInBatch;
 import io.bowline.consumer.engine.invocation.HandlerAdapter;
 import io.bowline.consumer.engine.invocation.HandlerCallHooks;
+import io.bowline.consumer.engine.scheduling.BacklogForecast;
 import io.bowline.consumer.engine.scheduling.HandlerInvocation;
 import io.bowline.consumer.engine.scheduling.HandlerThreadPool;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
@@ -42,6 +43,7 @@ final class KeyQueueRunner {
   private final HandlerCallHooks hooks;
   private final ReadyKeyDispatcher readyKeys;
   private final KeyQueueOperations queueOperations;
+  private final BacklogForecast forecast;
   private final FailureHandler failureHandler;
   private final DiversionChain diversions;
   private final Consumer<KeyQueue> scheduleQueue;
@@ -75,6 +77,7 @@ final class KeyQueueRunner {
     this.threads = queueOperations.threads();
     this.scheduler = queueOperations.scheduler();
     this.readyKeys = queueOperations.readyKeys();
+    this.forecast = new BacklogForecast(scheduler, readyKeys);
     this.scheduleQueue = queueOperations::schedule;
     this.handler = handler;
     this.concurrency = concurrency;
@@ -276,6 +279,7 @@ final class KeyQueueRunner {
 
   private CallResult invokeHandler(HandlerInvocation call) {
     call.sharesTransaction = handler.isSharingTransactions();
+    call.forecast = forecast;
     hooks.onCallStarted(call);
     failureHandler.onCallStarted(call);
     CompletionStage<?> stage = null;

@@ -205,6 +205,7 @@ final class PollLoop {
     }
     Duration wait = awaits ? Duration.ZERO : pollTimeout.nextWait(heldMessages.messageCount());
     List<Delivery> deliveries = subscriptionState.subscription().poll(room, laneFlowControl, wait);
+    subscriptionState.assignments().ownership().onPolled(subscriptionState.subscription());
     if (room > 0 && deliveries.isEmpty() && !awaits) {
       gapTracker.onCaughtUp(this::getAndResetLaneWasReadable);
     }

@@ -2,6 +2,7 @@
 package io.bowline.inbox.engine;
 
 import io.bowline.message.Received;
+import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,8 @@ public final class HandlerCallContext {
     boolean readsFromBroker(String address);
 
     boolean savesProgress();
+
+    @Nullable HandlerBacklog findBacklog(Duration soleOwnership);
   }
 
   private HandlerCallContext() {}
@@ -53,6 +56,22 @@ public final class HandlerCallContext {
   /** Marks the start of a handler call on this thread, or its end if the argument is null. */
   public static void set(@Nullable CallingConsumer consumer) {
     CURRENT_CONSUMER.set(consumer);
+  }
+
+  /** What to {@link #set} on a thread that works for this one; null outside a handler. */
+  public static @Nullable CallingConsumer current() {
+    return CURRENT_CONSUMER.get();
+  }
+
+  /**
+   * The messages behind this call. Null if there are none, or if another call may have or have had
+   * its message.
+   *
+   * @param soleOwnership for how long after an assignment an earlier owner may still run a handler
+   */
+  public static @Nullable HandlerBacklog findBacklog(Duration soleOwnership) {
+    CallingConsumer consumer = CURRENT_CONSUMER.get();
+    return consumer == null ? null : consumer.findBacklog(soleOwnership);
   }
 
   /**

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.consumer.BatchHandler;
 import io.bowline.jdbc.InboxHandler;
 import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcSchema;
@@ -82,11 +83,11 @@ final class InboxRoundTripsIT {
   }
 
   private void handle(String id, InboxHandler handler) throws Exception {
-    inbox
-        .handler(handler)
-        .handle(
-            Received.of(
-                new Received.Origin("orders", 0, "0", id), "user-7", Map.of(), new byte[0]));
+    inbox.handler(handler).handle(message(id));
+  }
+
+  private static Received message(String id) {
+    return Received.of(new Received.Origin("orders", 0, "0", id), "user-7", Map.of(), new byte[0]);
   }
 
   private void apply(String name) {
@@ -111,6 +112,14 @@ final class InboxRoundTripsIT {
     handle("c", handler);
     assertEquals(roundTrips, CountedSockets.roundTrips() - before);
     handle("c", handler);
+    assertEquals(List.of("a", "b", "c"), effects());
+  }
+
+  @Test
+  void aBatchSkipsItsDuplicates() throws Exception {
+    BatchHandler handler = inbox.batchHandler((fresh, _) -> fresh.forEach(one -> apply(one.id())));
+    handler.handle(List.of(message("a"), message("b")));
+    handler.handle(List.of(message("a"), message("b"), message("c")));
     assertEquals(List.of("a", "b", "c"), effects());
   }
 

@@ -2,11 +2,16 @@
 package io.bowline.spring.outbox;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcInboxBuilder;
 import io.bowline.spring.Shop;
+import io.bowline.spring.SpringTransactions;
 import io.bowline.spring.database.JpaServiceIT.Parcel;
+import io.bowline.spring.inbox.InboxBacklog;
 import io.bowline.testkit.engine.Seed;
 import jakarta.persistence.PersistenceException;
 import java.sql.Connection;
@@ -19,10 +24,12 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -94,6 +101,54 @@ final class GeneratedTransactionsIT {
           assertThat(comparable).hasSizeGreaterThan(TRANSACTIONS / 2);
           assertThat(appended.stored).hasSizeGreaterThan(TRANSACTIONS / 2);
         });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PostgreSQL", "MariaDB"})
+  void aHandlerAheadOfItsInboxRowStoresTheSame(String database) {
+    assertThat(runSeedsInHandlers(database, true))
+        .containsExactlyElementsOf(runSeedsInHandlers(database, false));
+  }
+
+  private static List<String> runSeedsInHandlers(String database, boolean isAhead) {
+    List<String> outcomes = new ArrayList<>();
+    AppendingService.run(
+        AppendingService.shopOn(database)
+            .property("spring.datasource.url", InboxBacklog.emptySchema(database)),
+        service -> {
+          DataSource source = service.context.getBean(DataSource.class);
+          JdbcInboxBuilder inbox =
+              JdbcInbox.in(source, "billing")
+                  .timeout(InboxBacklog.TIMEOUT)
+                  .transactions(SpringTransactions.ofInbox(service.jpaBean, source));
+          try (JdbcInbox opened = inbox.purgeByHand().open();
+              InboxBacklog backlog =
+                  new InboxBacklog(
+                      database,
+                      opened,
+                      (_, _) -> service.jdbc.update("delete from parcel where id = ?", -1))) {
+            outcomes.addAll(runSeedsInHandlers(service, database, backlog, isAhead));
+          }
+        });
+    return outcomes;
+  }
+
+  private static List<String> runSeedsInHandlers(
+      AppendingService service, String database, InboxBacklog backlog, boolean isAhead) {
+    List<Generated> all = new ArrayList<>();
+    for (long seed : Seed.series(TRANSACTIONS / 4, FOUND)) {
+      Generated one = new Generated(service, database, false, seed, all.size());
+      all.add(one);
+      if (isAhead) {
+        backlog.runAhead((_, _) -> one.runInHandler());
+      } else {
+        var _ = catchThrowable(() -> backlog.runBehindRow((_, _) -> one.runInHandler()));
+      }
+    }
+    ageRows(service);
+    Outcome outcome = new Outcome(service.stored(), service.awaitSent());
+    assertThat(outcome.stored).hasSizeGreaterThan(TRANSACTIONS / 8);
+    return all.stream().map(one -> one.steps + " " + one.describe(outcome)).toList();
   }
 
   /** The ids of the parcels in the table, and in the messages. */
@@ -192,6 +247,12 @@ final class GeneratedTransactionsIT {
       } catch (RuntimeException failure) {
         thrown = failure;
       }
+    }
+
+    void runInHandler() {
+      hasSession = true;
+      runSteps(true, 0);
+      addLastCallback(true);
     }
 
     private void runSteps(boolean jpa, int depth) {

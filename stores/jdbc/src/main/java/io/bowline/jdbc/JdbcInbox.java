@@ -11,6 +11,7 @@ import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.jdbc.engine.gap.FilteredNumberRows;
 import io.bowline.jdbc.engine.inbox.InboxCommits;
 import io.bowline.jdbc.engine.inbox.InboxLetterLog;
+import io.bowline.jdbc.engine.inbox.InboxLookAhead;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
 import io.bowline.jdbc.engine.inbox.JdbcInboxLedger;
@@ -66,6 +67,7 @@ public final class JdbcInbox implements AutoCloseable {
 
   private final InboxCommits commits;
   private final InboxTransactionRunner transactionRunner;
+  private final InboxLookAhead lookAhead;
   private final List<ExpiredRowSweeper> expiredRowSweepers;
   private final ExpiredRowSweeper filteredNumberSweeper;
   private final PurgeScheduler purge = new PurgeScheduler();
@@ -83,6 +85,7 @@ public final class JdbcInbox implements AutoCloseable {
             DESCRIPTION_IN_ERRORS,
             settings.timeout,
             settings.transactionManager);
+    this.lookAhead = new InboxLookAhead(transactionRunner, commits);
     this.retention =
         StoreRetention.of(
             settings.retention, JdbcInboxBuilder.DEFAULT_REMEMBERS, DESCRIPTION_IN_ERRORS);
@@ -265,10 +268,7 @@ public final class JdbcInbox implements AutoCloseable {
       HandlerCallContext.registerStores(stores);
       addTopicToPurge(message.topic());
       purge.throttleWriter(1);
-      transactionRunner.processOnce(
-          List.of(message),
-          commits.recorderForCall(),
-          (fresh, connection) -> work.handle(message, connection));
+      lookAhead.processOnce(message, (_, connection) -> work.handle(message, connection));
     }
   }
 

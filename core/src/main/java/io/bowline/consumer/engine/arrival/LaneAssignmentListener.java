@@ -7,6 +7,7 @@ import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.health.StoreOutageDetector;
 import io.bowline.consumer.engine.scheduling.AssignedLaneState;
 import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.scheduling.SoleOwnership;
 import io.bowline.consumer.engine.settings.ConsumerSettings.ArrivalSettings;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.Loss;
@@ -34,6 +35,7 @@ public final class LaneAssignmentListener implements LaneListener {
   private final ConsumerHealthMonitor healthMonitor;
   private final Supplier<LaneDrainer> drainer;
   private final Set<Integer> ownedLanes = new HashSet<>();
+  private final SoleOwnership ownership = new SoleOwnership();
 
   /** Lets the handlers of revoked lanes finish. */
   public interface LaneDrainer {
@@ -74,8 +76,14 @@ public final class LaneAssignmentListener implements LaneListener {
     return ownedLanes.size();
   }
 
+  /** Any thread may call this. */
+  public SoleOwnership ownership() {
+    return ownership;
+  }
+
   @Override
   public void assigned(Set<Integer> lanes) {
+    ownership.onLanesAssigned();
     ownedLanes.addAll(lanes);
     gapTracker.onLanesAssigned(lanes);
     misplacedMessages.forgetSeals(lanes);

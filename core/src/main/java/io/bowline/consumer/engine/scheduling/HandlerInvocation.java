@@ -23,6 +23,9 @@ public final class HandlerInvocation {
   private List<InFlightMessage> messages;
   private List<KeyQueue> otherQueuesInBatch = List.of();
 
+  /** That of the consumer; set before the handler runs. */
+  public @Nullable BacklogForecast forecast;
+
   /** Whether the handler was not needed, since the messages were duplicates or unwanted. */
   public boolean handlerSkipped;
 

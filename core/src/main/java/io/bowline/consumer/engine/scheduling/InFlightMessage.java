@@ -38,6 +38,11 @@ public final class InFlightMessage {
     default @Nullable CommitWatch watchCommits(List<InFlightMessage> messagesOfCall) {
       return null;
     }
+
+    /** Null if another member may have these messages at any time. */
+    default @Nullable SoleOwnership ownership() {
+      return null;
+    }
   }
 
   /** What inboxes have committed in the last call of the handler. */
@@ -62,6 +67,9 @@ public final class InFlightMessage {
 
   /** The records of an inbox that the user's own handler has called for it; null if none. */
   public @Nullable LetterLog lettersOfCalledInbox;
+
+  /** When a {@link BacklogForecast} last named it, by {@link System#nanoTime}; 0 for never. */
+  volatile long announcedNanos;
 
   /** The decision of the load shedder. */
   public ShedDecision shedDecision = ShedDecision.NOT_YET;

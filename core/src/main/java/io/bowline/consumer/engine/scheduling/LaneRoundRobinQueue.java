@@ -3,6 +3,7 @@ package io.bowline.consumer.engine.scheduling;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,15 @@ final class LaneRoundRobinQueue {
     }
     queues.addFirst(queue);
     lane.readyQueueCount.setRelease(lane.readyQueues.size());
+  }
+
+  /** The queues that are next, an equal share of each lane. They keep their places. */
+  List<KeyQueue> peekNextQueues(int max) {
+    int share = Math.max(1, max / Math.max(1, lanesInRoundRobinOrder.size()));
+    return lanesInRoundRobinOrder.stream()
+        .flatMap(lane -> waitingQueuesOfLane.apply(lane).stream().limit(share))
+        .limit(max)
+        .toList();
   }
 
   KeyQueue removeNextQueue() {

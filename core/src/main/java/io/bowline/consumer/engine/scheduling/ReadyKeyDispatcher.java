@@ -173,6 +173,16 @@ public final class ReadyKeyDispatcher {
     unlockAndWake();
   }
 
+  /** The healthy queues that are next. They keep their places. */
+  List<KeyQueue> peekNextQueues(int max) {
+    lock.lock();
+    try {
+      return healthyQueues.peekNextQueues(max);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Whether any queue waits; this costs one volatile read. */
   public boolean hasWaitingQueue() {
     return anyQueueWaiting;

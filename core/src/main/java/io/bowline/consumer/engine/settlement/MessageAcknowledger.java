@@ -10,6 +10,7 @@ import io.bowline.consumer.engine.scheduling.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.scheduling.InFlightMessage;
 import io.bowline.consumer.engine.scheduling.ProcessingOutcome;
 import io.bowline.consumer.engine.scheduling.RedeliveryTracker;
+import io.bowline.consumer.engine.scheduling.SoleOwnership;
 import io.bowline.consumer.engine.settings.ConsumerSettings.SettlementSettings;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.machine.Machine;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The last stage of a message: acknowledges it once it is finished. With a gap store, its number is
  * saved first, because a number that is acknowledged but not saved looks like a loss to the lane's
- * next owner. Confined to the polling thread, except {@link #onFinished} and {@link #watchCommits}.
+ * next owner. Confined to the polling thread, except the methods of its interface.
  *
  * <p>To acknowledge means to pass one message to the subscription's {@code accept}. The transport
  * decides when that reaches the broker, and together with which others.
@@ -128,6 +129,11 @@ public final class MessageAcknowledger implements InFlightMessage.DeliverySource
   @Override
   public CommitWatch watchCommits(List<InFlightMessage> messagesOfCall) {
     return unacknowledgedCommits.watchCall(messagesOfCall, machine);
+  }
+
+  @Override
+  public SoleOwnership ownership() {
+    return subscriptionState.assignments().ownership();
   }
 
   /**

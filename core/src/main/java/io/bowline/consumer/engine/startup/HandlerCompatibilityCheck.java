@@ -18,6 +18,7 @@ import io.bowline.engine.store.RequiredStore;
 import io.bowline.engine.store.StoreRetention;
 import io.bowline.inbox.engine.CommitWatch;
 import io.bowline.inbox.engine.DeliveryHistory;
+import io.bowline.inbox.engine.HandlerBacklog;
 import io.bowline.inbox.engine.HandlerCallContext;
 import io.bowline.inbox.engine.HandlerStores;
 import io.bowline.inbox.engine.LetterLog;
@@ -426,6 +427,15 @@ public final class HandlerCompatibilityCheck {
       @Override
       public boolean savesProgress() {
         return settings.arrival().gaps().store() != null;
+      }
+
+      /* If the user's code chooses the inbox, the next messages may belong to another. */
+      @Override
+      public @Nullable HandlerBacklog findBacklog(Duration soleOwnership) {
+        HandlerStores own = settings.invocation().handlerStores();
+        return own.isInbox() && own.routing() == null && call.forecast != null
+            ? call.forecast.findBehind(call.queue, call.firstMessage, soleOwnership)
+            : null;
       }
 
       @Override

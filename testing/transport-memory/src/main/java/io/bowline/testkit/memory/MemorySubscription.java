@@ -9,6 +9,7 @@ import io.bowline.transport.LossFacts;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.OwnershipConfirming;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntUnaryOperator;
 
 /** A member of a group. Settlements are sent with the next poll, as with a real broker. */
-final class MemorySubscription implements Subscription, LanePausing, LossFacts {
+final class MemorySubscription
+    implements Subscription, LanePausing, LossFacts, OwnershipConfirming {
   /** The longest wait before leases are checked again. */
   private static final long LEASE_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -257,6 +259,11 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     return broker.withLock(broker::isReachable)
         ? Optional.empty()
         : Optional.of(broker + " does not answer for any lane; resume or start it");
+  }
+
+  @Override
+  public boolean wasConfirmedWithin(Duration time) {
+    return true;
   }
 
   @Override

@@ -77,6 +77,9 @@ final class OffsetCommitter {
   /** Since when asynchronous commits have had no success; null after one. */
   private @Nullable Long unsuccessfulSinceNanos;
 
+  /** When the last successful asynchronous commit was sent; null before the first. */
+  private @Nullable Long successSentAtNanos;
+
   private @Nullable RuntimeException fatalFailure;
 
   /**
@@ -101,6 +104,10 @@ final class OffsetCommitter {
     acceptedSinceLastCheck = true;
     lastAcceptedLane = lane;
     lastAcceptedOffset = offset;
+  }
+
+  boolean hasCommittedWithin(Duration time) {
+    return successSentAtNanos != null && System.nanoTime() - successSentAtNanos < time.toNanos();
   }
 
   void postponeCommitsUpTo(Duration maxInterval) {
@@ -187,6 +194,7 @@ final class OffsetCommitter {
     commitInFlight = false;
     if (failure == null) {
       unsuccessfulSinceNanos = null;
+      successSentAtNanos = sentAtNanos;
       onSuccess.run();
       return;
     }

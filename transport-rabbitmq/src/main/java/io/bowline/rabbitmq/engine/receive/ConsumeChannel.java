@@ -91,6 +91,10 @@ public final class ConsumeChannel {
   private final List<RabbitDelivery> uncountedRejections = new ArrayList<>();
 
   private long lastAckFlushNanos = System.nanoTime() - ACK_INTERVAL_NANOS;
+
+  /** At first, when the broker has opened the channel. */
+  private volatile long lastDeliveryNanos = System.nanoTime();
+
   private boolean firstConsumerOfQueues = true;
   private @Nullable String endReason;
 
@@ -215,7 +219,12 @@ public final class ConsumeChannel {
     markEnded("queue " + target.queue(lane) + " cancelled its consumer");
   }
 
+  boolean hasReceivedWithin(Duration time) {
+    return System.nanoTime() - lastDeliveryNanos < time.toNanos();
+  }
+
   private void onDelivery(int lane, Delivery message) {
+    lastDeliveryNanos = System.nanoTime();
     try {
       enqueueDelivery(lane, message);
     } catch (RuntimeException | Error e) {

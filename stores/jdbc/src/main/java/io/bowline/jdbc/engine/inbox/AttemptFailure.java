@@ -47,6 +47,14 @@ record AttemptFailure(
     return new AttemptFailure(phase, kind, failure, databaseInfo);
   }
 
+  /** Whether recording the next message may fail too. */
+  boolean showsTroubleOfDatabase() {
+    return phase == TransactionPhase.CONNECT
+        || phase == TransactionPhase.BEFORE_HANDLER
+        || kind == DatabaseFailureKind.CONNECTION_BROKEN
+        || kind == DatabaseFailureKind.UNABLE_TO_WRITE;
+  }
+
   boolean isSerializationFailure() {
     return databaseInfo != null
         && TransactionConflictTracker.isSerializationFailure(

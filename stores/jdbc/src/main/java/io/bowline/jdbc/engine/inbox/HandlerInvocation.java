@@ -251,10 +251,16 @@ final class HandlerInvocation {
     }
   }
 
-  @Nullable AttemptFailure verifyTransaction() {
+  @Nullable AttemptFailure verifyTransaction(@Nullable InboxOpening opening) {
     handlerDuration = elapsed();
     try {
+      if (opening != null) {
+        opening.sendIfHeld();
+      }
       transactionCheck.verifyIntact();
+      if (opening != null && opening.state() != InboxOpening.State.SETTLED) {
+        throw TransactionIntegrityCheck.endedError();
+      }
       AttemptFailure unprepared = prepareCommit();
       if (unprepared == null) {
         guardedConnection.runLastStatements();

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.LongAdder;
  * @param transactions provides connections
  * @param descriptionInErrors where messages are recorded, for error messages
  * @param duplicateCount how many duplicates were received
+ * @param databaseFailureCount how many attempts have failed other than by their handler
  * @param runningHandlers how many handlers are running inside their transactions
  */
 record InboxContext(
@@ -21,6 +22,7 @@ record InboxContext(
     String descriptionInErrors,
     Duration handlerTimeout,
     LongAdder duplicateCount,
+    LongAdder databaseFailureCount,
     AtomicInteger runningHandlers,
     TransactionTimeouts timeouts,
     EarlyCommitDetector earlyCommits) {
@@ -30,6 +32,7 @@ record InboxContext(
         transactions,
         descriptionInErrors,
         handlerTimeout,
+        new LongAdder(),
         new LongAdder(),
         new AtomicInteger(),
         TransactionTimeouts.ofHandler(handlerTimeout),

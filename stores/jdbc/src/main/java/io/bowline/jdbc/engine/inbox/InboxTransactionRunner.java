@@ -26,6 +26,7 @@ import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,19 +116,53 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   public void processOnce(
       List<Received> messages, MessageRecorder messageRecorder, NewMessageHandler work)
       throws Exception {
-    inbox.earlyCommits().refuseIfIncomplete(messages);
-    ProcessingTask task = new ProcessingTask(messages, messageRecorder, work);
+    processOnce(new ProcessingTask(messages, messageRecorder, work), null);
+  }
+
+  InboxContext context() {
+    return inbox;
+  }
+
+  /**
+   * @param opening that of the first attempt; null for none
+   */
+  void processOnce(ProcessingTask task, @Nullable InboxOpening opening) throws Exception {
+    inbox.earlyCommits().refuseIfIncomplete(task.messages());
     UncommittedSends.runAttempts(() -> {
-      runAttempts(task);
+      runAttempts(task, manager == null || manager.isConformant() ? opening : null);
       return true;
     });
   }
 
-  private void runAttempts(ProcessingTask task) throws Exception {
+  /** A failure counts against a message only if recording it in the usual way shows it as new. */
+  private @Nullable AttemptFailure runAttemptWith(InboxOpening opening, ProcessingTask task) {
+    MessageRecorder recorder = task.messageRecorder();
+    AttemptFailure failure = runAttempt(task, opening);
+    if (failure == null || opening.state() == InboxOpening.State.SETTLED) {
+      return failure;
+    }
+    if (opening.state() == InboxOpening.State.REFUSED) {
+      inbox.databaseFailureCount().increment();
+      var _ = recorder.awaitRepetition();
+      return runAttempt(task);
+    }
+    if (failure.kind() == DatabaseFailureKind.CONNECTION_BROKEN) {
+      return failure; // which always leads to another attempt
+    }
+    NewMessageHandler failIfNew =
+        (_, _) -> {
+          throw new CancellationException();
+        };
+    AttemptFailure check = runAttempt(new ProcessingTask(task.messages(), recorder, failIfNew));
+    return check != null && check.phase() == TransactionPhase.HANDLER ? failure : check;
+  }
+
+  private void runAttempts(ProcessingTask task, @Nullable InboxOpening opening) throws Exception {
     List<Received> messages = task.messages();
     long startNanos = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
-      AttemptFailure failure = runAttempt(task);
+      AttemptFailure failure =
+          attempt == 1 && opening != null ? runAttemptWith(opening, task) : runAttempt(task);
       while (failure != null && task.messageRecorder().awaitRepetition()) {
         failure = runAttempt(task);
       }
@@ -206,15 +241,21 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
   }
 
   private @Nullable AttemptFailure runAttempt(ProcessingTask task) {
+    return runAttempt(task, null);
+  }
+
+  private @Nullable AttemptFailure runAttempt(ProcessingTask task, @Nullable InboxOpening opening) {
     AttemptFailure failure =
         TransactionScope.run(() ->
                 Optional.ofNullable(
                     manager == null
-                        ? new OwnTransactionAttempt(inbox, task).run()
-                        : new ManagedTransactionAttempt(inbox, manager, task).run()))
+                        ? new OwnTransactionAttempt(inbox, task, opening).run()
+                        : new ManagedTransactionAttempt(inbox, manager, task, opening).run()))
             .orElse(null);
     if (failure == null) {
       task.messageRecorder().onCommitted(task.messages());
+    } else if (failure.showsTroubleOfDatabase()) {
+      inbox.databaseFailureCount().increment();
     }
     return failure;
   }

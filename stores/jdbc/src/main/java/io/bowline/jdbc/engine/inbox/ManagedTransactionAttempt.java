@@ -38,6 +38,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
   private final InboxContext inbox;
   private final ManagedTransactions transactionManager;
   private final ProcessingTask task;
+  private final @Nullable InboxOpening opening;
   private final UnitOfWorkSlot unitSlot = new UnitOfWorkSlot();
   private TransactionPhase phase = TransactionPhase.CONNECT;
   private List<Received> newMessages = List.of();
@@ -47,7 +48,11 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
   private boolean lowersToReadCommitted;
 
   ManagedTransactionAttempt(
-      InboxContext inbox, ManagedTransactions transactionManager, ProcessingTask task) {
+      InboxContext inbox,
+      ManagedTransactions transactionManager,
+      ProcessingTask task,
+      @Nullable InboxOpening opening) {
+    this.opening = opening;
     this.inbox = inbox;
     this.transactionManager = transactionManager;
     this.task = task;
@@ -137,7 +142,10 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
         transaction.abortIfReadsStartedSnapshot();
       }
       NoRollbackEvidence transactionAliveFlag = transaction.raiseTransactionAliveFlag();
-      newMessages = task.recordMessages(transaction, inbox.timeouts());
+      newMessages =
+          opening == null
+              ? task.recordMessages(transaction, inbox.timeouts())
+              : opening.recordOrHold(connection, transaction, inbox.timeouts());
       if (newMessages.isEmpty()) {
         phase = TransactionPhase.COMMIT;
         return;
@@ -228,7 +236,7 @@ final class ManagedTransactionAttempt implements ManagedTransactions.Work, Isola
    * earlier, such as callbacks, counts as part of the handler.
    */
   private void verifyBeforeCommit(HandlerInvocation finishedCall) throws Exception {
-    throwIfFailed(finishedCall.verifyTransaction());
+    throwIfFailed(finishedCall.verifyTransaction(opening));
     phase = TransactionPhase.COMMIT;
   }
 

@@ -23,10 +23,12 @@ import org.jspecify.annotations.Nullable;
 final class OwnTransactionAttempt {
   private final InboxContext inbox;
   private final ProcessingTask task;
+  private final @Nullable InboxOpening opening;
   private final UnitOfWork unit = new UnitOfWork();
   private @Nullable HandlerInvocation handlerCall;
 
-  OwnTransactionAttempt(InboxContext inbox, ProcessingTask task) {
+  OwnTransactionAttempt(InboxContext inbox, ProcessingTask task, @Nullable InboxOpening opening) {
+    this.opening = opening;
     this.inbox = inbox;
     this.task = task;
   }
@@ -60,7 +62,12 @@ final class OwnTransactionAttempt {
     }
     DatabaseInfo databaseInfo = Objects.requireNonNull(inbox.transactions().cachedDatabaseInfo());
     try {
-      AttemptFailure failure = recordHandleAndCommit(watch, borrowed.transaction(), databaseInfo);
+      AttemptFailure failure;
+      try {
+        failure = recordHandleAndCommit(watch, borrowed.transaction(), databaseInfo);
+      } finally {
+        watch.dropOpening();
+      }
       if (failure != null) {
         inbox.transactions().rollBackAfterFailure(borrowed, failure.thrown());
       }
@@ -78,7 +85,10 @@ final class OwnTransactionAttempt {
     Connection connection = watch.connection();
     List<Received> newMessages;
     try {
-      newMessages = task.recordMessages(transaction, inbox.timeouts());
+      newMessages =
+          opening == null
+              ? task.recordMessages(transaction, inbox.timeouts())
+              : opening.recordOrHold(connection, transaction, inbox.timeouts());
     } catch (SQLException | RuntimeException failure) {
       return AttemptFailure.classify(TransactionPhase.BEFORE_HANDLER, failure, databaseInfo);
     }
@@ -101,7 +111,7 @@ final class OwnTransactionAttempt {
     handlerCall = call;
     watch.recordStatement(); // those that have recorded the messages
     AttemptFailure failure = call.callHandler();
-    failure = failure == null ? call.verifyTransaction() : failure;
+    failure = failure == null ? call.verifyTransaction(opening) : failure;
     failure = failure == null ? commit(connection, transaction, databaseInfo, skipped) : failure;
     return failure == null ? null : call.withObservations(failure);
   }

@@ -38,6 +38,11 @@ public interface ScriptSyntax {
     return Optional.empty();
   }
 
+  /** Whether a query or a change of the application can be part of a script. */
+  default boolean runsAsByItself(String sql) {
+    return true;
+  }
+
   /** The statements as one text. */
   String join(List<String> statements);
 }

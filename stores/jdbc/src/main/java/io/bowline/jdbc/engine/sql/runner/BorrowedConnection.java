@@ -2,7 +2,6 @@
 package io.bowline.jdbc.engine.sql.runner;
 
 import io.bowline.jdbc.engine.sql.dialect.Dialect;
-import io.bowline.jdbc.engine.sql.dialect.SelfCommit;
 import io.bowline.jdbc.engine.sql.dialect.TransactionControl;
 import io.bowline.jdbc.engine.sql.dialect.TransactionSettings;
 import io.bowline.jdbc.engine.sql.dialect.TransactionTimeouts;
@@ -81,14 +80,14 @@ public final class BorrowedConnection {
   }
 
   /** Prepares a connection for statements that commit themselves. */
-  static BorrowedConnection prepareFor(
-      SelfCommit syntax, Connection connection, Dialect dialect, TransactionTimeouts limits)
+  static BorrowedConnection prepareForStatements(
+      boolean usesAutoCommit, Connection connection, Dialect dialect, TransactionTimeouts limits)
       throws SQLException {
     BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
     try {
       borrowed.setNetworkTimeout(Math.toIntExact(limits.networkTimeout().toMillis()));
       borrowed.requireNoOpenTransaction();
-      if (borrowed.originalAutoCommit && !syntax.usesAutoCommit()) {
+      if (borrowed.originalAutoCommit && !usesAutoCommit) {
         connection.setAutoCommit(false);
       }
       return borrowed;

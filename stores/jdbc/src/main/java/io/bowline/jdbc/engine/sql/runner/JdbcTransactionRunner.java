@@ -214,6 +214,29 @@ public final class JdbcTransactionRunner {
     }
   }
 
+  /**
+   * Runs queries that need not share a transaction, without further round trips in auto-commit
+   * mode. They are not repeated. A transaction must have checked the database.
+   */
+  public <T> T readOnce(TransactionWork<T> queries) throws SQLException {
+    try (Connection connection = openConnection()) {
+      BorrowedConnection borrowed =
+          BorrowedConnection.prepareForStatements(
+              /* usesAutoCommit= */ true,
+              connection,
+              knownDialect(),
+              TransactionTimeouts.ofStore(TransactionTimeouts.STATEMENT_TIMEOUT_SECONDS));
+      try {
+        return queries.runIn(borrowed.transaction());
+      } finally {
+        borrowed.restoreSettings();
+        if (!connection.isClosed() && !connection.getAutoCommit()) {
+          connection.commit();
+        }
+      }
+    }
+  }
+
   /** A connection of the data source, not of a transaction of the caller. */
   public Connection openConnection() throws SQLException {
     return ConnectionPrefetcher.getConnection(dataSource);
@@ -298,7 +321,9 @@ public final class JdbcTransactionRunner {
       throws SQLException {
     BorrowedConnection borrowed;
     try {
-      borrowed = BorrowedConnection.prepareFor(syntax, connection, knownDialect(), limits);
+      borrowed =
+          BorrowedConnection.prepareForStatements(
+              syntax.usesAutoCommit(), connection, knownDialect(), limits);
     } catch (Throwable failure) {
       JdbcCalls.closeAfterFailure(connection, failure);
       throw failure;

@@ -96,7 +96,8 @@ public final class InboxTimeIndex {
    * turning the lookups into a join with the whole table.
    */
   private static String lookUpEachRowSql(String columns) {
-    return ("select f.* from unnest(?, ?) as r (k, i), lateral (select %s from bowline_inbox"
+    return ("select f.* from unnest(cast(? as text[]), cast(? as text[])) as r (k, i),"
+            + " lateral (select %s from bowline_inbox"
             + " where (%s) = (%s, decode(k, 'hex')) limit 1) f")
         .formatted(columns, COLUMNS, indexedIdPrefixSql("i"));
   }

@@ -59,6 +59,8 @@ public final class Transaction implements StatementRunner, SingleRowStatements {
   private @Nullable String serverName;
   private boolean awaitsServerNameFromInsert;
 
+  private @Nullable FollowedInsert followedInsert;
+
   private record DeferredQuery(SetupStatement statement, RowConsumer consumer) {}
 
   /**
@@ -328,6 +330,9 @@ public final class Transaction implements StatementRunner, SingleRowStatements {
 
   @Override
   public boolean insertIfAbsent(String insert, Object... values) throws SQLException {
+    if (followedInsert != null) {
+      return runFollowed(followedInsert, insert, values);
+    }
     if (scriptedSession != null && !scriptedSession.isSent()) {
       return insertIfAbsentWithSettings(scriptedSession, insert, values);
     }
@@ -631,7 +636,7 @@ public final class Transaction implements StatementRunner, SingleRowStatements {
   /** As {@link #insertIfAbsent}, for an insert with {@link Dialect#serverAsGeneratedKeySql}. */
   public boolean insertIfAbsentAndLearnServer(String insert, Object... values) throws SQLException {
     if (scriptedSession != null && !scriptedSession.isSent()) {
-      return insertIfAbsentWithSettings(scriptedSession, insert, values);
+      return insertIfAbsent(insert, values);
     }
     try {
       insertBatch(
@@ -646,6 +651,26 @@ public final class Transaction implements StatementRunner, SingleRowStatements {
       }
       throw failure;
     }
+  }
+
+  /** Has the next {@link #insertIfAbsent}, which must be the first statement, run in this way. */
+  public void followNextInsert(FollowedInsert followed) {
+    followedInsert = followed;
+  }
+
+  private boolean runFollowed(FollowedInsert followed, String insert, Object[] values)
+      throws SQLException {
+    List<SetupStatement> settings = statementsToSendWithNext;
+    statementsToSendWithNext = List.of();
+    followedInsert = null;
+    PreparedStatement script =
+        followed.prepare(this, SetupStatement.join(settings, insert), values.length);
+    bindParameters(script, values);
+    if (followed.tryExecute(this, script)) {
+      readResultsOf(settings, script);
+      followed.readResults(this, script);
+    }
+    return true;
   }
 
   /** A script reports neither the count of one statement nor its key, so a query follows. */

@@ -42,6 +42,12 @@ public final class ConnectionWatch {
   /** Stays set while it is sent, so that other threads wait for that. */
   private volatile @Nullable HeldWrite held;
 
+  /** Precedes {@link #held}, and likewise stays set while it is sent. */
+  private volatile @Nullable HeldOpening opening;
+
+  /** Whether the statements that pass are those of the opening. Changed under {@link #lock}. */
+  private volatile boolean isSendingOpening;
+
   /** Whether the commit has turned auto-commit on, before the owner of the connection asked. */
   private volatile boolean isAutoCommitEarly;
 
@@ -166,15 +172,81 @@ public final class ConnectionWatch {
     }
   }
 
+  /** Keeps the first statements of a transaction until the connection is used, if that is seen. */
+  public boolean tryHoldOpening(HeldOpening first) {
+    if (hasEscaped || held != null) {
+      return false;
+    }
+    opening = first;
+    hasRunStatement = true;
+    return true;
+  }
+
+  boolean isHeld(HeldOpening first) {
+    return first.equals(opening);
+  }
+
+  /** Whether this opening is held, and is not being sent. */
+  public boolean isAwaitingUse(HeldOpening first) {
+    return isHeld(first) && !isSendingOpening;
+  }
+
+  /** Drops the opening before a rollback behind this watch, or waits until it has been sent. */
+  public void dropOpening() {
+    lock.lock();
+    try {
+      opening = null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  boolean holdsWrite() {
+    return held != null;
+  }
+
+  /** Sends the opening if one is held, possibly with this statement. */
+  public void sendOpening(@Nullable FirstStatement following) throws SQLException {
+    if (opening == null) {
+      return;
+    }
+    lock.lock();
+    try {
+      HeldOpening first = opening;
+      if (first != null && !isSendingOpening) {
+        isSendingOpening = true;
+        try {
+          first.send(following);
+          opening = null;
+        } finally {
+          isSendingOpening = false;
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Null unless the statement might share the round trip of an opening. */
+  @Nullable FirstStatement prepareFirst(String sql) throws SQLException {
+    HeldOpening first = opening;
+    if (first == null || lock.isHeldByCurrentThread() || !first.canPrecede(sql)) {
+      return null;
+    }
+    HeldWrite write = held;
+    return new FirstStatement(this, first, sql, write != null && write.mayFollow(sql));
+  }
+
   /** Sends the held write, if there is one. After its failure, each further call fails too. */
   public void sendHeldWrite() throws SQLException {
+    sendOpening(null);
     if (held == null) {
       return;
     }
     lock.lock();
     try {
       HeldWrite write = held;
-      if (write != null) {
+      if (write != null && !isSendingOpening) {
         send(write);
       }
     } finally {
@@ -233,6 +305,7 @@ public final class ConnectionWatch {
 
   /** Returns whether the statement may run ahead of the held write. */
   boolean beforePreparing(String sql) throws SQLException {
+    sendOpening(null);
     HeldWrite write = held;
     if (write != null && write.mayFollow(sql)) {
       return true;
@@ -306,6 +379,7 @@ public final class ConnectionWatch {
     lock.lock();
     try {
       commitRefusal = null;
+      sendOpening(null);
       if (held == null) {
         beforeUse();
       }
@@ -356,10 +430,11 @@ public final class ConnectionWatch {
     lock.lock();
     try {
       HeldWrite write = held;
-      if (write == null) {
+      if (write == null && opening == null) {
         beforeUse();
       }
       target.rollback();
+      opening = null;
       held = null;
       resetForNextTransaction();
       if (write != null) {
@@ -373,7 +448,7 @@ public final class ConnectionWatch {
   /** Some pools commit at the close, or leave the transaction to the next borrower. */
   void close() throws SQLException {
     try (target) {
-      if (held != null && !target.isClosed()) {
+      if ((held != null || opening != null) && !target.isClosed()) {
         rollback();
       }
     }

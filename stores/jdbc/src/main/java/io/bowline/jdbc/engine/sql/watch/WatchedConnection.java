@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql.watch;
 
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLClientInfoException;
 import java.sql.SQLException;
 import java.sql.Savepoint;
@@ -32,6 +34,34 @@ final class WatchedConnection extends ConnectionForwarder {
     requireValid(method);
     if (!isForHandlers) {
       guard.refuseForHandler(method);
+    }
+  }
+
+  @Override
+  public PreparedStatement prepareStatement(String sql) throws SQLException {
+    PreparedStatement first = tryPrepareFirst(sql);
+    return first == null ? super.prepareStatement(sql) : first;
+  }
+
+  @Override
+  public PreparedStatement prepareStatement(String sql, int type, int concurrency)
+      throws SQLException {
+    boolean isUsual =
+        type == ResultSet.TYPE_FORWARD_ONLY && concurrency == ResultSet.CONCUR_READ_ONLY;
+    PreparedStatement first = isUsual ? tryPrepareFirst(sql) : null;
+    return first == null ? super.prepareStatement(sql, type, concurrency) : first;
+  }
+
+  /** A guard has nothing to say about the SQL of a {@link FirstStatement}. */
+  private @Nullable PreparedStatement tryPrepareFirst(String sql) throws SQLException {
+    requireValid("prepareStatement");
+    try {
+      FirstStatement first = watch.prepareFirst(sql);
+      return first == null
+          ? null
+          : new PreparedStatementForwarder(origin(sql, true), first.createProxy());
+    } catch (SQLException failure) {
+      throw reportFailure(failure);
     }
   }
 
