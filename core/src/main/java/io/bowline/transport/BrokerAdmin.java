@@ -7,6 +7,7 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.Internal;
 import io.bowline.transport.Provisioning.Mode;
+import io.bowline.transport.engine.WatermarkTopics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import org.slf4j.LoggerFactory;
 
 /**
  * Administration of a broker: topics, groups, backlog and settings. Thread-safe; each call may wait
@@ -55,7 +57,33 @@ public interface BrokerAdmin {
                   ? "For more lanes see bowline grow, or admin().grow"
                   : "It cannot change, because keys would move between lanes"));
     }
-    return provisionDeadLetterTopic(topic, storage, made, Mode.MAKE);
+    Provisioning all = provisionDeadLetterTopic(topic, storage, made, Mode.MAKE);
+    WatermarkTopics.specFor(topic).ifPresent(side -> tryCreateWatermarkTopic(topic, side));
+    return all;
+  }
+
+  /** The messages do not depend on that topic. A consumer that lacks it says so. */
+  private void tryCreateWatermarkTopic(TopicSpec topic, TopicSpec side) {
+    try {
+      if (needsWatermarkTopic(topic.topic())) {
+        var _ =
+            provide(side, TopicStorage.defaults().retention(WatermarkTopics.RETENTION), Mode.MAKE);
+      }
+    } catch (TransportException failure) {
+      LoggerFactory.getLogger(BrokerAdmin.class)
+          .debug("Topic {} is not created", side.topic(), failure);
+    }
+  }
+
+  /**
+   * Whether {@link #ensure} creates a topic for the watermarks of relays beside this one. False by
+   * default.
+   *
+   * @hidden for Bowline's transports
+   */
+  @Internal
+  default boolean needsWatermarkTopic(String topic) {
+    return false;
   }
 
   /**

@@ -14,4 +14,9 @@ public interface LogInspection {
    * does, but reads on behind the open transaction of another producer.
    */
   BacklogCursor browseBeyondOpenTransactions(String topic, String group);
+
+  /** False also if the setting cannot be read. */
+  default boolean isKnownToBeCompacted(String topic) {
+    return isCompacted(topic).value().orElse(false);
+  }
 }

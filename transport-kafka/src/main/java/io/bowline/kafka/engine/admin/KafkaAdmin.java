@@ -32,6 +32,7 @@ import io.bowline.transport.engine.InheritedRetentionCheck;
 import io.bowline.transport.engine.LetterRetentionLookup;
 import io.bowline.transport.engine.LogInspection;
 import io.bowline.transport.engine.LogTrimming;
+import io.bowline.transport.engine.WatermarkTopics;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +52,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.slf4j.LoggerFactory;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
 public final class KafkaAdmin
@@ -158,6 +160,11 @@ public final class KafkaAdmin
       public Optional<Growable> growable() {
         return growth;
       }
+
+      @Override
+      public boolean needsWatermarkTopic(String name) {
+        return true;
+      }
     }.ensure(topic, requested);
   }
 
@@ -178,6 +185,7 @@ public final class KafkaAdmin
 
   /** Deletes a topic and its consumer groups, for {@link io.bowline.transport.TopicDeleting}. */
   public void delete(TopicSpec topic) {
+    WatermarkTopics.specFor(topic).ifPresent(this::deleteWatermarkTopic);
     awaitDeletion(admin.get().deleteTopics(List.of(topic.topic())).all(), "topic " + topic.topic());
     for (String group : topic.groups()) {
       awaitDeletion(admin.get().deleteConsumerGroups(List.of(group)).all(), "group " + group);
@@ -208,7 +216,7 @@ public final class KafkaAdmin
     Set<String> names =
         KafkaAdminCalls.await(
             admin.get().listTopics().names(), requestTimeout, "Listing topics on Kafka");
-    return names.stream().sorted().toList();
+    return WatermarkTopics.withoutWatermarkTopics(names.stream().sorted().toList());
   }
 
   /**
@@ -522,5 +530,14 @@ public final class KafkaAdmin
         .readTopicSettings(topic)
         .value()
         .flatMap(all -> all.number("max.message.bytes"));
+  }
+
+  private void deleteWatermarkTopic(TopicSpec side) {
+    try {
+      delete(side);
+    } catch (TransportException failure) {
+      LoggerFactory.getLogger(KafkaAdmin.class)
+          .debug("Topic {} is not deleted", side.topic(), failure);
+    }
   }
 }

@@ -41,6 +41,7 @@ import io.bowline.transport.engine.LetterRetentionLookup;
 import io.bowline.transport.engine.QueueInspection;
 import io.bowline.transport.engine.TopicTask;
 import io.bowline.transport.engine.UnroutedMessageCheck;
+import io.bowline.transport.engine.WatermarkTopics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -176,7 +177,9 @@ public final class RabbitAdmin
     if (mode == Mode.MAKE) {
       ensuredGroups.add(spec, result);
     }
-    if (topic.isNew() && spec.groups().isEmpty()) {
+    if (topic.isNew()
+        && spec.groups().isEmpty()
+        && !WatermarkTopics.isWatermarkTopic(spec.topic())) {
       log.warn(
           "Topic {} was created without a group. RabbitMQ stores a message only for existing"
               + " groups, so sends fail until there is one. Name the groups in ensure or"
@@ -191,6 +194,7 @@ public final class RabbitAdmin
    * io.bowline.transport.TopicDeleting}.
    */
   public void delete(TopicSpec spec) {
+    WatermarkTopics.specFor(spec).ifPresent(this::deleteWatermarkTopic);
     String topic = spec.topic();
     List<String> queues = new ArrayList<>();
     List<String> exchanges = new ArrayList<>(List.of(topic));
@@ -325,7 +329,7 @@ public final class RabbitAdmin
 
   @Override
   public List<String> topics() {
-    return requireListing("The topics", audit.topics());
+    return WatermarkTopics.withoutWatermarkTopics(requireListing("The topics", audit.topics()));
   }
 
   /**
@@ -615,5 +619,18 @@ public final class RabbitAdmin
         channel ->
             channel.exchangeDeclare(
                 name, BuiltinExchangeType.FANOUT, true, false, true, arguments));
+  }
+
+  private void deleteWatermarkTopic(TopicSpec side) {
+    try {
+      delete(side);
+    } catch (TransportException failure) {
+      log.debug("Topic {} is not deleted", side.topic(), failure);
+    }
+  }
+
+  @Override
+  public boolean needsWatermarkTopic(String topic) {
+    return topics.findTopic(topic).createdByBowline();
   }
 }

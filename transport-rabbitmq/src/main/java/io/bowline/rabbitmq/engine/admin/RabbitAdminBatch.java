@@ -66,4 +66,9 @@ final class RabbitAdminBatch implements BrokerAdmin, GroupRoutingCheck {
   public Optional<Finding> findRoutingProblem(Finding.Check check, String topic, String group) {
     return audit.findRoutingProblem(check, topic, group);
   }
+
+  @Override
+  public boolean needsWatermarkTopic(String topic) {
+    return single.needsWatermarkTopic(topic);
+  }
 }

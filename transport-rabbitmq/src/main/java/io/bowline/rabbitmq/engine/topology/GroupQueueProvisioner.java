@@ -19,6 +19,7 @@ import io.bowline.transport.Provisioning.Part;
 import io.bowline.transport.Provisioning.Part.State;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
+import io.bowline.transport.engine.WatermarkTopics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -369,7 +370,8 @@ public final class GroupQueueProvisioner {
               .part());
     }
     ProvisionedQueues provided = new ProvisionedQueues(parts, kinds);
-    if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
+    if (!WatermarkTopics.isWatermarkTopic(topic) // relays repeat what a crash loses there
+        && provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
       // This waits a fixed time, since no event shows that the new queues are on disk.
       new ChangeSignal().awaitSignalAfter(0, WAIT_AFTER_CREATION.toNanos());
     }
@@ -457,6 +459,9 @@ public final class GroupQueueProvisioner {
       TopicLayout topic,
       Mode mode) {
     Map<String, Object> arguments = withExpiry(baseArguments);
+    if (WatermarkTopics.isWatermarkTopic(topicName) && baseArguments.equals(LANE_QUEUE_ARGUMENTS)) {
+      arguments.put("x-max-length", WatermarkTopics.MAX_QUEUED);
+    }
     String what = "queue " + queue;
     String wanted = new TreeMap<>(arguments).toString();
     boolean old =

@@ -4,6 +4,7 @@ package io.bowline.rabbitmq.engine.topology;
 import io.bowline.engine.BoundedMap;
 import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.engine.WatermarkTopics;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -46,7 +47,9 @@ public final class LateGroupWarner {
    */
   public void warnIfAddedLate(
       SubscriptionSpec spec, TopicLayout topic, BooleanSupplier isOnlyGroup) {
-    if (!takePendingWarning(spec) || isOnlyGroup.getAsBoolean()) {
+    if (!takePendingWarning(spec)
+        || WatermarkTopics.isWatermarkTopic(spec.topic())
+        || isOnlyGroup.getAsBoolean()) {
       return;
     }
     if (topic.createdByBowline()) {
