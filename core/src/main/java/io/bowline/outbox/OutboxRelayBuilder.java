@@ -46,6 +46,7 @@ public final class OutboxRelayBuilder {
   private Duration degradedAfterAge = DEFAULT_WARN_AFTER;
   private Retry retry = Retry.forever().backoff(DEFAULT_FIRST_BACKOFF, DEFAULT_LONGEST_BACKOFF);
   private Duration minPollPause = Duration.ofMillis(2);
+  private boolean publishesWatermarks = true;
   private @Nullable MeterRegistry registry;
   private final ProducerBuilder producer;
 
@@ -122,6 +123,16 @@ public final class OutboxRelayBuilder {
   }
 
   /**
+   * Whether the relay publishes its confirmed numbers beside each topic, so that groups with an
+   * inbox notice the loss of a lane's last messages. It needs a SQL outbox that keeps sent
+   * messages. The default is on.
+   */
+  public OutboxRelayBuilder publishWatermarks(boolean publishes) {
+    this.publishesWatermarks = publishes;
+    return this;
+  }
+
+  /**
    * The registry for metrics, which are listed in {@code docs/reference/metrics.md}. The default is
    * that of the connection, if it has one.
    */
@@ -172,6 +183,7 @@ public final class OutboxRelayBuilder {
                 degradedAfterAge,
                 retry,
                 minPollPause,
+                publishesWatermarks,
                 registry)));
   }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -58,6 +59,19 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
 
   public static BrokerIdentity of(BrokerAddress address, Cluster cluster) {
     return new BrokerIdentity(Transports.system(address), Set.copyOf(address.hosts(0)), cluster);
+  }
+
+  /**
+   * A positive number that changes when a service is moved to another broker. It may also change
+   * with the address or the rights, so it is compared only among the instances of one service.
+   */
+  public static long fetchFingerprint(Connected broker) {
+    BrokerIdentity identity = fetchFrom(broker).orElseGet(() -> ofAddress(broker));
+    Set<String> names =
+        identity.cluster.names().isEmpty() ? identity.hosts : identity.cluster.names();
+    return 1
+        + Integer.toUnsignedLong(
+            List.of(identity.system, identity.cluster.namespace(), names).hashCode());
   }
 
   /** What the address alone says about a broker. */

@@ -39,9 +39,11 @@ import io.bowline.outbox.engine.sending.RelaySendStall;
 import io.bowline.outbox.engine.sending.UnroutableKeyRetrier;
 import io.bowline.outbox.engine.store.CheckedAtRelayStart;
 import io.bowline.outbox.engine.store.OutboxAgeMeters;
+import io.bowline.outbox.engine.store.RecordedChains;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.transport.Transport;
+import io.bowline.transport.engine.Connected;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,6 +120,7 @@ public final class RelayEngine implements AutoCloseable {
   private final UnroutableKeyRetrier unroutableKeyRetrier;
   private final AtomicBoolean routeProbeRunning = new AtomicBoolean();
   private final RelayLeaseCoordinator leases;
+  private final @Nullable RelayWatermarkPublisher watermarks;
   private final List<RelayLane> lanes = new ArrayList<>();
   private final ThrottledLog throttledLog = new ThrottledLog(log);
   private final LeaseHolder leaseHolder = new LeaseHolder();
@@ -232,6 +235,23 @@ public final class RelayEngine implements AutoCloseable {
             shared::runDeferringNewTasks,
             clock::nanos);
     this.reader = new RelayReadLoop(machine, clock, reads, lanes, rowDeleter);
+    this.watermarks = createWatermarkPublisher(settings, numbers);
+  }
+
+  private @Nullable RelayWatermarkPublisher createWatermarkPublisher(
+      RelaySettings settings, SentLaneNumberRecorder numbers) {
+    Connected broker = settings.producer().broker();
+    if (!settings.publishesWatermarks()
+        || !store.keepsSent()
+        || broker.isInMemory()
+        || !(store instanceof RecordedChains.Source source)) {
+      return null;
+    }
+    RelayWatermarkPublisher publisher =
+        new RelayWatermarkPublisher(
+            broker, source.recordedChains(), outboxLabel, senderPool, this::ownsFirstLane);
+    numbers.onNumbersRecorded(publisher::onNumbersRecorded);
+    return publisher;
   }
 
   private RelayDestinationRegistry createDestinations(
@@ -284,6 +304,9 @@ public final class RelayEngine implements AutoCloseable {
             leases::withdrawSendsIfExpired);
     repeatWithoutOverlap(this::releaseDueScheduledMessages, DueMessageReleaser.IDLE_PAUSE);
     repeatWithoutOverlap(this::countPendingAndProbeRoutes, OutboxRelay.COUNTED_EVERY);
+    if (watermarks != null) {
+      var _ = Threads.repeat(timer, RelayWatermarkPublisher.CHECK_INTERVAL, watermarks::startIfDue);
+    }
     log.info(
         "Relay {} of outbox {} started. {}",
         relayId,
@@ -535,6 +558,9 @@ public final class RelayEngine implements AutoCloseable {
     // The relay deregisters before it closes its producer, whose last watermarks may wait for
     // an offline topic.
     drain.deregister(timeUntil(end));
+    if (watermarks != null) {
+      watermarks.close(timeUntil(end));
+    }
     producer.close(timeUntil(end));
     lanePool.shutdown();
     readerExecutor.shutdown();

@@ -18,4 +18,5 @@ public record RelaySettings(
     Duration degradedAfterAge,
     Retry retry,
     Duration minPollPause,
+    boolean publishesWatermarks,
     @Nullable MeterRegistry registry) {}

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +43,7 @@ public final class SentLaneNumberRecorder {
   private final ThrottledLog throttledLog = new ThrottledLog(log);
   private volatile long recordingPausedUntilNanos;
   private volatile boolean tableWasMissing;
+  private volatile Consumer<Set<SentChain>> chainListener = _ -> {};
 
   private record ConfirmedLaneNumber(SentChain chain, long number, String messageId) {}
 
@@ -50,6 +52,11 @@ public final class SentLaneNumberRecorder {
     this.store = store;
     this.nanoClock = nanoClock;
     this.recordingPausedUntilNanos = nanoClock.getAsLong();
+  }
+
+  /** Names who is notified of the chains whose numbers have just been recorded. */
+  public void onNumbersRecorded(Consumer<Set<SentChain>> listener) {
+    chainListener = listener;
   }
 
   public void queueForRecording(SentChain chain, long number, String messageId) {
@@ -82,6 +89,7 @@ public final class SentLaneNumberRecorder {
     }
     try {
       store.recordNumbers(chains);
+      chainListener.accept(chains.keySet());
       return Optional.empty();
     } catch (RuntimeException failure) {
       return Optional.of(failure);

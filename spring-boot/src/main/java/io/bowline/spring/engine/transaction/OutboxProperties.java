@@ -40,6 +40,8 @@ public record OutboxProperties(
    * @param backoff Wait after a failed send; it doubles with each failure.
    * @param maxBackoff Longest wait after failed sends.
    * @param warnAfter Age of a waiting message at which health is DEGRADED. Default: 1m.
+   * @param publishWatermarks Whether to publish the confirmed numbers beside each topic, so that
+   *     groups notice the loss of a lane's last messages.
    */
   record Relay(
       @DefaultValue("true") boolean enabled,
@@ -47,7 +49,8 @@ public record OutboxProperties(
       @Nullable Duration lease,
       @DefaultValue("50ms") Duration backoff,
       @DefaultValue("5s") Duration maxBackoff,
-      @Nullable Duration warnAfter) {}
+      @Nullable Duration warnAfter,
+      @DefaultValue("true") boolean publishWatermarks) {}
 
   public boolean isRelayEnabled() {
     return relay.enabled;
@@ -74,7 +77,9 @@ public record OutboxProperties(
     Optional.ofNullable(relay.threads).ifPresent(builder::threads);
     Optional.ofNullable(relay.lease).ifPresent(builder::lease);
     Optional.ofNullable(relay.warnAfter).ifPresent(builder::warnAfter);
-    return builder.backoff(relay.backoff, relay.maxBackoff);
+    return builder
+        .backoff(relay.backoff, relay.maxBackoff)
+        .publishWatermarks(relay.publishWatermarks);
   }
 
   /** Fails for a service that expects the order of lanes from its outbox. */

@@ -117,7 +117,7 @@ public final class SentLaneNumberRows {
         .where("outbox = ?", outbox);
   }
 
-  private byte[] chainKey(SentChain chain) {
+  byte[] chainKey(SentChain chain) {
     return RowKey.of(outboxName, chain.topic(), chain.lane(), chain.source(), chain.epoch());
   }
 }
