@@ -17,6 +17,7 @@ import io.bowline.consumer.engine.invocation.InterceptorChain;
 import io.bowline.consumer.engine.invocation.SharedTransactionCall;
 import io.bowline.consumer.engine.reconcile.GroupRegistration;
 import io.bowline.consumer.engine.reconcile.SelfCheckScheduler;
+import io.bowline.consumer.engine.reconcile.WatermarkCheck;
 import io.bowline.consumer.engine.retrystore.RetryStoreSettings;
 import io.bowline.consumer.engine.settings.ConsumerSettingChecks;
 import io.bowline.consumer.engine.settings.ConsumerSettings;
@@ -939,6 +940,7 @@ public final class ConsumerBuilder {
     if (!broker.isInMemory() || settings.arrival().gaps().store() != null) {
       registration.start();
       var _ = ended.thenRun(SelfCheckScheduler.start(broker, settings, consumer.meters()));
+      var _ = ended.thenRun(WatermarkCheck.start(broker, settings, consumer.laneEndProofs()));
     }
     boolean locksQueues = QueueLocking.isKnownOf(broker.transport());
     ConsumerStartLogger.logConsumerStarted(settings, locksQueues);

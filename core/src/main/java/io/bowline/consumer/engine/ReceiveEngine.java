@@ -13,6 +13,7 @@ import io.bowline.consumer.engine.framework.CallLimits;
 import io.bowline.consumer.engine.framework.SharedConcurrency;
 import io.bowline.consumer.engine.framework.TagFilteringConsumer;
 import io.bowline.consumer.engine.gap.GapReportingComponents;
+import io.bowline.consumer.engine.gap.LaneEndProofs;
 import io.bowline.consumer.engine.gap.ServerChanged;
 import io.bowline.consumer.engine.health.ConsumerMeters;
 import io.bowline.consumer.engine.retrystore.RetryStoreCoordinator;
@@ -149,6 +150,10 @@ public final class ReceiveEngine
   /** The consumer's meters, for parts that begin after its start. */
   public ConsumerMeters meters() {
     return parts.meters();
+  }
+
+  public LaneEndProofs laneEndProofs() {
+    return gaps.laneEndProofs();
   }
 
   private void pollUntilClosed(Runnable onLeftGroup) {

@@ -94,6 +94,33 @@ final class ChainSequenceTracker {
     baselineSearch = null;
   }
 
+  /** Expects all numbers of a chain of which nothing has arrived. */
+  void expectFromStart() {
+    baselineSearch = null;
+    noLongerExpectedNumbers.restartAt(1);
+    nextExpectedNumber = 1;
+  }
+
+  /**
+   * Handles the proof that these confirmed numbers cannot arrive any more. They are only the
+   * highest ones, so if none of them has arrived, the loss begins behind the last arrival.
+   */
+  void onReadBeyond(List<Range> confirmed, long nowMillis) {
+    if (baselineSearch != null || noLongerExpectedNumbers.firstTrackedNumber() == 0) {
+      return;
+    }
+    long lowest = Math.min(nextExpectedNumber, confirmed.getFirst().from());
+    long highest = confirmed.getLast().to();
+    if (highest >= nextExpectedNumber) {
+      addSuspectedRange(nextExpectedNumber, highest, nowMillis);
+      nextExpectedNumber = highest + 1;
+    }
+    missingRanges.recordKnownStored(lowest, confirmed.getFirst().to(), nowMillis);
+    confirmed.forEach(
+        range -> missingRanges.recordKnownStored(range.from(), range.to(), nowMillis));
+    hasUnsavedChanges |= hasMissingNumbers();
+  }
+
   /**
    * Records the sequence number of an arriving message, and returns how it compares with the
    * expected one.

@@ -16,4 +16,9 @@ public interface ChainStateLoader {
 
   /** Notes that a lane has one more chain. */
   void onChainAdded(int lane);
+
+  /** Whether the group must have received a chain that it has no state of from its first number. */
+  default boolean isOwedFromStart(Gap.Chain chain) {
+    return false;
+  }
 }

@@ -10,6 +10,7 @@ import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Watermark;
+import io.bowline.message.engine.ConfirmedNumbers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -106,8 +107,14 @@ public final class GapDetector {
     }
     ChainSequenceTracker chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), nowMillis);
     if (chain == null) {
+      boolean lacksStart =
+          number.sequence() != number.opens()
+              && number.opens() <= 1
+              && isOwedFromStart(lane, stamp.source(), stamp.epoch());
       chain = beginChain(number, stamp.source(), stamp.epoch());
-      if (restoredLanes.contains(lane) && number.sequence() == number.opens()) {
+      if (lacksStart) {
+        chain.expectFromStart();
+      } else if (restoredLanes.contains(lane) && number.sequence() == number.opens()) {
         // This is the chain's first message: had a later one been finished, the chain would be
         // saved.
         chain.skipBaselineSearch();
@@ -147,6 +154,30 @@ public final class GapDetector {
         number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
     silentProducerDetector.onWatermarkArrived(chain, watermark.withinMillis(), watermark.last());
     queueChainForSave(chain);
+  }
+
+  /**
+   * Adds what a relay has published beside the topic. Call it only on proof that the lane was read
+   * beyond these numbers: those that have not arrived are missing.
+   */
+  public void onLaneReadBeyond(ConfirmedNumbers confirmed, long nowMillis) {
+    int lane = confirmed.lane();
+    ChainSequenceTracker chain =
+        findOrLoadChain(lane, confirmed.source(), confirmed.epoch(), nowMillis);
+    if (chain == null && isOwedFromStart(lane, confirmed.source(), confirmed.epoch())) {
+      chain = beginChain(LaneNumber.of(lane, 1), confirmed.source(), confirmed.epoch());
+      chain.expectFromStart();
+    }
+    if (chain != null) {
+      chain.onReadBeyond(confirmed.ranges(), nowMillis);
+      queueChainForSave(chain);
+    }
+  }
+
+  private boolean isOwedFromStart(int lane, String source, long epoch) {
+    return store != null
+        && restoredLanes.contains(lane)
+        && store.isOwedFromStart(new Gap.Chain(topic, group, source, epoch, lane));
   }
 
   /**

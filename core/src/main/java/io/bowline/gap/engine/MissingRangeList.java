@@ -143,4 +143,26 @@ final class MissingRangeList {
   List<MissingRange> all() {
     return List.copyOf(ranges);
   }
+
+  /** Notes that the broker has stored these numbers, and says nothing of the others. */
+  void recordKnownStored(long from, long to, long nowMillis) {
+    List<MissingRange> before = all();
+    ranges.clear();
+    for (MissingRange range : before) {
+      if (range.isKnownStored() || range.to() < from || range.from() > to) {
+        ranges.add(range);
+        continue;
+      }
+      if (range.from() < from) {
+        ranges.add(range.subRange(range.from(), from - 1));
+      }
+      ranges.add(
+          range
+              .subRange(Math.max(from, range.from()), Math.min(to, range.to()))
+              .asKnownStoredAt(nowMillis));
+      if (to < range.to()) {
+        ranges.add(range.subRange(to + 1, range.to()));
+      }
+    }
+  }
 }

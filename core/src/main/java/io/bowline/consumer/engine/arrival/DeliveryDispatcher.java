@@ -16,6 +16,7 @@ import io.bowline.consumer.engine.settings.ReplayRestriction;
 import io.bowline.engine.ThrottledLog;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
+import io.bowline.message.engine.RelayWatermark;
 import io.bowline.report.SentLog;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Fence;
@@ -155,11 +156,14 @@ public final class DeliveryDispatcher {
   private void handleControlRecord(Delivery delivery, Received message, List<Delivery> batch) {
     String value = message.headers().getOrDefault(Watermark.HEADER, "");
     Watermark mark = Watermark.read(value).orElse(null);
+    RelayWatermark probe = mark == null ? RelayWatermark.read(value).orElse(null) : null;
     if (mark != null) {
       gapTracker.onWatermarkArrived(delivery, mark, batch);
       if (watermarkLog != null) {
         watermarkLog.onWatermarkArrived(spec.topic(), mark);
       }
+    } else if (probe != null) {
+      gapTracker.onProbeArrived(delivery, probe, batch);
     } else if (TopicGrowthMarkerWriter.isSealOrFence(value)) {
       TopicGrowthMarkerWriter.parseFinalLaneCount(value)
           .ifPresent(count -> wrongLaneDetector.onFinalSeal(delivery.lane(), count));

@@ -14,6 +14,7 @@ public final class GapReportingComponents {
   final GapReporter reporter;
   final BrokerLossTracker losses;
   final LostCommitGuard lostCommits;
+  final LaneEndProofs laneEndProofs = new LaneEndProofs();
   volatile boolean isSaveFailing;
 
   public GapReportingComponents(
@@ -35,6 +36,10 @@ public final class GapReportingComponents {
   /** The open gaps, for any thread. */
   public OpenGapView view() {
     return view;
+  }
+
+  public LaneEndProofs laneEndProofs() {
+    return laneEndProofs;
   }
 
   /** Whether nothing is acknowledged because the gap store fails to save; for any thread. */

@@ -124,4 +124,9 @@ public final class GapStoreChoice {
   boolean hasUnsavedMessages(GapStore.GroupLane lane) {
     return inbox != null && inbox.hasUnsavedMessages(lane);
   }
+
+  /** Whether the store is in the database of an inbox, which reveals members that do not use it. */
+  public boolean isBesideInbox() {
+    return inbox != null && store() != null;
+  }
 }

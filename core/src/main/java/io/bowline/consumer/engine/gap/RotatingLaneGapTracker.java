@@ -71,7 +71,7 @@ public final class RotatingLaneGapTracker {
    *
    * @param processedUnsaved what was processed and is not saved
    */
-  private void takeOverLane(
+  void takeOverLane(
       int lane, List<Delivery> batch, List<InFlightMessage> processedUnsaved, long nowMillis) {
     claims.addUnsavedStates(detector.takeChangedStates());
     Claim before = claims.claimOf(lane);

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.bowline.Bowline;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.gap.Gap;
+import io.bowline.gap.engine.WatermarkLedger;
+import io.bowline.jdbc.JdbcGapStore;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.message.Lanes;
+import io.bowline.message.Message;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.testkit.Patience;
+import io.bowline.testkit.servers.Servers;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.LaneListener;
+import io.bowline.transport.Subscription;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import io.bowline.transport.Transports;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** A shop with an outbox and a billing service with an inbox, which share only the broker. */
+final class TwoTeams implements AutoCloseable {
+  static final int LANES = 4;
+
+  /** The brokers, with short waits for late messages. */
+  enum Broker {
+    KAFKA,
+    RABBITMQ,
+    ROCKETMQ;
+
+    String address() {
+      return switch (this) {
+        case KAFKA -> Servers.kafka().address();
+        case RABBITMQ -> Servers.rabbitmq().address().replaceFirst("\\?.*", "") + "?heartbeat=3";
+        case ROCKETMQ -> Servers.rocketmq().address() + "&await=1s&invisible=10s";
+      };
+    }
+  }
+
+  record Names(String topic, String group) {}
+
+  final String topic = "orders" + UUID.randomUUID();
+  final String group = "billing" + UUID.randomUUID();
+  final Set<String> handled = ConcurrentHashMap.newKeySet();
+  final Set<Gap> reported = ConcurrentHashMap.newKeySet();
+  final Bowline shop;
+  final Bowline billing;
+  final Transport plain;
+
+  private final HikariDataSource shopTables;
+  private final HikariDataSource billingTables;
+  private final JdbcOutbox outbox;
+  private final List<JdbcInbox> inboxes = new ArrayList<>();
+
+  TwoTeams(Broker broker) throws SQLException {
+    this(broker, _ -> broker.address(), _ -> broker.address());
+  }
+
+  /** Each function returns the address of a team, given the names of the topic and the group. */
+  TwoTeams(Broker broker, Function<Names, String> shopLogin, Function<Names, String> billingLogin)
+      throws SQLException {
+    boolean shopHasPostgres = broker != Broker.RABBITMQ;
+    shopTables = newDatabase(shopHasPostgres);
+    billingTables = newDatabase(!shopHasPostgres);
+    outbox = JdbcOutbox.in(shopTables, "shop");
+    shop = Patience.connect(shopLogin.apply(new Names(topic, group)));
+    billing = Patience.connect(billingLogin.apply(new Names(topic, group)));
+    plain = Transports.open(Patience.config(broker.address()));
+  }
+
+  private static HikariDataSource newDatabase(boolean isPostgres) throws SQLException {
+    String name = "team_" + UUID.randomUUID().toString().replace('-', '_');
+    String server = (isPostgres ? Servers.postgres() : Servers.mariaDb()).address();
+    try (Connection connection = DriverManager.getConnection(server);
+        Statement statement = connection.createStatement()) {
+      statement.execute((isPostgres ? "create schema " : "create database ") + name);
+    }
+    HikariDataSource pool = new HikariDataSource();
+    pool.setMinimumIdle(1);
+    pool.setJdbcUrl(
+        isPostgres
+            ? server + "&currentSchema=" + name
+            : server.replaceFirst("(//[^/]+/)[^?]*", "$1" + name));
+    JdbcSchema.of(pool).create();
+    return pool;
+  }
+
+  TopicSpec spec() {
+    return TopicSpec.of(topic).lanes(LANES).groups(group).deadLetters(topic + "-dead");
+  }
+
+  OutboxRelay startRelay() {
+    return startRelay(true);
+  }
+
+  OutboxRelay startRelay(boolean publishesWatermarks) {
+    return OutboxRelay.of(outbox, shop.producer("shop"))
+        .publishWatermarks(publishesWatermarks)
+        .start();
+  }
+
+  /** Starts a member that checks its watermarks twice a second, and cannot process "bad". */
+  ReliableConsumer startMember(String ofGroup) {
+    JdbcInbox inbox =
+        JdbcInbox.in(billingTables, ofGroup).reconcileEvery(Duration.ofSeconds(5)).open();
+    inboxes.add(inbox);
+    var builder = billing.consumer(topic, ofGroup).concurrency(2).onGap(reported::add);
+    return (ofGroup.equals(group) ? builder.deadLetters(topic + "-dead") : builder.fromNewest())
+        .start(
+            inbox.handler((order, _) -> {
+              if (ofGroup.equals(group)) {
+                handled.add(order.id());
+                if (order.id().startsWith("bad")) {
+                  throw new Unprocessable("a bug");
+                }
+              }
+            }));
+  }
+
+  /** Sends an order to each of these lanes, and waits until the broker has confirmed them. */
+  List<String> send(String kind, int... lanes) throws Exception {
+    List<String> ids = new ArrayList<>();
+    for (int lane : lanes) {
+      String key = keyOf(lane);
+      String id = kind + UUID.randomUUID();
+      outbox.inTransaction(
+          connection -> outbox.append(connection, Message.to(topic).key(key).id(id).text(id)));
+      ids.add(id);
+    }
+    Patience.until("the outbox is empty", () -> outbox.pending(1).rows() == 0);
+    return ids;
+  }
+
+  static String keyOf(int lane) {
+    return IntStream.range(0, 100)
+        .mapToObj(n -> "key" + n)
+        .filter(one -> Lanes.of(one, LANES) == lane)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  void awaitHandled(List<String> ids) {
+    Patience.until("the orders are handled", () -> handled.containsAll(ids));
+  }
+
+  /** Removes records behind the back of a stopped group, which to it is a loss at the broker. */
+  void lose(String ofTopic, String ofGroup, int atLeast) {
+    LaneListener ignored =
+        new LaneListener() {
+          @Override
+          public void assigned(Set<Integer> lanes) {}
+
+          @Override
+          public void revoking(Set<Integer> lanes) {}
+
+          @Override
+          public void lost(Set<Integer> lanes) {}
+        };
+    List<Delivery> taken = new ArrayList<>();
+    try (Subscription thief =
+        plain.subscribe(new SubscriptionSpec(ofTopic, ofGroup, 100), ignored)) {
+      Patience.until(
+          "the records are removed",
+          () -> {
+            List<Delivery> polled = thief.poll(100, Duration.ofMillis(300));
+            polled.forEach(thief::accept);
+            taken.addAll(polled);
+            return polled.isEmpty() && taken.size() >= atLeast;
+          });
+    }
+  }
+
+  WatermarkLedger ledger(String ofGroup) {
+    return new WatermarkLedger(JdbcGapStore.in(billingTables), topic, ofGroup);
+  }
+
+  /** How many numbers the watermarks that a group has read cover. */
+  long confirmed(String ofGroup) {
+    return ledger(ofGroup).readWatermarks().stream().mapToLong(one -> one.highest()).sum();
+  }
+
+  /** The saved gaps of a group, also suspected ones, as "lane:first-last STATE". */
+  List<String> gaps(String ofGroup) {
+    return JdbcGapStore.in(billingTables).gaps(topic, ofGroup).stream()
+        .map(gap -> "%d:%d-%d %s".formatted(gap.lane(), gap.from(), gap.to(), gap.state()))
+        .sorted()
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    billing.close();
+    shop.close();
+    plain.close();
+    inboxes.forEach(JdbcInbox::close);
+    billingTables.close();
+    shopTables.close();
+  }
+}
